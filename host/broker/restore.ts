@@ -35,7 +35,7 @@ export async function openJournal(
   const { disk, folder, onFatal, segmentBytes = SEGMENT_BYTES } = storage;
   const { clock, random, logger, onDurable } = parts;
   const log = await openSegmentLog({
-    ...{ disk, folder, clock, random, logger, segmentBytes, onDamage: "skip" },
+    ...{ disk, folder, clock, random, logger, segmentBytes, onDamage: "skip", notesEnd: true },
   });
   log.onFatal(onFatal);
   const state = new StoredState();

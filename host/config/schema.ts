@@ -177,6 +177,11 @@ const Store = section(
         default: 300,
       },
     ),
+    scanSeconds: whole("Time between two scans of the data folder for damage, in seconds; 0 turns them off", {
+      minimum: 0,
+      maximum: 14 * 86_400,
+      default: 86_400,
+    }),
     history: section(
       {
         rawDays: days("Days to keep single readings and the states that devices reported", 7),

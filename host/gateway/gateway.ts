@@ -21,6 +21,7 @@ import { reportError } from "./ports.ts";
 import { Queries } from "./queries.ts";
 import { SitePresence } from "./runtime/site-presence.ts";
 import type { GatewayService } from "./service.ts";
+import { appliedEnd } from "./state/checkpoint.ts";
 import { sessionOf } from "./state/device-row.ts";
 import { subscribe } from "./subscribe.ts";
 
@@ -89,6 +90,7 @@ async function start(
   const { site, clock, logger, share } = options;
   const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
   const { ownership, storing, links, proxies, features, copies } = layers;
+  const savedEnd = appliedEnd(options.state);
   await projection.restore();
   // That may have taken a while, in which a machine without a battery has learnt the time.
   const beforeMs = clock.wallMs();
@@ -163,7 +165,7 @@ async function start(
     every(TICK_MS, clock, () => features.tick()),
   );
   storageAlerts.full("log", log.state === "full");
-  storageAlerts.damage(log);
+  await storageAlerts.damage(log, savedEnd);
   await subscribe(options, layers, { queries, disposers });
   disposers.push(...(await storing.open()));
   await proxies.listen(options.sources ?? []);

@@ -5,19 +5,18 @@
  * within that time and a flood of log-ins reads no file.
  */
 
-import { chownSync, closeSync, fsyncSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-import { removeWhenFreeSync } from "./machine/busy-files.ts";
-import { renameDurably } from "./machine/durable-files.ts";
+import { giveToFolder } from "./machine/durable-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
+import { mendFile, replaceWithSpare } from "./machine/spare-copies.ts";
 import type { Clock, Logger } from "./seams.ts";
 
 export const LOOK_MS = 500;
 const FILE_BYTES_MAX = 64 * 1024 * 1024;
-const OWNER_ONLY = 0o600;
 /** Enough for a script that adds forty devices at once, as others hold the lock for milliseconds. */
 const TURN_MS = 15_000;
 const TURN_LOOK_MS = 25;
@@ -50,12 +49,24 @@ export async function changeText<T>(
   change: (text: string | undefined) => Promise<{ readonly text: string; readonly result: T }>,
 ): Promise<T> {
   await mkdir(dirname(path), { recursive: true });
-  const lock = await takeTurn(`${path}.lock`);
-  try {
-    giveToFolder(`${path}.lock${KERNEL_LOCK}`);
+  return whileLocked(path, async () => {
+    await mendFile(path).catch(() => undefined);
     const { text, result } = await change(readText(path));
     await replaceText(path, text);
     return result;
+  });
+}
+
+/** Restores the file from its spare copy if it is damaged. */
+export function mendText(path: string): Promise<void> {
+  return whileLocked(path, () => mendFile(path));
+}
+
+async function whileLocked<T>(path: string, work: () => Promise<T>): Promise<T> {
+  const lock = await takeTurn(`${path}.lock`);
+  try {
+    giveToFolder(`${path}.lock${KERNEL_LOCK}`);
+    return await work();
   } finally {
     await lock.release();
   }
@@ -80,31 +91,13 @@ async function replaceText(path: string, text: string): Promise<void> {
       "REQUEST_INVALID",
       `Nothing was changed: ${path} would be too large to be read.`,
     );
-  const partial = `${path}.partial`;
   try {
-    const file = openSync(partial, "w", OWNER_ONLY);
-    try {
-      writeFileSync(file, text);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    giveToFolder(partial);
-    await renameDurably(partial, path);
+    await replaceWithSpare(path, Buffer.from(text));
   } catch (cause) {
-    removeWhenFreeSync(partial);
     throw new TardigradeError("DISK_IO", `${path} could not be written: ${(cause as Error).message}`, {
       cause,
     });
   }
-}
-
-/** An administrator's sudo must leave no file that the gateway's own account cannot read. */
-export function giveToFolder(path: string): void {
-  if (process.getuid?.() !== 0) return;
-  const { uid, gid } = statSync(dirname(path));
-  const found = statSync(path, { throwIfNoEntry: false });
-  if (found !== undefined && found.uid !== uid) chownSync(path, uid, gid);
 }
 
 /** The parsed file, read again when it changed. A bad file is logged, and the last good value stays. */

@@ -23,8 +23,10 @@ import type { Clock } from "../io/seams.ts";
 import { createLogger } from "../observe/logger.ts";
 import { createMetrics } from "../observe/metrics.ts";
 import { memoryState } from "../store/memory-state.ts";
+import { distrust } from "./data/checked-lmdb.ts";
 import { mustNotBeRestoring, setMark } from "./data/folder-marks.ts";
 import { keepPrivate } from "./data/private-files.ts";
+import { BROKER_DAMAGE_ALERT, startScans } from "./data/scan.ts";
 import { type OpenedState, openState } from "./data/state-database.ts";
 import { FAILED_MS } from "./process/end-within.ts";
 import { packageVersion } from "./process/package-version.ts";
@@ -50,6 +52,8 @@ const MB = 2 ** 20;
 /** It takes up some settings while it runs. */
 export interface GatewayProcess extends RunningGateway {
   apply(config: Config): void;
+  /** Resolves when a scan has found damage that a restart repairs. */
+  readonly damaged: Promise<"damaged">;
 }
 
 export async function runGateway(config: Config, place?: ConfigPlace): Promise<GatewayProcess> {
@@ -61,6 +65,9 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
   const { meter } = metrics;
   const closers: (() => unknown)[] = [() => probe.close()];
   const failed = Promise.withResolvers<Error>();
+  // Damage in the state can cause any error, so the next start checks it.
+  const distrustState = (): void => distrust(resolve(config.data, "state"));
+  void failed.promise.then(distrustState);
   /** The configuration with its live changes. */
   let current = config;
   try {
@@ -87,7 +94,7 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
     closers.unshift(() => broker.close());
     const state: OpenedState =
       config.store.state === "memory"
-        ? { store: memoryState(), setAside: undefined, close: async () => undefined }
+        ? { store: memoryState(), close: async () => undefined }
         : await openState(resolve(config.data), { clock, logger });
     closers.unshift(() => state.close());
     setMark(config.data, "ran-alone", shared === undefined);
@@ -131,6 +138,9 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
       meter,
       logger,
       onFatal: failed.resolve,
+    }).catch((error: unknown) => {
+      distrustState();
+      throw error;
     });
     broker.begin();
     shared?.attach?.({
@@ -141,15 +151,24 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
     closers.unshift(() => gateway.close());
     certificates.notify(gateway.errorMonitor);
     parts.notify(gateway.errorMonitor);
-    if (state.setAside !== undefined)
-      gateway.errorMonitor.raise("state-set-aside", {
-        code: "STATE_CORRUPT",
-        message:
-          "The state database was damaged and is being rebuilt from the log. Data that is older than the log " +
-          `was moved to ${state.setAside}; \`tardi repair\` can recover what is readable.`,
-      });
+    if (state.report !== undefined)
+      gateway.errorMonitor.raise("state-set-aside", { code: "STATE_CORRUPT", message: state.report });
+    const damaged = Promise.withResolvers<"damaged">();
+    closers.unshift(
+      startScans({
+        ...{
+          data: resolve(data),
+          everyMs: config.store.scanSeconds * 1000,
+          clock,
+          logger,
+          monitor: gateway.errorMonitor,
+        },
+        // A gateway that keeps its state in memory does not use the database.
+        onDamagedState: () => config.store.state !== "memory" && damaged.resolve("damaged"),
+      }),
+    );
     if (broker.isDamaged === true)
-      gateway.errorMonitor.raise("broker-damaged", {
+      gateway.errorMonitor.raise(BROKER_DAMAGE_ALERT, {
         code: "LOG_DAMAGED",
         message:
           "The broker's saved data is damaged, so some retained messages or sessions are missing. The rest is in use. Check the disk.",
@@ -204,6 +223,7 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
       },
       httpPort: api.port,
       failed: failed.promise,
+      damaged: damaged.promise,
       reload: () => {
         logger.info(
           "reloading the certificates and the token file; to change other settings, use `tardi config set`, " +

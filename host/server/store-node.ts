@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "../../protocols/crc.ts";
-import { TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { parseAddress } from "../cluster/address.ts";
 import { markFolder } from "../cluster/identities.ts";
 import { KvNode, type NodeAddresses } from "../cluster/kv-node.ts";
@@ -19,8 +19,9 @@ import { nodeDisk } from "../io/disk.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Logger, Network } from "../io/seams.ts";
-import { openLmdbState } from "../store/lmdb-state.ts";
+import { distrust } from "./data/checked-lmdb.ts";
 import { keepPrivate } from "./data/private-files.ts";
+import { openReplicaState, REPLACE_NODE } from "./data/replica-state.ts";
 
 /** Leases change the state several times a second. The log has those changes, so the state can wait. */
 const STATE_BEHIND_MS = 60_000;
@@ -87,10 +88,24 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
   try {
     await mkdir(data, { recursive: true });
     keepPrivate(data);
-    const log = await openRaftLog({ disk: nodeDisk(data), folder, clock, random, logger });
+    const log = await openRaftLog({
+      disk: nodeDisk(data),
+      folder,
+      clock,
+      random,
+      logger,
+      notesEnd: true,
+    }).catch((cause: unknown) => {
+      if (!isTardigradeError(cause) || cause.code !== "LOG_CORRUPT") throw cause;
+      throw new TardigradeError(
+        "LOG_CORRUPT",
+        `${join(data, folder)} is damaged, and this node cannot start: ${REPLACE_NODE}.`,
+        { cause, context: cause.context },
+      );
+    });
     closers.push(() => log.close());
-    const store = await openLmdbState({ path: join(data, "state") });
-    closers.push(() => store.close());
+    const { store, close: closeState } = await openReplicaState(join(data, "state"), logger);
+    closers.push(closeState);
     await markFolder(log, store);
     const transport = await openTcpTransport({
       ...{ network, clock, logger, id, clusterId: BigInt(crc32(new TextEncoder().encode(options.cluster))) },
@@ -115,8 +130,10 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
     });
     closers.push(() => server.close());
     const failed = new Promise<Error>((resolve) => node.driver.onFatal(resolve));
+    void failed.then(() => distrust(join(data, "state")));
     return { node, failed, close };
   } catch (error) {
+    distrust(join(data, "state"));
     await close();
     throw error;
   }

@@ -6,14 +6,15 @@
  * Changes are gathered in memory and committed by a thread of the package's own, so that a slow disk's sync
  * never stops the event loop. A large transaction alone is written as it goes, in this thread.
  *
- * The package is native and optional, so it is loaded when a store is opened. This is the one file of the
- * store that touches it.
+ * The package is native and optional, so it is loaded when a store is opened. Each commit also updates
+ * the checksums of state-sums.ts, which lmdb-check.ts verifies.
  */
 import type { RootDatabase } from "lmdb";
 import { TardigradeError } from "../../protocols/error.ts";
 import { isSystemError } from "../io/machine/system-errors.ts";
 import { Overlay } from "./overlay.ts";
 import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
+import { StateSums, SUMS_KEY } from "./state-sums.ts";
 
 /** LMDB's own bound, minus what the key's encoding adds. */
 export const LMDB_KEY_BYTES_MAX = 1900;
@@ -32,12 +33,21 @@ export interface LmdbStateOptions {
   readonly load?: () => Promise<Pick<typeof import("lmdb"), "open">>;
 }
 
-type Database = RootDatabase<Uint8Array, Uint8Array>;
+export type Database = RootDatabase<Uint8Array, Uint8Array>;
+export const SUMS_KEY_BYTES = new TextEncoder().encode(SUMS_KEY);
 
 export async function openLmdbState(options: LmdbStateOptions): Promise<StateStore> {
+  return new LmdbState(await openLmdb(options), options.freeBytes);
+}
+
+export function lastCommitOf(database: Database): number {
+  return (database.getStats() as { lastTxnId: number }).lastTxnId;
+}
+
+export async function openLmdb(options: LmdbStateOptions): Promise<Database> {
   const lmdb = await load(options.load ?? (() => import("lmdb")));
   try {
-    const database: Database = lmdb.open({
+    return lmdb.open({
       path: options.path,
       readOnly: options.readOnly ?? false,
       encoding: "binary",
@@ -49,7 +59,6 @@ export async function openLmdbState(options: LmdbStateOptions): Promise<StateSto
       // It would begin transactions of its own, whose failures nobody could hear.
       eventTurnBatching: false,
     });
-    return new LmdbState(database, options.freeBytes);
   } catch (cause) {
     const { message } = cause as Error;
     if (isSystemError(cause, "refused") || isSystemError(cause, "full"))
@@ -98,10 +107,15 @@ class LmdbState implements StateStore {
   readonly #decoder = new TextDecoder();
   #last: Promise<void> = Promise.resolve();
   #closed = false;
+  /** The sums are undefined in a database of an earlier version, until a check has computed them. */
+  #sums: StateSums | undefined;
 
   constructor(database: Database, freeBytes: LmdbStateOptions["freeBytes"]) {
     this.#database = database;
     this.#freeBytes = freeBytes;
+    const stored = StateSums.decode(database.getBinary(SUMS_KEY_BYTES) ?? new Uint8Array());
+    const commit = lastCommitOf(database);
+    this.#sums = commit === 0 ? new StateSums() : stored?.commit === commit ? stored.sums : undefined;
   }
 
   get(key: string): Uint8Array | undefined {
@@ -130,6 +144,7 @@ class LmdbState implements StateStore {
       const order = reverse ? compareBytes(key, from) : compareBytes(to, key);
       if (order < 0 || (!reverse && order === 0)) break;
       if (reverse && compareBytes(key, to) >= 0) continue;
+      if (key[0] === 0 && compareBytes(key, SUMS_KEY_BYTES) === 0) continue;
       entries.push([this.#decoder.decode(key), new Uint8Array(value)]);
       if (entries.length >= limit) break;
     }
@@ -156,6 +171,9 @@ class LmdbState implements StateStore {
       rows.push([this.#keyOf(key), value]);
     });
     if (this.#freeBytes !== undefined && (await this.#freeBytes()) < ROOM_BYTES_MIN) throw full();
+    const sums = this.#sums?.copy();
+    for (const [key, value] of rows) sums?.change(key, this.#database.getBinary(key), value);
+    rows.push([SUMS_KEY_BYTES, sums?.encode(lastCommitOf(this.#database) + 1)]);
     try {
       await this.#database.batch(() => {
         for (const [key, value] of rows) {
@@ -166,20 +184,32 @@ class LmdbState implements StateStore {
     } catch (error) {
       throw await failureOf(error);
     }
+    this.#sums = sums;
   }
 
   #large(work: (transaction: StateTransaction) => void): void {
     this.#mustBeOpen();
-    this.#database.transactionSync(() =>
+    const sums = this.#sums?.copy();
+    const commit = lastCommitOf(this.#database) + 1;
+    const write = (key: Uint8Array, value: Uint8Array | undefined): void => {
+      if (value === undefined) this.#database.removeSync(key);
+      else this.#database.putSync(key, value);
+    };
+    const change = (text: string, value?: Uint8Array): void => {
+      const key = this.#keyOf(text);
+      sums?.change(key, this.#database.getBinary(key), value);
+      write(key, value);
+    };
+    this.#database.transactionSync(() => {
       work({
         get: (key) => this.get(key),
         range: (options) => this.range(options),
-        put: (key, value) => this.#database.putSync(this.#keyOf(key), value),
-        delete: (key) => {
-          this.#database.removeSync(this.#keyOf(key));
-        },
-      }),
-    );
+        put: change,
+        delete: (key) => change(key),
+      });
+      write(SUMS_KEY_BYTES, sums?.encode(commit));
+    });
+    this.#sums = sums;
   }
 
   async flush(): Promise<void> {

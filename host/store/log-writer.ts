@@ -16,6 +16,7 @@ import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { DiskFile, Dispose } from "../io/seams.ts";
 import type { Batch } from "./batch.ts";
 import { DiskSpaceWaiter } from "./disk-space-waiter.ts";
+import { noteEnd } from "./end-note.ts";
 import { FillAhead } from "./fill-ahead.ts";
 import { Listeners, OffsetWaiters } from "./log-listeners.ts";
 import { PendingBatches } from "./pending-batches.ts";
@@ -351,6 +352,8 @@ export class LogWriter implements SegmentLog {
     await this.#spare.close();
     await this.#reader.close();
     await this.#file.close();
+    const { disk, folder, notesEnd } = this.#options;
+    if (notesEnd) await noteEnd(disk, folder, this.syncedEnd).catch(() => undefined);
     await this.#lock.release();
   }
 

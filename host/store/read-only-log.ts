@@ -1,5 +1,6 @@
 /** Reads a segment log without its lock and without changing it, also while another process appends. */
 import type { Disk } from "../io/seams.ts";
+import { notedEnd } from "./end-note.ts";
 import { type Recovered, recover, segmentNames } from "./recovery.ts";
 import { baseOfName } from "./segment.ts";
 import { type LogRecord, SegmentReader } from "./segment-reader.ts";
@@ -12,10 +13,15 @@ export async function examineLog(
   folder: string,
   from = 0,
 ): Promise<Omit<Recovered, "file"> | undefined> {
-  const all = segmentNames(await disk.list(folder));
+  const found = await disk.list(folder);
+  const all = segmentNames(found);
   const first = all.findLastIndex((name) => (baseOfName(name) as number) <= from);
   const names = all.slice(Math.max(first, 0));
-  const recovered = await recover(unwritten(disk), folder, { names, syncedEnd: 0, onDamage: "skip" });
+  const recovered = await recover(unwritten(disk), folder, {
+    names,
+    syncedEnd: notedEnd(found),
+    onDamage: "skip",
+  });
   await recovered?.file.close();
   return recovered;
 }

@@ -36,6 +36,10 @@ export interface SegmentLogOptions {
    */
   readonly syncedEnd?: number;
   /**
+   * Closing the log notes its `syncedEnd` for the next start, which can then tell if the last sector is lost.
+   */
+  readonly notesEnd?: boolean;
+  /**
    * Asked before a record that has a subject is written: what the segment that begins at `base` needs to know
    * of it first. It is written right before, in the same segment.
    */

@@ -4,6 +4,7 @@
  */
 
 import { DiskSpaceWaiter } from "./disk-space-waiter.ts";
+import { notedEnd } from "./end-note.ts";
 import { LogWriter } from "./log-writer.ts";
 import { recover, type Segment, segmentNames } from "./recovery.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, segmentName } from "./segment.ts";
@@ -22,7 +23,7 @@ const LOST_BYTES_MAX = 2 ** 30;
  * or a disk error.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<SegmentLog> {
-  const { disk, folder, syncedEnd = 0, onDamage = "refuse" } = options;
+  const { disk, folder, onDamage = "refuse" } = options;
   checkOptions(options);
   await disk.makeFolder(folder);
   // Every folder on the way may be new; a log whose folder's name is not on the disk is lost with it.
@@ -30,6 +31,7 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<Segmen
   const lock = await disk.lock(`${folder}/lock`);
   try {
     const found = await disk.list(folder);
+    const syncedEnd = Math.max(options.syncedEnd ?? 0, notedEnd(found));
     if (found.includes(SPARE_NAME)) await disk.remove(`${folder}/${SPARE_NAME}`);
     // A killed process may have named a segment without syncing the folder; what we put in it would go with
     // the name.
@@ -40,7 +42,9 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<Segmen
       await recovered?.file.close();
       await createSegment(options, last, syncedEnd);
       const names = segmentNames(await disk.list(folder));
-      recovered = await recover(disk, folder, { names, syncedEnd, onDamage });
+      const again = await recover(disk, folder, { names, syncedEnd, onDamage });
+      // Behind the new segment, an end that reads as zeros no longer looks like damage.
+      recovered = again?.damage.length === 0 ? { ...again, damage: recovered?.damage ?? [] } : again;
     }
     if (recovered === undefined) throw new Error("a log segment disappeared right after it was created");
     const log = new LogWriter(options, recovered, lock);

@@ -31,7 +31,7 @@ export class FolderStore implements Store {
 
   /** Rejects with LOG_LOCKED, LOG_CORRUPT. */
   static async open({ segmentBytes = SEGMENT_BYTES, ...options }: SegmentLogOptions): Promise<FolderStore> {
-    const log = await openSegmentLog({ ...options, segmentBytes });
+    const log = await openSegmentLog({ ...options, segmentBytes, notesEnd: true });
     const store = new FolderStore(log, segmentBytes);
     const text = new TextDecoder();
     for (

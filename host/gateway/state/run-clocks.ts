@@ -27,6 +27,7 @@ const OTHERS_END = "gateway/clock0";
 const FORMER = "gateway/former-clock/";
 const FORMER_END = "gateway/former-clock0";
 const FORMER_MAX = 16;
+export const CLOCK_KEYS = /^gateway\/(former-)?clock(\/|$)/;
 
 interface RunClock {
   /** Its number in this node's history, and what the history adds to its times. */
@@ -56,6 +57,15 @@ interface Now {
   readonly history: History;
   readonly wallMs: number;
   readonly rows: readonly DeviceRow[];
+}
+
+/** A state that has lost its clocks must not use their numbers again, or a step would move old readings. */
+export function continueClocksAfter(transaction: StateTransaction, lastNumber: number): void {
+  const clocks = new SiteClocks();
+  clocks.load(transaction);
+  if (clocks.last >= lastNumber) return;
+  const run: Run = { beganMs: 0, clocks: [{ number: lastNumber + 1, offMs: 0 }] };
+  transaction.put(KEY, new TextEncoder().encode(JSON.stringify(run)));
 }
 
 export class RunClocks {
@@ -235,6 +245,10 @@ export class SiteClocks {
     this.#former.set(prefix + newest.runNumber, newest);
     this.#newest.set(key, next);
     return next.claim(transaction, run);
+  }
+
+  get last(): number {
+    return this.#last;
   }
 
   /** The clocks that can still be corrected, by their numbers in the history. */

@@ -20,6 +20,13 @@ interface RowUpdate extends Omit<DeviceRow, "model" | "boots" | "values"> {
   readonly values: readonly (readonly [metric: string, value: number, ageMs: number, unit: string])[];
 }
 
+/**
+ * Returns the keys without which a saved row may be out of date, its own update first. Other keys have none.
+ */
+export function updateKeysOf(key: string): readonly string[] {
+  return key.startsWith(DEVICE_PREFIX) ? [UPDATE_PREFIX + key.slice(DEVICE_PREFIX.length), UPDATED_KEY] : [];
+}
+
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();

@@ -16,7 +16,7 @@ const MARK_BYTES = 16 * 1024 * 1024;
 /** Added to the number of a log's first run; all others are lower. */
 const PAST = 2 ** 48;
 const JOINED = "gateway/joined";
-const PREFIX = "gateway/run/";
+export const RUN_PREFIX = "gateway/run/";
 const PREFIX_END = "gateway/run0";
 
 export interface SiteRun {
@@ -127,7 +127,7 @@ export class SiteRuns {
 
   load(state: StateReader): void {
     this.isJoined = state.get(JOINED) !== undefined;
-    for (const [, value] of state.range({ from: PREFIX, to: PREFIX_END }))
+    for (const [, value] of state.range({ from: RUN_PREFIX, to: PREFIX_END }))
       this.#add(JSON.parse(new TextDecoder().decode(value)) as SiteRun);
     this.#changed.clear();
     this.#own.sort((a, b) => (a.marks[0]?.[1] ?? 0) - (b.marks[0]?.[1] ?? 0));
@@ -136,7 +136,7 @@ export class SiteRuns {
   save(transaction: StateTransaction): void {
     if (this.isJoined && transaction.get(JOINED) === undefined) transaction.put(JOINED, new Uint8Array([1]));
     for (const run of this.#changed)
-      transaction.put(PREFIX + run.run, new TextEncoder().encode(JSON.stringify(run)));
+      transaction.put(RUN_PREFIX + run.run, new TextEncoder().encode(JSON.stringify(run)));
     this.#changed.clear();
   }
 

@@ -17,6 +17,17 @@ export interface AuditCheck {
 
 const PROBLEMS_MAX = 50;
 
+/**
+ * Returns the problems that show that entries are gone or changed. A line that a power cut has torn is no
+ * entry, and an administrator may take the oldest files away.
+ */
+export function lossesAmong(problems: readonly string[]): string[] {
+  const hasUnreadable = problems.some((problem) => problem.includes("cannot be read"));
+  return problems.filter((problem) =>
+    problem.endsWith("at the beginning") ? hasUnreadable : /are missing|was changed$/.test(problem),
+  );
+}
+
 export function checkAudit(folder: string): AuditCheck {
   const last = new Map<AuditWriter, { readonly n: number; readonly digest: string }>();
   const first = new Map<AuditWriter, number>();

@@ -12,14 +12,14 @@ import {
   readFileSync,
   statSync,
   truncateSync,
-  writeFileSync,
   writeSync,
 } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { changeText, giveToFolder, readText, unreadable } from "../access-store.ts";
+import { changeText, readText, unreadable } from "../access-store.ts";
 import { removeWhenFreeSync, renameWhenFreeSync } from "../machine/busy-files.ts";
+import { giveToFolder, replaceWithoutSync } from "../machine/durable-files.ts";
 import type { Clock, Logger } from "../seams.ts";
 import {
   type AuditWriter,
@@ -315,9 +315,7 @@ function newer(noted: Head | undefined, found: Head | undefined): Head {
 }
 
 function noteHead(folder: string, writer: AuditWriter, head: Head): void {
-  const path = headPath(folder, writer);
-  writeFileSync(`${path}.partial`, JSON.stringify(head), { mode: OWNER_ONLY });
-  renameWhenFreeSync(`${path}.partial`, path);
+  replaceWithoutSync(headPath(folder, writer), JSON.stringify(head));
 }
 
 /** Behind those that are there, also while the clock of a box without a battery says 1970. */

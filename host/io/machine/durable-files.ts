@@ -1,7 +1,13 @@
 /** Makes files outside the log survive a power cut. A new name is durable only after its folder is synced. */
+import { chownSync, statSync, writeFileSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { renameWhenFree } from "./busy-files.ts";
+import { basename, dirname, join } from "node:path";
+import { nodeDisk } from "../disk.ts";
+import { replaceFile } from "../replace-file.ts";
+import type { Disk } from "../seams.ts";
+import { renameWhenFree, renameWhenFreeSync } from "./busy-files.ts";
+
+const OWNER_ONLY = 0o600;
 
 /** Backups and keys may be on a share that cannot sync folders, or in a folder that the user cannot open. */
 const CANNOT_SYNC = ["EINVAL", "ENOTSUP", "EISDIR", "EACCES", "EPERM"];
@@ -28,4 +34,38 @@ export async function syncTree(folder: string): Promise<void> {
 export async function renameDurably(from: string, to: string): Promise<void> {
   await renameWhenFree(from, to);
   await syncPath(dirname(to));
+}
+
+/** Replaces a file durably with one that only the owner of its folder can read. */
+export function replacePrivateFile(path: string, bytes: Uint8Array): Promise<void> {
+  const folder = dirname(path);
+  const disk = nodeDisk(folder);
+  const openPrivately: Disk["open"] = async (name) => {
+    writePrivateFile(join(folder, name), "");
+    return disk.open(name);
+  };
+  return replaceFile(
+    { ...disk, open: openPrivately, syncFolder: () => syncPath(folder) },
+    basename(path),
+    bytes,
+  );
+}
+
+/** Replaces a file that is rewritten often and may be lost in a power cut. Readers never see a part of it. */
+export function replaceWithoutSync(path: string, contents: string | Uint8Array): void {
+  writePrivateFile(`${path}.partial`, contents);
+  renameWhenFreeSync(`${path}.partial`, path);
+}
+
+function writePrivateFile(path: string, contents: string | Uint8Array): void {
+  writeFileSync(path, contents, { mode: OWNER_ONLY });
+  giveToFolder(path);
+}
+
+/** An administrator's sudo must leave no file that the gateway's own account cannot read. */
+export function giveToFolder(path: string): void {
+  if (process.getuid?.() !== 0) return;
+  const { uid, gid } = statSync(dirname(path));
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found !== undefined && found.uid !== uid) chownSync(path, uid, gid);
 }

@@ -3,11 +3,11 @@
  * time, so without the copy a restore would bring back what has been revoked since.
  */
 import { copyFileSync, existsSync } from "node:fs";
-import { open, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseAccess } from "../../gateway/access/access-file.ts";
 import { readText } from "../../io/access-store.ts";
-import { renameDurably } from "../../io/machine/durable-files.ts";
+import { replacePrivateFile } from "../../io/machine/durable-files.ts";
 import { accessPath } from "../setup/access.ts";
 
 /** The names that the schedule gives its backups. */
@@ -17,7 +17,7 @@ const COPY = "tardigrade-access.json";
 /** Writes the copy whole or not at all. Does nothing for a gateway that has never had credentials. */
 export async function copyCredentials(data: string, backupFolder: string): Promise<void> {
   if (!existsSync(accessPath(data))) return;
-  await replace(join(backupFolder, COPY), await readFile(accessPath(data), "utf8"));
+  await replacePrivateFile(join(backupFolder, COPY), await readFile(accessPath(data)));
 }
 
 /**
@@ -31,15 +31,6 @@ export async function takeNewerCredentials(data: string, backup: string): Promis
   parseAccess(text, path);
   const own = accessPath(data);
   if (existsSync(own)) copyFileSync(own, `${own}.of-backup`);
-  await replace(own, text);
+  await replacePrivateFile(own, Buffer.from(text));
   return true;
-}
-
-async function replace(path: string, text: string): Promise<void> {
-  {
-    await using file = await open(`${path}.partial`, "w", 0o600);
-    await file.writeFile(text);
-    await file.sync();
-  }
-  await renameDurably(`${path}.partial`, path);
 }

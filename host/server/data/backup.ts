@@ -11,7 +11,7 @@ import { create, list } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { renameDurably } from "../../io/machine/durable-files.ts";
+import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
@@ -28,6 +28,8 @@ const isLock = (path: string): boolean => `/${path}`.endsWith("/lock") || path.e
 /** What file systems and operating systems keep at the top of a disk. Only root may read some of it. */
 const OF_FILE_SYSTEM =
   /^(?:lost\+found|\.zfs|\.snapshots?|\.Trash(?:es|-\d+)|\.fseventsd|\.Spotlight-V100|\.DS_Store|System Volume Information|\$RECYCLE\.BIN)$/;
+/** Spare copies are made again, and a repaired database has all that its damaged one had. */
+const OF_REPAIRS = /^(\..+\.spare|state\.(damaged-|repair)[^/]*)$/;
 const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
 
 export function isOfFileSystem(name: string): boolean {
@@ -37,7 +39,13 @@ export function isOfFileSystem(name: string): boolean {
 /** Whether a path inside a data folder stays out of backups and restored folders. */
 export function isLeftOut(path: string): boolean {
   // A node that came back with its old Raft log would vote as if it had forgotten nothing.
-  return path === MEMBER_FOLDER || path === DOWNLOAD_FOLDER || isLock(path) || isOfFileSystem(path);
+  return (
+    path === MEMBER_FOLDER ||
+    path === DOWNLOAD_FOLDER ||
+    isLock(path) ||
+    OF_REPAIRS.test(path) ||
+    isOfFileSystem(path)
+  );
 }
 
 export async function backupCommand(data: string, file: string, json: boolean): Promise<void> {
@@ -69,7 +77,7 @@ export async function backupCommand(data: string, file: string, json: boolean): 
       (await readdir(cwd)).filter((name) => !skips(name)).sort(),
     );
     ({ files } = await countEntries(partial));
-    await sync(partial);
+    await syncPath(partial);
     await renameDurably(partial, file);
   } finally {
     await lock?.release();
@@ -79,11 +87,6 @@ export async function backupCommand(data: string, file: string, json: boolean): 
   line?.done(`${files} files, ${size} bytes`);
   if (json) printJson({ file: resolve(file), files, bytes: size });
   else print(`Written to ${file}. Restore with \`tardi restore ${file} --data FOLDER\`.`);
-}
-
-async function sync(path: string): Promise<void> {
-  await using file = await open(path, "r+");
-  await file.sync();
 }
 
 /** Reads the whole archive, so that damage shows before anything depends on it. */

@@ -10,10 +10,11 @@ import { TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries } from "../../store/history/series.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { counted, type Progress } from "../../terminal/output.ts";
+import { DATABASE } from "./checked-lmdb.ts";
 import { EXPORT_THREADS_MAX } from "./export-limits.ts";
 import type * as tasks from "./export-tasks.ts";
 import { chooseSeries, pagesOf } from "./history-pages.ts";
-import { DATABASE, guardReading } from "./state-database.ts";
+import { guardReading } from "./state-database.ts";
 import { readUnsavedHistory } from "./unsaved-history.ts";
 import { withUnsaved } from "./with-unsaved.ts";
 

@@ -3,7 +3,6 @@
  * changes nothing unless it is told to, and deletes nothing then either.
  */
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
-import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { SavedRows } from "../../gateway/state/saved-rows.ts";
@@ -11,30 +10,21 @@ import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { createLogger } from "../../observe/logger.ts";
-import { BLOCKS_PREFIX } from "../../store/history/batches.ts";
 import { mergeAll } from "../../store/history/merge.ts";
-import { clockOf, salvageBlock, salvageChunk } from "../../store/history/salvage.ts";
-import { entriesOfPages } from "../../store/lmdb-pages.ts";
-import { examineLog } from "../../store/read-only-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { green, print, printJson, progress, red, table, yellow } from "../../terminal/output.ts";
-import { DATABASE, isStateWhole, openState } from "./state-database.ts";
+import { distrust } from "./checked-lmdb.ts";
+import { DamagedState, inBatches } from "./damaged-state.ts";
+import { checkFolder } from "./folder-check.ts";
+import type { Part } from "./part.ts";
+import { salvageHistory } from "./salvage.ts";
+import { openState } from "./state-database.ts";
+import { isReadable } from "./state-entries.ts";
 
 /** What a fresh start moves away; users, keys, the audit and the stamps' bound stay. */
 const DATA = ["log", "state", "forwarder"] as const;
-const HISTORY = "readings/";
-const CLOCK = "readings/clock/";
-/** History of both formats, and devices that the log says nothing of any more. */
-const SALVAGED = [HISTORY, BLOCKS_PREFIX, "history/", "gateway/device/"];
-const BATCH = 500;
-const READ_BYTES = 64 * 2 ** 20;
-
-interface Part {
-  readonly part: string;
-  readonly isWhole: boolean;
-  readonly found: string;
-  readonly remedy: string;
-}
+/** Besides the history, these are salvaged: that of version 0.1, and devices that have left the log. */
+const ALSO_SALVAGED = /^(history|gateway\/device)\//;
 
 export async function repairCommand(
   folder: string,
@@ -57,7 +47,8 @@ export async function repairCommand(
     if (options.fresh) await startAfresh(data);
     if (options.salvage) await salvage(data);
     if (options.merge) await merge(data);
-    const parts = [await logPart(data), await statePart(data), ...asidePart(data)];
+    const parts = [...(await checkFolder({ data, disk: nodeDisk(data), mode: "alone" })), ...asidePart(data)];
+    for (const { part, isWhole } of parts) if (!isWhole && part.endsWith("state")) distrust(join(data, part));
     if (options.json) printJson({ data, parts });
     else
       print(
@@ -75,34 +66,6 @@ export async function repairCommand(
   } finally {
     for (const lock of locks) await lock.release();
   }
-}
-
-/** Reads as a start does, and writes nothing. */
-async function logPart(data: string): Promise<Part> {
-  const { damage = [], records = 0, segments = [] } = (await examineLog(nodeDisk(data), "log")) ?? {};
-  const places = damage.map(({ segment, position, bytes }) => `${bytes} bytes of ${segment} at ${position}`);
-  const found = `${records} records in ${segments.length} segments`;
-  return {
-    part: "log",
-    isWhole: damage.length === 0,
-    found: damage.length === 0 ? found : `${found}; unreadable: ${places.join(", ")}`,
-    remedy:
-      damage.length === 0
-        ? ""
-        : "check the disk; the gateway runs with the rest of the log, and retention deletes the damaged segment in time",
-  };
-}
-
-async function statePart(data: string): Promise<Part> {
-  const isWhole = !existsSync(join(data, "state/data.mdb")) || (await isStateWhole(join(data, "state")));
-  return {
-    part: "state",
-    isWhole,
-    found: isWhole ? "readable from end to end" : "cannot be read from end to end",
-    remedy: isWhole
-      ? ""
-      : "start the gateway, which moves the damaged state aside and rebuilds it from the log",
-  };
 }
 
 function asidePart(data: string): Part[] {
@@ -163,46 +126,10 @@ async function salvage(data: string): Promise<void> {
 }
 
 async function salvageFrom(path: string, store: StateStore): Promise<number> {
-  const found = entriesOfPages(await readAll(join(path, DATABASE)), SALVAGED);
-  const offMs = new Map<number, number>();
-  for (const [key, value] of found)
-    if (key.startsWith(CLOCK))
-      offMs.set(
-        Number(key.slice(CLOCK.length)),
-        new DataView(value.buffer, value.byteOffset).getFloat64(0, true),
-      );
-  const entries = [...found].filter(([key]) => !key.startsWith(CLOCK));
-  // Roll-ups first: they are compared with what is there, which readings would change.
-  const isRollup = (key: string): boolean => /^readings\/([hm]\/|open\/.*\/[hm][^/]*$)/.test(key);
-  // Blocks last: a free page may still hold one that was merged into the chunks.
-  const rankOf = (key: string): number => Number(key.startsWith(BLOCKS_PREFIX)) - Number(isRollup(key));
-  entries.sort(([a], [b]) => rankOf(a) - rankOf(b));
-  let added = 0;
-  for (let from = 0; from < entries.length; from += BATCH)
-    await store.transaction((transaction) => {
-      for (const [key, chunk] of entries.slice(from, from + BATCH)) {
-        if (key.startsWith(BLOCKS_PREFIX)) added += salvageBlock(transaction, { key, block: chunk, offMs });
-        else if (key.startsWith(HISTORY)) {
-          const off = offMs.get(clockOf(chunk)) ?? 0;
-          added += salvageChunk(transaction, { key, chunk, offMs: off });
-        } else if (transaction.get(key) === undefined) transaction.put(key, chunk);
-      }
-    });
-  return added;
-}
-
-/** Reads a file of any size: readFile() refuses more than 2 GiB. */
-async function readAll(path: string): Promise<Uint8Array> {
-  const file = await open(path);
-  try {
-    const bytes = new Uint8Array((await file.stat()).size);
-    for (let at = 0; at < bytes.length; ) {
-      const { bytesRead } = await file.read(bytes, at, Math.min(READ_BYTES, bytes.length - at), at);
-      if (bytesRead === 0) break;
-      at += bytesRead;
-    }
-    return bytes;
-  } finally {
-    await file.close();
-  }
+  using old = new DamagedState(path);
+  const found = old.pages.anywhere(({ key, read }) => isReadable(key, read()));
+  await inBatches(store, found, (transaction, { key, read }) => {
+    if (ALSO_SALVAGED.test(key) && transaction.get(key) === undefined) transaction.put(key, read());
+  });
+  return await salvageHistory(store, found);
 }

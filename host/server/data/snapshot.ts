@@ -10,7 +10,8 @@ import { existsSync, readSync } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { copyLmdb } from "../../store/lmdb-state.ts";
-import { DATABASE, guardReading } from "./state-database.ts";
+import { DATABASE } from "./checked-lmdb.ts";
+import { guardReading } from "./state-database.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const LAST = ["log", "stamps"];

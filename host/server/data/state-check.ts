@@ -1,38 +1,27 @@
 /**
- * A process that reads a state database from end to end, and ends with 0 when all of it is there, with
- * NOT_READ when something beside the file keeps it shut. LMDB trusts its file: damage can end the process
- * that reads it, which is why the gateway lets another one go first.
+ * A process that checks a state database, because damage can crash whoever reads it. It exits with 0 if the
+ * database is intact, and with NOT_READ if something other than its contents prevents the check.
  */
-
+import { setTimeout as sleep } from "node:timers/promises";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { readBatches } from "../../store/history/batches.ts";
-import { openLmdbState } from "../../store/lmdb-state.ts";
+import { isSystemError } from "../../io/machine/system-errors.ts";
+import { type CheckMode, checkLmdb } from "./lmdb-check.ts";
+import { isReadable } from "./state-entries.ts";
 
-const PAGE_KEYS = 1000;
-/** state-database.ts knows it too: who imports this file runs it. */
+/** checked-lmdb.ts has this number too, because importing this file would run it. */
 const NOT_READ = 2;
+/** Beside a gateway, this limits the check to 10 MB a second. */
+const PAUSE_MS = 100;
 
-async function check(path: string): Promise<void> {
-  const store = await openLmdbState({ path });
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  for (let from = "\u0001", more = true; more; ) {
-    let count = 0;
-    for (const [key, value] of store.range({ from, to: "\u{10ffff}", limit: PAGE_KEYS })) {
-      // The gateway's own words about itself and its devices; history is decoded when it is asked for.
-      if (/^gateway\/(applied$|alerts$|device(-update)?\/)/.test(key)) JSON.parse(decoder.decode(value));
-      from = `${key}\0`;
-      count += 1;
-    }
-    more = count === PAGE_KEYS;
-  }
-  readBatches(store);
-  await store.close();
-}
-
-check(process.argv[2] ?? "").then(
-  () => process.exit(0),
+const [path = "", mode] = process.argv.slice(2) as [string, CheckMode];
+process.once("disconnect", () => process.exit(NOT_READ));
+checkLmdb({ path, mode, isReadable, pause: () => sleep(mode === "beside" ? PAUSE_MS : 0) }).then(
+  (isIntact) => process.exit(isIntact ? 0 : 1),
   (error: unknown) => {
     console.error(String(error));
-    process.exit(isTardigradeError(error) && error.code !== "STATE_CORRUPT" ? NOT_READ : 1);
+    const isPrevented = isTardigradeError(error)
+      ? error.code !== "STATE_CORRUPT"
+      : isSystemError(error, "full");
+    process.exit(isPrevented ? NOT_READ : 1);
   },
 );

@@ -4,6 +4,7 @@
  */
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
+import { codeOf } from "../../gateway/ports.ts";
 import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { note, progress } from "../../terminal/output.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
@@ -56,7 +57,11 @@ async function serve(
   settings.guard(() => becomeAnew(options));
   let running: GatewayProcess;
   try {
-    running = await runGateway(config, options);
+    running = await runGateway(config, options).catch((error: unknown) => {
+      // The second start checks the state database, and repairs it.
+      if (codeOf(error) !== "STATE_CORRUPT") throw error;
+      return runGateway(config, options);
+    });
   } catch (error) {
     if (await settings.failed(error)) return "again";
     endWithin(0, 1);
@@ -77,6 +82,7 @@ async function serve(
   const followed = settings.follow(running);
   const how = await Promise.race([
     running.failed,
+    running.damaged,
     signalled,
     hangups.terminalClosed,
     changed.promise,
@@ -86,11 +92,13 @@ async function serve(
   changed.stop();
   followed.stop();
   hangups.reload = () => undefined;
-  if (how === "changed" || how === "settings") {
-    note(
-      "The gateway is restarting " +
-        `${how === "settings" ? "with new settings" : wasAlone ? "as the first node of its site" : "alone"}.`,
-    );
+  if (how === "changed" || how === "settings" || how === "damaged") {
+    const reasons = {
+      settings: "with new settings",
+      damaged: "to repair its state database",
+      changed: wasAlone ? "as the first node of its site" : "alone",
+    };
+    note(`The gateway is restarting ${reasons[how]}.`);
     await closeOrLeave(running, options);
     return "again";
   }

@@ -11,6 +11,7 @@ import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { note } from "../../terminal/output.ts";
+import { mendSmallFiles } from "../data/small-files.ts";
 import type { BoxOptions } from "../site/inviting.ts";
 import { takeUp } from "../site/joining.ts";
 import { readMembership } from "../site/membership-file.ts";
@@ -24,6 +25,7 @@ export async function witnessCommand(
 ): Promise<number> {
   if (line !== undefined) await takeUp(line, options, true);
   const { config } = configOf(options.config, options.data);
+  await mendSmallFiles(config.data);
   const membership = readMembership(config.data);
   if (membership?.isWitness !== true)
     throw new TardigradeError(

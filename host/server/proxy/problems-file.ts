@@ -8,8 +8,9 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { every } from "../../gateway/every.ts";
 import type { ProxyProblem } from "../../gateway/features/alerts/settings.ts";
-import { giveToFolder, readText } from "../../io/access-store.ts";
+import { readText } from "../../io/access-store.ts";
 import { removeWhenFreeSync, renameWhenFreeSync } from "../../io/machine/busy-files.ts";
+import { giveToFolder } from "../../io/machine/durable-files.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 
 const NAME = /^proxy-[0-9a-f-]{36}\.json$/;

@@ -26,6 +26,7 @@ import type { Gateway } from "../../gateway/options.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { note } from "../../terminal/output.ts";
+import { mendSmallFiles } from "../data/small-files.ts";
 import { changesBetween } from "./edit.ts";
 import { isLive } from "./live.ts";
 import { unwell, wellNow } from "./reachability.ts";
@@ -102,6 +103,7 @@ export class SettingsKeeper {
     this.#isBack = false;
     this.#begunMs = performance.now();
     this.#file = file;
+    await mendSmallFiles(file.data);
     const all = await this.#mark(file);
     const overrides = effective(this.#trial ?? inForce(all));
     try {

@@ -3,12 +3,11 @@
  * made from it (gateway/ingest/adapter-boots.ts). The node claims the slot in the replicated store and notes
  * it in its data folder, because it must know its slot when it starts without a majority.
  */
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../cluster/coordination/followed.ts";
 import { SLOTS } from "../../gateway/ingest/adapter-boots.ts";
-import { readText } from "../../io/access-store.ts";
+import { changeText, readText } from "../../io/access-store.ts";
 import type { Clock, Dispose, Random } from "../../io/seams.ts";
 
 const PREFIX = "slots/";
@@ -61,7 +60,8 @@ export function claimSlot({ coordination, clock, random, gateway, data, names }:
     )
       throw new Error("Another node has just claimed the same node number, so this node tries another.");
     slot = wanted;
-    if (noted !== `${slot} ${holder}`) writeFileSync(path, `${slot} ${holder}`, { flush: true });
+    if (noted !== `${slot} ${holder}`)
+      await changeText(path, async () => ({ text: `${slot} ${holder}`, result: undefined }));
   });
   return { get: () => slot, close };
 }

@@ -26,8 +26,8 @@ import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { readLogFrom } from "../../store/read-only-log.ts";
 import { note } from "../../terminal/output.ts";
+import { DATABASE } from "../data/checked-lmdb.ts";
 import { hasMark } from "../data/folder-marks.ts";
-import { DATABASE } from "../data/state-database.ts";
 import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";
 import { isMember } from "./membership-file.ts";
 

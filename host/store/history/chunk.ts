@@ -64,8 +64,8 @@ export function headerOf(chunk: Uint8Array): ChunkHeader {
   };
 }
 
-/** A damaged chunk has no entries; the state store has no checksums of its own. */
-function isWhole(chunk: Uint8Array): boolean {
+/** A damaged chunk has no entries. The scan of the data folder finds it, and has it repaired. */
+export function isChunkIntact(chunk: Uint8Array): boolean {
   return chunk.length >= HEADER_BYTES && viewOf(chunk).getUint16(CRC_AT, true) === checksumOf(chunk);
 }
 
@@ -77,7 +77,7 @@ export function rawEntries(chunk: Uint8Array): RawEntry[] {
   const { count, first } = headerOf(chunk);
   const reader = new ValueReader(chunk, HEADER_BYTES);
   const entries: RawEntry[] = [];
-  if (!isWhole(chunk)) return entries;
+  if (!isChunkIntact(chunk)) return entries;
   let at = first;
   for (let number = 0; number < count; number += 1) {
     at += reader.varint();
@@ -90,7 +90,7 @@ export function rollupEntries(chunk: Uint8Array): Rollup[] {
   const { count, first } = headerOf(chunk);
   const reader = new ValueReader(chunk, HEADER_BYTES);
   const entries: Rollup[] = [];
-  if (!isWhole(chunk)) return entries;
+  if (!isChunkIntact(chunk)) return entries;
   let at = first;
   for (let number = 0; number < count; number += 1) {
     at += reader.varint();
@@ -115,7 +115,7 @@ export class ChunkBuilder {
   constructor(clock: number, chunk?: Uint8Array) {
     this.#bytes = new Uint8Array(CHUNK_BYTES_MAX + ENTRY_BYTES_MAX);
     this.#view = viewOf(this.#bytes);
-    const held = chunk !== undefined && isWhole(chunk) ? chunk : undefined;
+    const held = chunk !== undefined && isChunkIntact(chunk) ? chunk : undefined;
     const { count, first, last } = held === undefined ? { count: 0, first: 0, last: -1 } : headerOf(held);
     this.clock = clock;
     this.#count = count;

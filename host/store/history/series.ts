@@ -31,9 +31,12 @@ export function allSeries(reader: StateReader): Series[] {
   });
 }
 
-function* entriesUnder(reader: StateReader, prefix: string): Generator<readonly [string, Uint8Array]> {
-  for (let from = prefix; ; ) {
-    const entries = [...reader.range({ from, to: endOf(prefix), limit: PAGE_KEYS })];
+/** Reads the entries a page at a time. An empty prefix stands for all. */
+export function* entriesUnder(reader: StateReader, prefix: string): Generator<readonly [string, Uint8Array]> {
+  for (let from = prefix || "\u0001"; ; ) {
+    const entries = [
+      ...reader.range({ from, to: prefix === "" ? "\u{10ffff}" : endOf(prefix), limit: PAGE_KEYS }),
+    ];
     yield* entries;
     if (entries.length < PAGE_KEYS) return;
     from = `${entries.at(-1)?.[0]}\0`;

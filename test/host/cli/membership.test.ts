@@ -4,140 +4,29 @@
  * are removed, restored and added again. Each test continues with the site that the one before has left.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import {
-  appendFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { type ChildProcess } from "node:child_process";
+import { appendFileSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connectAsync } from "mqtt";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { untilAllVote } from "../../../host/demo/joined-boxes.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
-import { readAccess } from "../../../host/server/setup/access.ts";
-import { ended, MAIN, type Ran, run } from "../../support/processes.ts";
+import { ended } from "../../support/processes.ts";
+import { SiteNode } from "../../support/site/site-node.ts";
 import { until } from "../../support/until.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 const root = mkdtempSync(join(tmpdir(), "tardi-members-"));
-const TOKEN = "t".repeat(40);
 const PATIENCE = { limitMs: 120_000 };
-const PLAIN = `plain: { rules: [{ family: meter, topic: "meter/{device}", fields: [{ path: "*", metric: "{1}" }] }] }`;
 const ALERTS = `alerts:
   receivers: [{ name: hook, type: webhook, url: "http://127.0.0.1:9/", tokenEnv: HOOK_TOKEN }]
   rules: [{ name: hot, metric: n, above: 1000000 }]`;
 
-class SiteNode {
-  readonly name: string;
-  readonly folder: string;
-  readonly data: string;
-  readonly ports: readonly number[];
-  child: ChildProcess | undefined;
-  said = "";
-
-  constructor(name: string, ports: readonly number[]) {
-    this.name = name;
-    this.ports = ports;
-    this.folder = join(root, name);
-    this.data = join(this.folder, "data");
-    mkdirSync(this.folder);
-  }
-
-  get file(): string {
-    return join(this.folder, "tardigrade.yaml");
-  }
-
-  configure(): void {
-    const [mqtt, http] = this.ports;
-    const login = "username: fleet, password: fleet-password-123";
-    const lines = [`mqtt: { port: ${mqtt}, ${login} }`, `http: { port: ${http}, token: ${TOKEN} }`];
-    writeFileSync(this.file, `${["site: farm", ...lines, PLAIN].join("\n")}\n`);
-  }
-
-  tardi(...args: string[]): Promise<Ran> {
-    return run("env", ["HOOK_TOKEN=secret", process.execPath, MAIN, ...args], { cwd: this.folder });
-  }
-
-  cluster(...args: string[]): Promise<Ran> {
-    return this.tardi(
-      "cluster",
-      ...args,
-      "--name",
-      this.name,
-      "--host",
-      "127.0.0.1",
-      "--port",
-      `${this.ports[2]}`,
-    );
-  }
-
-  async start(): Promise<void> {
-    const env = { ...process.env, HOOK_TOKEN: "secret" };
-    const child = spawn(process.execPath, [MAIN, "gateway", "run", "--announce"], { cwd: this.folder, env });
-    this.child = child;
-    this.said = "";
-    child.stderr.on("data", (chunk: Buffer) => {
-      this.said += chunk.toString();
-    });
-    await Promise.race([once(child.stdout, "data"), ended(child)]);
-  }
-
-  async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
-    this.child?.kill(signal);
-    if (this.child !== undefined) await ended(this.child);
-  }
-
-  /** Publishes rising numbers until `goesOn` says no or the node hangs up. Returns the acknowledged ones. */
-  async publish(device: string, goesOn: (count: number) => boolean): Promise<number[]> {
-    const login = { username: "fleet", password: "fleet-password-123", reconnectPeriod: 0 };
-    const client = await connectAsync(`mqtt://127.0.0.1:${this.ports[0]}`, login);
-    const closed = new Promise<false>((resolve) =>
-      client.on("error", () => undefined).on("close", () => resolve(false)),
-    );
-    const acknowledged: number[] = [];
-    for (let n = 1; goesOn(acknowledged.length); n += 1) {
-      const sent = client.publishAsync(`meter/${device}`, JSON.stringify({ n }), { qos: 1 });
-      if (
-        !(await Promise.race([
-          closed,
-          sent.then(
-            () => true,
-            () => false,
-          ),
-        ]))
-      )
-        break;
-      acknowledged.push(n);
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-    client.end(true);
-    return acknowledged;
-  }
-
-  async stored(device: string): Promise<number[]> {
-    const url = `http://127.0.0.1:${this.ports[1]}/api/devices/meter-${device}/telemetry?metric=n&resolution=raw&limit=1000`;
-    const response = await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` } });
-    const { points = [] } = (await response.json()) as { points?: { value: number }[] };
-    return points.map(({ value }) => value);
-  }
-
-  get tokens(): string[] {
-    return readAccess(this.data)?.tokens.map(({ name }) => name) ?? [];
-  }
-}
-
 const ports = await freePorts(9);
 const nodes = ["attic", "barn", "cellar"].map(
-  (name, at) => new SiteNode(name, ports.slice(3 * at, 3 * at + 3)),
+  (name, at) => new SiteNode(root, name, ports.slice(3 * at, 3 * at + 3)),
 );
 const [attic, barn, cellar] = nodes as [SiteNode, SiteNode, SiteNode];
 

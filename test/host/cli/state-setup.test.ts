@@ -55,11 +55,14 @@ test.each([
     "a device's row",
     (bytes: Buffer) => bytes.fill(0x7b, bytes.indexOf('{"id":"d1500"}'), bytes.indexOf('{"id":"d1500"}') + 8),
   ],
-])("with damage to %s it is set aside whole, and told", async (_, damage) => {
+])("with damage to %s it is set aside whole, and nothing damaged stays in use", async (_, damage) => {
   const damaged = damage(await filled());
   writeFileSync(database(), damaged);
   const { store, setAside, close } = await open();
-  expect([...store.range({ from: "a", to: "z" })]).toEqual([]);
+  const kept = [...store.range({ from: "a", to: "z" })];
+  expect(kept.filter(([key, value]) => `${Buffer.from(value)}` !== `{"id":"${key.split("/")[2]}"}`)).toEqual(
+    [],
+  );
   expect(readFileSync(join(setAside as string, "data.mdb")).equals(damaged)).toBe(true);
   expect(readdirSync(data).length).toBe(2);
   await close();

@@ -20,6 +20,7 @@ const DEFAULTS: Config = {
     syncPauseMs: 0,
     syncDelayMs: 750,
     stateSeconds: 300,
+    scanSeconds: 86_400,
     history: { rawDays: 7, minuteDays: 90, hourDays: 1825 },
   },
   serial: [],

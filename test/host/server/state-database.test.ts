@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { DATABASE, guardReading, openState } from "../../../host/server/data/state-database.ts";
+import { DATABASE } from "../../../host/server/data/checked-lmdb.ts";
+import { guardReading, openState } from "../../../host/server/data/state-database.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
 const data = scratchFolder();

@@ -107,7 +107,9 @@ function withSharedEndings(program: readonly Item[], keyOf: KeyOf): Item[] {
   });
 }
 
-/** A repeated sequence becomes a subroutine. If it ends with a call, the subroutine jumps to that function. */
+/**
+ * A repeated sequence becomes a subroutine. If it ends with a call, the subroutine jumps to that function.
+ */
 function extractSubroutines(
   program: readonly Item[],
   keyOf: KeyOf,

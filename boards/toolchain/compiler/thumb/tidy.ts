@@ -31,8 +31,8 @@ export function withoutRepeatedMoves(program: readonly Item[]): Item[] {
 }
 
 /**
- * Sends a branch to a jump on to that jump's target, and drops the labels and jumps that nothing reaches then.
- * `bounds` has the labels at which functions begin and end.
+ * Sends a branch to a jump on to that jump's target, and drops the labels and jumps that nothing reaches
+ * then. `bounds` has the labels at which functions begin and end.
  */
 export function withFewerBranches(program: readonly Item[], bounds: ReadonlySet<Item | undefined>): Item[] {
   const onward = new Map<Label, Label>();

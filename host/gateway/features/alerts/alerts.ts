@@ -60,11 +60,13 @@ export function alerts(
     const { monitor, appender, events, projection, ownership, logger } = host;
     const { site, proxyProblems } = options;
     const file = new FileRecords(host.disk);
-    await file.load().catch((error: unknown) => {
+    const damage = await file.load().catch((error: Error) => {
       if (codeOf(error) !== "STATE_CORRUPT") throw error;
       reportError(monitor, "alerts", error);
+      return error.message;
     });
     monitor.restore(projection.alerts);
+    if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
     const logged = new Set(projection.alerts.map(keyOf));
     const alertLog = new AlertLog(appender, monitor);
     const topic = alertTopic(host, () => alerting.alerts());

@@ -2,9 +2,13 @@
  * alerts.json of the data folder. A change counts at once and is written behind: the alert that the disk is
  * full cannot wait for the disk.
  */
+
+import { crc32 } from "../../../../protocols/crc.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { replaceFile } from "../../../io/replace-file.ts";
 import type { Disk } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
+import { encodeJson } from "../../state/checkpoint.ts";
 import { type Records, type Table, TableMaps, type Tables } from "./records.ts";
 
 const FILE = "alerts.json";
@@ -31,8 +35,10 @@ export class FileRecords implements Records {
     if (file === undefined) return;
     const bytes = await file.read(0, file.sizeBytes()).finally(() => file.close());
     try {
-      const { format, tables } = JSON.parse(new TextDecoder().decode(bytes));
+      const { format, tables, crc } = JSON.parse(new TextDecoder().decode(bytes));
       if (format !== FORMAT) throw new Error(`Its format is ${format}.`);
+      // Version 0.3.0 wrote no checksum.
+      if (crc !== undefined && crc !== crc32(encodeJson(tables))) throw new Error("Its checksum is wrong.");
       for (const [table, entries] of tables) this.#tables.set(table, new Map(entries));
     } catch (cause) {
       this.#tables.clear();
@@ -72,18 +78,10 @@ export class FileRecords implements Records {
 
   async #save(): Promise<void> {
     const tables = [...this.#tables].map(([table, entries]) => [table, [...entries]]);
-    const bytes = new TextEncoder().encode(JSON.stringify({ format: FORMAT, tables }));
-    const file = await this.#disk.open(`${FILE}.new`, { create: true });
-    try {
-      // What an interrupted attempt left may be longer: JSON takes spaces at its end.
-      const padded = new Uint8Array(Math.max(bytes.length, file.sizeBytes())).fill(0x20);
-      padded.set(bytes);
-      file.write(0, padded);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await this.#disk.rename(`${FILE}.new`, FILE);
-    await this.#disk.syncFolder(".");
+    await replaceFile(
+      this.#disk,
+      FILE,
+      encodeJson({ format: FORMAT, tables, crc: crc32(encodeJson(tables)) }),
+    );
   }
 }

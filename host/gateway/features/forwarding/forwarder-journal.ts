@@ -10,6 +10,7 @@
  * Packets that the receiver refused stay here too, set aside, until it takes them or there are too many.
  */
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk, DiskFile, Dispose, OutgoingPacket, Random } from "../../../io/seams.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents, hasContent } from "./flow-book.ts";
 import {
@@ -254,17 +255,6 @@ async function recover({ disk, folder, onDamaged }: ForwarderJournalOptions): Pr
 }
 
 async function writeImage(disk: Disk, folder: string, image: Uint8Array): Promise<DiskFile> {
-  const next = `${folder}/journal.next`;
-  if ((await disk.list(folder)).includes("journal.next")) await disk.remove(next);
-  const file = await disk.open(next, { create: true });
-  try {
-    file.write(0, image);
-    await file.sync();
-    await disk.rename(next, `${folder}/journal`);
-    await disk.syncFolder(folder);
-    return file;
-  } catch (error) {
-    await file.close();
-    throw error;
-  }
+  await replaceFile(disk, `${folder}/journal`, image);
+  return disk.open(`${folder}/journal`);
 }

@@ -132,7 +132,7 @@ test("a damaged file is set aside, and alerts go on", async () => {
   await pass(2 * MINUTE);
   expect([world.gateway.errors()[0]?.code, open().map(({ id }) => id)]).toEqual([
     "STATE_CORRUPT",
-    ["silent pot"],
+    ["silent pot", "alerts-damaged"],
   ]);
 });
 

@@ -1,0 +1,212 @@
+/**
+ * Opens an LMDB database that may be damaged. Unless it is as a clean shutdown left it, another process
+ * checks all of it first. A damaged one is replaced by a repaired copy, and kept beside it.
+ */
+import { fork } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { open, rm, statfs } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { codeOf } from "../../gateway/ports.ts";
+import { codeFile } from "../../io/code-file.ts";
+import { isBusy, removeWhenFreeSync, retryWhileBusy } from "../../io/machine/busy-files.ts";
+import { renameDurably, syncTree } from "../../io/machine/durable-files.ts";
+import type { Logger } from "../../io/seams.ts";
+import { openLmdbState, ROOM_BYTES_MIN } from "../../store/lmdb-state.ts";
+import type { StateStore } from "../../store/state-store.ts";
+import type { CheckMode } from "./lmdb-check.ts";
+
+const MB = 2 ** 20;
+/** A check may take this long, and a second for each megabyte. A damaged database may lead it in circles. */
+const CHECK_MS = 30_000;
+export const DATABASE = "data.mdb";
+/** The reading process could not look (state-check.ts). */
+const NOT_READ = 2;
+/** On Windows, this is the exit code after Ctrl-C. */
+const STATUS_CONTROL_C_EXIT = 0xc000_013a;
+/** Somebody ended it, or the kernel where memory was short: that says nothing about the database. */
+const STOPPED: readonly unknown[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL", STATUS_CONTROL_C_EXIT];
+/** What the database was when it was closed. */
+const CLOSED = "closed.json";
+/** While this file exists, the next start checks the database. */
+const SUSPECT = "suspect";
+/** A failing disk must not fill up with damaged databases. */
+const DAMAGED_KEPT = 2;
+
+export interface CheckedLmdb {
+  readonly store: StateStore;
+  close(): Promise<void>;
+}
+
+/** `onDamaged` must replace the database, move it away, or reject. The caller holds the data folder. */
+export async function openCheckedLmdb(
+  path: string,
+  { logger, onDamaged }: { readonly logger: Logger; readonly onDamaged: () => Promise<void> },
+): Promise<CheckedLmdb> {
+  const data = dirname(path);
+  // LMDB maps its lock file: where the disk has no page for that, the process ends, and the database would
+  // seem damaged.
+  if ((await freeBytesOf(data)) < ROOM_BYTES_MIN)
+    throw new TardigradeError("DISK_FULL", `The disk of ${data} is full; free space, then start again.`, {
+      context: { component: "state", operation: "open", path },
+    });
+  // A power cut came between the two renames of a repair.
+  if (!existsSync(path) && existsSync(repairedPath(path))) await renameDurably(repairedPath(path), path);
+  removeReaderTable(path);
+  if (isAsClosed(path)) await requireAccess(path);
+  else if (!(await isStateWhole(path, "start"))) await onDamaged();
+  // If the database crashes this process, the next start checks it.
+  for (const name of [CLOSED, SUSPECT]) removeWhenFreeSync(join(path, name));
+  const store = await openStore(path).catch(async (error: unknown) => {
+    if (codeOf(error) !== "STATE_CORRUPT") throw error;
+    await onDamaged();
+    return openStore(path);
+  });
+  const close = async (): Promise<void> => {
+    await store.close();
+    try {
+      writeFileSync(join(path, CLOSED), JSON.stringify(figuresOf(path)));
+    } catch (error) {
+      logger.warn(
+        "the clean shutdown could not be recorded, so the next start checks the whole state first",
+        { error: String(error) },
+      );
+    }
+  };
+  return { store, close };
+}
+
+/** Makes the next start check the whole database. */
+export function distrust(path: string): void {
+  try {
+    writeFileSync(join(path, SUSPECT), "");
+  } catch {
+    // There is no database, or the disk cannot record a clean shutdown either.
+  }
+}
+
+/**
+ * Replaces a damaged database by one that `fill` writes, and returns where the damaged one is then. `fill`
+ * also gets a database for its own use. If it rejects, nothing has changed.
+ */
+export async function replaceLmdb(
+  path: string,
+  fill: (repaired: StateStore, scratch: StateStore) => Promise<void>,
+): Promise<string> {
+  const [draft, scratchPath] = [`${path}.repairing`, `${path}.repairing-scratch`];
+  const remove = (...folders: string[]): Promise<unknown> =>
+    Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true })));
+  const earlier = readdirSync(dirname(path)).filter((name) => name.startsWith(`${basename(path)}.damaged-`));
+  const oldest = earlier
+    .sort()
+    .slice(0, 1 - DAMAGED_KEPT)
+    .map((name) => join(dirname(path), name));
+  await remove(draft, scratchPath, repairedPath(path), ...oldest);
+  try {
+    const [repaired, scratch] = [await openStore(draft), await openStore(scratchPath)];
+    await fill(repaired, scratch).finally(() => Promise.all([repaired.close(), scratch.close()]));
+    await syncTree(draft);
+    await renameDurably(draft, repairedPath(path));
+  } finally {
+    await remove(draft, scratchPath);
+  }
+  const damaged = await moveAside(path, "damaged");
+  await renameDurably(repairedPath(path), path);
+  return damaged;
+}
+
+export async function moveAside(path: string, kind: "damaged" | "set-aside"): Promise<string> {
+  const to = `${path}.${kind}-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
+  await renameDurably(path, to);
+  return to;
+}
+
+const repairedPath = (path: string): string => `${path}.repaired`;
+
+function openStore(path: string): Promise<StateStore> {
+  return openLmdbState({ path, freeBytes: () => freeBytesOf(dirname(path)) });
+}
+
+/** The table lists readers of processes that are gone, and a damaged one would keep the database shut. */
+function removeReaderTable(path: string): void {
+  try {
+    removeWhenFreeSync(join(path, "lock.mdb"));
+  } catch (error) {
+    // Windows keeps the file while an export or a backup uses it, which also shows that it is intact.
+    if (!isBusy(error)) throw error;
+  }
+}
+
+/**
+ * When lmdb 3.5 fails to open a database, it locks a mutex that it has freed (env.cpp, closeEnv). Its Windows
+ * build then hangs, so a database that another program holds would seem damaged.
+ */
+async function requireAccess(path: string): Promise<void> {
+  try {
+    await (await retryWhileBusy(() => open(join(path, DATABASE), "r+"))).close();
+  } catch (cause) {
+    if (!isBusy(cause)) return;
+    const message = `The state database in ${path} cannot be opened. Close the program that uses it, or check its permissions.`;
+    throw new TardigradeError("DISK_IO", message, { cause });
+  }
+}
+
+async function freeBytesOf(folder: string): Promise<number> {
+  const { bavail, bfree, bsize } = await statfs(folder);
+  // The last few percent of many disks are root's.
+  return (process.getuid?.() === 0 ? bfree : bavail) * bsize;
+}
+
+/**
+ * These change when the file is written. Earlier versions lack the last, so an upgrade computes the
+ * checksums.
+ */
+function figuresOf(path: string): {
+  readonly bytes: number;
+  readonly changedMs: number;
+  readonly hasChecksums: true;
+} {
+  const { size, mtimeMs } = statSync(join(path, DATABASE));
+  return { bytes: size, changedMs: mtimeMs, hasChecksums: true };
+}
+
+function isAsClosed(path: string): boolean {
+  if (!existsSync(join(path, DATABASE))) return true;
+  try {
+    return (
+      !existsSync(join(path, SUSPECT)) &&
+      readFileSync(join(path, CLOSED), "utf8") === JSON.stringify(figuresOf(path))
+    );
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Another process reads it, since damage can end the one that does. Rejects when something beside the
+ * database keeps it shut.
+ */
+export async function isStateWhole(path: string, mode: CheckMode): Promise<boolean> {
+  // LMDB would take an empty file for a new database.
+  if (figuresOf(path).bytes === 0) return false;
+  await requireAccess(path);
+  const child = fork(fileURLToPath(codeFile("state-check", import.meta.url)), [path, mode], {
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+  });
+  const limitMs = CHECK_MS + (figuresOf(path).bytes / MB) * 1000;
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    child.kill("SIGKILL");
+  }, limitMs);
+  const end = await new Promise<number | NodeJS.Signals | null>((resolve) => {
+    child.once("error", () => resolve(0));
+    child.once("exit", (code, signal) => resolve(code ?? signal));
+  });
+  clearTimeout(timer);
+  // Opening it here throws the reason.
+  if (end === NOT_READ && mode !== "beside") await (await openLmdbState({ path })).close();
+  // Beside a busy gateway, a check that takes too long proves nothing.
+  return end === 0 || end === NOT_READ || (isLate ? mode === "beside" : STOPPED.includes(end));
+}

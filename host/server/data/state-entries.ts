@@ -1,0 +1,46 @@
+/** What the checks and the repair know about the entries of a gateway's state database. */
+import { BLOCKS_PREFIX, deviceOfBlock } from "../../store/history/batches.ts";
+import { isBlockIntact } from "../../store/history/block.ts";
+import { isChunkIntact } from "../../store/history/chunk.ts";
+import { placeOf, ROOT } from "../../store/history/streams.ts";
+
+export const CORRECTIONS = `${ROOT}clock/`;
+const JSON_KEYS = /^(gateway\/(applied$|alerts$|device(-update)?\/|run\/|clock)|recent\/index$)/;
+const decoder = new TextDecoder("utf-8", { fatal: true });
+
+export const isBlock = (key: string): boolean => key.startsWith(BLOCKS_PREFIX);
+export const isChunk = (key: string): boolean => key.startsWith(ROOT) && placeOf(key) !== undefined;
+export const isAggregate = (key: string): boolean => isChunk(key) && placeOf(key)?.stream.unitMs !== 1;
+/** These entries have checksums of their own. */
+export const isHistory = (key: string): boolean => isChunk(key) || isBlock(key);
+
+/** Judges an entry by its own format, which is all that a database without checksums allows. */
+export function isReadable(key: string, value: Uint8Array): boolean {
+  if (isBlock(key)) return isBlockIntact(value);
+  if (isChunk(key)) return isChunkIntact(value);
+  try {
+    if (JSON_KEYS.test(key)) JSON.parse(decoder.decode(value));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the device whose readings an entry of the history has. */
+export function deviceOf(key: string): string | undefined {
+  return isBlock(key) ? deviceOfBlock(key) : placeOf(key)?.series.split("/")[0];
+}
+
+/** Says what an entry holds, for a person. */
+export function describeEntry(key: string): string {
+  if (isBlock(key)) return `five minutes of the readings of ${deviceOfBlock(key)}`;
+  const place = isChunk(key) ? placeOf(key) : undefined;
+  if (place === undefined) return `the entry ${JSON.stringify(key.slice(0, 80))}`;
+  const { stream, span, series } = place;
+  const [first, last] = [0, stream.spanMs - 1].map((ms) =>
+    new Date(span * stream.spanMs + ms).toJSON()?.slice(0, 10),
+  );
+  return stream.unitMs === 1
+    ? `readings of ${series} on ${first}`
+    : `aggregates by ${stream.keptAs} of ${series} from ${first} to ${last}`;
+}

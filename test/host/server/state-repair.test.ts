@@ -1,0 +1,182 @@
+// @module-tag slow
+/**
+ * A simulated gateway fills a real state database. It is then damaged, and compared with what it held before.
+ */
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, beforeEach, expect, test } from "vitest";
+import { SavedRows } from "../../../host/gateway/state/saved-rows.ts";
+import { systemClock } from "../../../host/io/clock.ts";
+import { isStateWhole } from "../../../host/server/data/checked-lmdb.ts";
+import { openState } from "../../../host/server/data/state-database.ts";
+import { History } from "../../../host/store/history/history.ts";
+import { entriesUnder } from "../../../host/store/history/series.ts";
+import { openLmdb, openLmdbState } from "../../../host/store/lmdb-state.ts";
+import type { StateReader, StateStore } from "../../../host/store/state-store.ts";
+import { seededRandom } from "../../../host/world/random.ts";
+import { scratchFolder } from "../../support/command-line.ts";
+import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/damage.ts";
+import { GatewayWorld } from "../../support/gateway-world.ts";
+import { quietLogger } from "../../support/quiet.ts";
+import { byTier } from "../../support/tier.ts";
+
+const root = scratchFolder();
+const [intact, data] = [join(root, "intact"), join(root, "data")];
+const [state, database] = [join(data, "state"), join(data, "state/data.mdb")];
+const DEVICES = ["attic", "barn", "cellar"];
+const READINGS = 1500;
+const CHUNK = /readings\/open\/barn\/temperature\/r\w{6}/;
+
+function contentsOf(store: StateReader) {
+  const query = { metric: "temperature", fromMs: 0, toMs: 8e15, limit: 1e6 };
+  const of = (resolution: "raw" | "minute" | "hour") =>
+    DEVICES.map((device) =>
+      new History()
+        .newest(store, { ...query, device, resolution })
+        .points.map(({ timeMs, count, sum }) => `${timeMs} ${count} ${sum}`),
+    );
+  const rows = [...new SavedRows().load(store).values()].map(({ id, counts, values }) => [
+    id,
+    counts.readings,
+    values,
+  ]);
+  return { raw: of("raw"), minute: of("minute"), hour: of("hour"), rows };
+}
+let before: ReturnType<typeof contentsOf>;
+
+/** Commits the differences, so that the file has free pages with earlier entries, as in real use. */
+function mirror(from: StateReader, to: StateStore): Promise<void> {
+  return to.transaction((transaction) => {
+    for (const [key] of entriesUnder(to, "")) if (from.get(key) === undefined) transaction.delete(key);
+    for (const [key, value] of entriesUnder(from, ""))
+      if (Buffer.compare(value, to.get(key) ?? Buffer.of()) !== 0) transaction.put(key, value);
+  });
+}
+
+beforeAll(async () => {
+  const world = new GatewayWorld();
+  const store = await openLmdbState({ path: join(intact, "state") });
+  await world.open();
+  const devices = await Promise.all(DEVICES.map((id) => world.device(id)));
+  for (const device of devices) device.connect();
+  for (let count = 0; count < READINGS; count += 1) {
+    await world.clock.advance(5000);
+    for (const device of devices) device.telemetry([count]);
+    if (count % 100 === 0) await mirror(world.state, store);
+  }
+  await world.clock.advance(310_000);
+  await mirror(world.state, store);
+  before = contentsOf(store);
+  await store.close();
+  await world.settle(world.gateway.close());
+  mkdirSync(join(intact, "log"));
+  for (const name of (await world.disk.list("log")).filter((one) => one.endsWith(".segment"))) {
+    const file = await world.disk.open(`log/${name}`);
+    writeFileSync(join(intact, "log", name), await file.read(0, file.sizeBytes()));
+  }
+  expect(before.raw.map(({ length }) => length)).toEqual([READINGS, READINGS, READINGS]);
+});
+
+function reset(): void {
+  rmSync(data, { recursive: true, force: true });
+  cpSync(intact, data, { recursive: true });
+}
+beforeEach(reset);
+
+function trimLog(): void {
+  for (const name of readdirSync(join(data, "log")).sort().slice(0, -2)) rmSync(join(data, "log", name));
+}
+
+async function start() {
+  const { store, report, close } = await openState(data, { clock: systemClock(), logger: quietLogger });
+  const contents = contentsOf(store);
+  await store.transaction((transaction) => transaction.put("written", new Uint8Array(9000)));
+  await close();
+  return { contents, report };
+}
+
+test.each([
+  ["a chunk of the history", CHUNK, 40],
+  ["a digit of a device's row", /"readings":1500/, -1],
+  ["the place in the log", /gateway\/applied\0?\d\d/, 0],
+])("a flipped bit in %s is repaired from the log, and older history stays", async (_, text, distance) => {
+  trimLog();
+  flipNear(database, text, distance);
+  expect(await isStateWhole(state, "beside")).toBe(false);
+  expect(await start()).toEqual({ contents: before, report: expect.stringContaining("has been repaired") });
+  expect(await isStateWhole(state, "alone")).toBe(true);
+});
+
+test("a flipped bit in a key does not move readings to another day", async () => {
+  flipNear(database, CHUNK, -1);
+  expect((await start()).contents).toEqual(before);
+});
+
+test("damage still shows after the gateway has overwritten the damaged entry", async () => {
+  const [key = ""] = CHUNK.exec(readFileSync(database, "latin1")) ?? [];
+  flipNear(database, CHUNK, 40);
+  const store = await openLmdbState({ path: state });
+  await store.transaction((transaction) => transaction.delete(key));
+  await store.close();
+  expect((await start()).contents).toEqual(before);
+});
+
+test("readings that the log no longer has are named, and cost nothing else", async () => {
+  trimLog();
+  const [oldest = ""] = (
+    readFileSync(database, "latin1").match(/readings\/r\/\w{6}\/barn\/temperature\/\w+/g) ?? []
+  ).sort((a, b) => a.length - b.length || a.localeCompare(b));
+  flipNear(database, new RegExp(oldest), 40);
+  const { contents, report } = await start();
+  expect(report).toMatch(/may be incomplete: readings of barn\/temperature on \d{4}-\d\d-\d\d\./);
+  const [attic, barn = [], cellar] = before.raw;
+  const lost = READINGS - (contents.raw[1]?.length ?? 0);
+  expect([lost > 0, lost < 200]).toEqual([true, true]);
+  expect(contents).toEqual({ ...before, raw: [attic, barn.slice(lost), cellar] });
+});
+
+test("a damaged list of free pages loses nothing, also without the log", async () => {
+  trimLog();
+  const bytes = readFileSync(database);
+  const meta = bytes.readBigUInt64LE(152) > bytes.readBigUInt64LE(4096 + 152) ? 0 : 4096;
+  damageAt(database, "a zeroed sector", Number(bytes.readBigUInt64LE(meta + 88)) * 4096 + 4095);
+  expect(await start()).toEqual({ contents: before, report: expect.stringContaining("Nothing is lost") });
+});
+
+test("what a version without checksums has written is no damage, and gets checksums", async () => {
+  const plain = await openLmdb({ path: state });
+  await plain.put(Buffer.from("gateway/older"), Buffer.from("12345"));
+  await plain.close();
+  expect(await start()).toEqual({ contents: before, report: undefined });
+  flipNear(database, /gateway\/older/, 2);
+  expect((await start()).report).toContain('the entry "gateway/older"');
+});
+
+test("a repair that a power cut has interrupted between its renames is finished", async () => {
+  renameSync(state, `${state}.repaired`);
+  expect((await start()).contents).toEqual(before);
+});
+
+test.each(DAMAGE_KINDS)(
+  "%s at any place loses nothing that the log has, and invents nothing",
+  { timeout: 900_000 },
+  async (kind) => {
+    for (let seed = 1; seed <= byTier({ short: 4, deep: 100 }); seed += 1) {
+      reset();
+      const hasWholeLog = seed % 2 === 0;
+      if (!hasWholeLog) trimLog();
+      const at = writtenPlace(database, seededRandom(seed).u32() / 2 ** 32);
+      // The headers of pages are a small part of the file, and matter most.
+      damageAt(database, kind, seed % 3 === 0 ? at - (at % 4096) + (at % 40) : at);
+      const { contents, report = "" } = await start();
+      const why = `seed ${seed}: ${report}`;
+      expect.soft(report, why).not.toContain("failed");
+      if (hasWholeLog || !report.includes("may be incomplete"))
+        expect.soft(JSON.stringify(contents) === JSON.stringify(before), why).toBe(true);
+      for (const [index, points] of contents.raw.entries()) {
+        const known = new Set(before.raw[index]);
+        expect.soft(points.filter((point) => !known.delete(point)).length, why).toBe(0);
+      }
+    }
+  },
+);
