@@ -77,6 +77,7 @@ export async function rulesSuite({
     rowOf("cpuUs", "CPU for each message", "µs", (us) => us * GOALS.cpuFactor),
     rowOf("restartS", "restart", "s", (seconds) => seconds + GOALS.moreStartS),
     rowOf("crashRestartS", "restart after kill -9", "s", (seconds) => seconds + GOALS.moreStartS),
+    rowOf("restartCpuS", "CPU for a restart", "s", (seconds) => seconds + GOALS.moreStartS),
     rowOf("memoryMb", "memory", "MB"),
   ];
 }

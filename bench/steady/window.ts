@@ -29,6 +29,8 @@ export interface Cost {
   /** From the start of the process until it serves, after a graceful stop and after `kill -9`. */
   readonly restartS?: number;
   readonly crashRestartS?: number;
+  /** The CPU time of the restart after a graceful stop, which other work on the machine disturbs less. */
+  readonly restartCpuS?: number;
 }
 
 export async function costOf(run: Run): Promise<Cost> {
@@ -76,13 +78,15 @@ export async function costOf(run: Run): Promise<Cost> {
   };
   if (run.open !== oneGateway) return cost;
   let running = side;
+  let restartCpuS = 0;
   const restart = async (how: "kill" | "stop"): Promise<number> => {
     await running.children[0]?.[how]();
     const startMs = performance.now();
     running = await oneGateway(run, stack);
     const seconds = (performance.now() - startMs) / 1000;
+    restartCpuS = running.children[0]?.usage().cpuS ?? 0;
     if (!(await hasAll(running))) throw new Error("The gateway has other readings after a restart.");
     return seconds;
   };
-  return { ...cost, crashRestartS: await restart("kill"), restartS: await restart("stop") };
+  return { ...cost, crashRestartS: await restart("kill"), restartS: await restart("stop"), restartCpuS };
 }

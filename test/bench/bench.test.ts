@@ -70,7 +70,7 @@ describe("suites, small", () => {
   );
 
   long("rules: both gateways store all messages", async () => {
-    expect(await rulesSuite(options)).toHaveLength(4);
+    expect(await rulesSuite(options)).toHaveLength(5);
   });
 
   long("site-failover: the other nodes take over", async () => {

@@ -42,6 +42,24 @@ test("a clock that falls back is reported at once, and does not hide a leak", as
   expect(await report(true, 0)).toEqual(["WATER_LEAK"]);
 });
 
+test("readings of a clock that has fallen back become the present again", async () => {
+  const fields = [
+    { path: "t", metric: "t" },
+    { path: "at", time: true as const },
+  ];
+  const rules = [{ family: "s", topic: "s/{device}", fields }];
+  const { say, world, metrics } = await openedPlain(() => [
+    new PlainSource([ruleDecoder({ rules, controls: [] })]),
+  ]);
+  const shown = [];
+  for (const [t, backHours] of [0, 2, 2, 2, 2].entries()) {
+    await say("s/chest", { t, at: world.clock.wallMs() - backHours * 3_600_000 });
+    await world.clock.advance(10_000);
+    shown.push(metrics("s-chest").t?.[0]);
+  }
+  expect(shown).toEqual([0, 0, 0, 3, 4]);
+});
+
 test("old messages that a device uploads do not replace its present state", async () => {
   const report = await leakSensor();
   for (const minutes of [120, 119, 118, 117]) expect(await report(true, minutes)).not.toContain("WATER_LEAK");

@@ -1,8 +1,10 @@
 /**
  * Tells a device whose clock has fallen back from one that uploads old messages. Both send live messages that
- * are older than their known states. Only with the wrong clock does the age stay the same while time passes.
+ * are older than their earlier ones. Only with the wrong clock does the age stay the same while time passes.
  */
+
 import type { ProxyHost } from "../proxy-port.ts";
+import { CLOCK_SLACK_MS } from "./message-time.ts";
 
 /** The age must stay the same over this many messages and this much time. */
 const EVIDENCE = { messages: 3, spanMs: 2500 };
@@ -26,7 +28,9 @@ export class ClockBehind {
       this.#run = { ageMs, firstMs: arrivedMs, messages: 0 };
     this.#run.messages += 1;
     const isPresent =
-      this.#run.messages >= EVIDENCE.messages && arrivedMs - this.#run.firstMs >= EVIDENCE.spanMs;
+      ageMs > CLOCK_SLACK_MS &&
+      this.#run.messages >= EVIDENCE.messages &&
+      arrivedMs - this.#run.firstMs >= EVIDENCE.spanMs;
     if (!isPresent && !changesState) this.end();
     else
       this.#monitor.raise(`clock-behind ${this.#device}`, {

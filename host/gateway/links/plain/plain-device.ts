@@ -51,6 +51,8 @@ export class PlainDevice implements ControlledDevice {
   readonly #host: ProxyHost;
   /** When each state was true. After a restart, the time of the newest reading stands in for that. */
   readonly #stateTimes = new Map<string, number>();
+  /** The newest time that a live message had. */
+  #newestMs: number;
   #clockBehind: ClockBehind | undefined;
   #version = "";
   #isReported = false;
@@ -81,6 +83,7 @@ export class PlainDevice implements ControlledDevice {
     this.values = new DeviceValues(known);
     this.downlinks = new Downlinks(decoder.publishPerDay);
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
+    this.#newestMs = newestMs;
     // A device that has a topic for each state does not repeat them all when the gateway restarts.
     for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
       const value = known?.reported?.[name];
@@ -232,22 +235,24 @@ export class PlainDevice implements ControlledDevice {
     return { ...decoded, events };
   }
 
-  /**
-   * Returns when the states of a live message were true. That is its arrival if its clock has fallen back.
-   */
-  timeOfLiveStates({ states }: Decoded, statedMs: number, arrivedMs: number): number {
-    if (states.length === 0 || (statedMs === arrivedMs && this.#clockBehind === undefined)) return statedMs;
-    const outdated = states
-      .map((state) => ({ name: this.values.state(state)?.name ?? "", value: state.value }))
-      .filter(({ name }) => statedMs < Math.min(this.#stateTimes.get(name) ?? 0, arrivedMs));
-    if (outdated.length === 0) {
+  /** Returns the time of a live message. That is its arrival if the device's clock has fallen back. */
+  timeOfLive({ states, time }: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+    if (time === undefined || stated.isTooOld) return stated;
+    const { timeMs = arrivedMs } = stated;
+    if (timeMs >= Math.min(this.#newestMs - ROUNDING_MS, arrivedMs)) {
       this.#clockBehind?.end();
       this.#clockBehind = undefined;
-      return statedMs;
+      this.#newestMs = timeMs;
+      return stated;
     }
+    const losesState = states.some((state) => {
+      const name = this.values.state(state)?.name ?? "";
+      return timeMs < (this.#stateTimes.get(name) ?? 0) && this.states[name] !== state.value;
+    });
     this.#clockBehind ??= new ClockBehind(this.id, this.#host.monitor);
-    const changesState = outdated.some(({ name, value }) => this.states[name] !== value);
-    return this.#clockBehind.isPresent(statedMs, arrivedMs, changesState) ? arrivedMs : statedMs;
+    if (!this.#clockBehind.isPresent(timeMs, arrivedMs, losesState)) return stated;
+    this.#newestMs = arrivedMs;
+    return { note: "The device's clock has fallen back, so the time of arrival counts." };
   }
 
   /** `timeMs` is when the message's states were true. An older message does not replace a newer one's. */

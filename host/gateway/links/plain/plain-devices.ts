@@ -152,7 +152,9 @@ export class PlainDevices {
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
     const freshness = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
     this.#present(device, decoded, { retain, isAlive: !retain && freshness === "fresh" });
-    const time = retain ? {} : timeOfMessage(device, decoded.time, { arrivedMs, isLate });
+    const stated = retain ? {} : timeOfMessage(device, decoded.time, { arrivedMs, isLate });
+    const isLive = !retain && !isLate && !isRedelivered && freshness === "fresh";
+    const time = isLive ? device.timeOfLive(decoded, stated, arrivedMs) : stated;
     const isStored = isStoredHere && freshness !== "repeated";
     const isAwaited = isStored && hold !== undefined;
     if (isAwaited) device.port.reserve();
@@ -162,10 +164,7 @@ export class PlainDevices {
       device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
       device.port.setTrace?.(undefined);
     }
-    const statedMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
-    const isLive = isAttended && !retain && !isLate && freshness === "fresh";
-    const statesMs =
-      isLive && statedMs !== undefined ? device.timeOfLiveStates(decoded, statedMs, arrivedMs) : statedMs;
+    const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
     if (isAttended && statesMs !== undefined) device.report(decoded, statesMs);
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });

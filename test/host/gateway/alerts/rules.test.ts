@@ -110,16 +110,19 @@ test("a late breach inside a maintenance window of its own time is listed, and n
 test.each([
   [-20, PAST],
   [-4, "firing air of chest is -4 °C, above -15 °C (warm)"],
-])("a receiver that was down during a breach hears of it as it is afterwards, at %i °C", async (celsius, line) => {
-  const { stay, phone } = await freezer();
-  phone.isDown = true;
-  await stay(30, -5);
-  await stay(1, -20);
-  phone.isDown = false;
-  await stay(2, -20);
-  await stay(5, celsius);
-  expect(phone.lines().filter((one) => one.includes("warm"))).toEqual([line]);
-});
+])(
+  "a receiver that was down during a breach hears of it as it is afterwards, at %i °C",
+  async (celsius, line) => {
+    const { stay, phone } = await freezer();
+    phone.isDown = true;
+    await stay(30, -5);
+    await stay(1, -20);
+    phone.isDown = false;
+    await stay(2, -20);
+    await stay(5, celsius);
+    expect(phone.lines().filter((one) => one.includes("warm"))).toEqual([line]);
+  },
+);
 
 test("a new rule counts the time of a breach that lasts, and does not report one that is over", async () => {
   const { stay, phone, settings, powerCut } = await freezer({ rules: [] });
@@ -167,4 +170,14 @@ test("a rule with staleSeconds stands through a restart until the next reading",
     "firing air of chest is older than 5 min (warm)",
     "resolved air of chest was missing for 8 min (warm)",
   ]);
+});
+
+test("an alert names a long gap in the readings of its breach", async () => {
+  const { stay, pass, phone } = await freezer();
+  await stay(5, -5);
+  await pass(39 * MINUTE);
+  await stay(6, -20);
+  expect(phone.lines().at(-1)).toContain(
+    "for 44 min, and reached -5 °C, with no reading for 40 min of that time",
+  );
 });

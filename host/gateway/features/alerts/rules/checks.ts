@@ -34,6 +34,8 @@ export interface Check {
 
 export const METRIC_CALM_MS = 300_000;
 export const STATE_CALM_MS = 60_000;
+/** An alert names a gap of this length in its readings, because nobody knows what happened in it. */
+const NAMED_GAP_MS = 1_800_000;
 
 /** Returns the name that a rule watches. A rule on a metric also applies to a state of that name. */
 export function watchedName(rule: Rule, subject: Subject): string | undefined {
@@ -90,7 +92,7 @@ function limitCheck(rule: Rule): RuleCheck {
 }
 
 function describeLimit(rule: Rule, breach: Breach, unit: string): Finding {
-  const { last, worst, endedMs } = breach;
+  const { last, worst, endedMs, heldMs = 0 } = breach;
   const limit = (endedMs === undefined ? breach.limit : worst?.limit) ?? "above";
   const [bound, now, peak] = [rule[limit], last.value, worst?.value].map((one) =>
     quantity(Number(one), unit),
@@ -103,7 +105,8 @@ function describeLimit(rule: Rule, breach: Breach, unit: string): Finding {
     endedMs === undefined
       ? `is ${now}, ${limit} ${bound}${peak === now ? "" : `, and has reached ${peak}`}`
       : `was ${limit} ${bound}${lasted(breach)}, and reached ${peak}`;
-  return { code: "THRESHOLD", summary };
+  const gap = heldMs >= NAMED_GAP_MS ? `, with no reading for ${duration(heldMs)} of that time` : "";
+  return { code: "THRESHOLD", summary: summary + gap };
 }
 
 function ageCheck(group: string, gapMs: number): RuleCheck {

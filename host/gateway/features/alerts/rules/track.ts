@@ -26,6 +26,8 @@ export interface Breach {
   readonly worst?: Violation & Sample;
   /** The limit that the newest bad sample was beyond. */
   readonly limit?: Limit | undefined;
+  /** The longest time for which one bad value was taken to hold. */
+  readonly heldMs?: number;
   /** The number of its events. */
   readonly count?: number;
 }

@@ -16,6 +16,7 @@ export class ConditionTrack implements Track {
   /** It is only pending until its `firedMs`. */
   #breach: Breach | undefined;
   #hasFired = false;
+  #lastMs: number | undefined;
   #goodSinceMs: number | undefined;
 
   constructor(signal: Signal, timing: Timing) {
@@ -31,16 +32,26 @@ export class ConditionTrack implements Track {
     const { timeMs } = last;
     const closed = this.#advance(timeMs);
     const [verdict, before] = [this.#signal.judge(last), this.#breach];
+    const wasBad = before !== undefined && before.endedMs === undefined;
+    const heldMs = Math.max(before?.heldMs ?? 0, wasBad ? timeMs - (this.#lastMs ?? timeMs) : 0);
+    this.#lastMs = timeMs;
     const isGood = verdict === "good";
     this.#goodSinceMs = isGood && this.#signal.isPrimed !== false ? (this.#goodSinceMs ?? timeMs) : undefined;
     if (typeof verdict === "object") {
       const { sinceMs = timeMs, firedMs = timeMs + this.#timing.forMs, worst } = before ?? {};
       const isWorst = worst === undefined || verdict.excess > worst.excess;
       const { limit } = verdict;
-      this.#breach = { sinceMs, firedMs, last, limit, worst: isWorst ? { ...verdict, ...last } : worst };
+      this.#breach = {
+        sinceMs,
+        firedMs,
+        last,
+        limit,
+        heldMs,
+        worst: isWorst ? { ...verdict, ...last } : worst,
+      };
       this.#hasFired ||= timeMs >= firedMs;
     } else if (before === undefined || !this.#hasFired) this.#breach = undefined;
-    else this.#breach = { ...before, last, endedMs: before.endedMs ?? (isGood ? timeMs : undefined) };
+    else this.#breach = { ...before, last, heldMs, endedMs: before.endedMs ?? (isGood ? timeMs : undefined) };
     return closed;
   }
 

@@ -2,9 +2,11 @@
  * The tracks of one series. They are only a cache of what the stored samples say: whenever that is in doubt,
  * they are replayed.
  */
+
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
+import type { Condition } from "../records.ts";
 import type { Check, Subject } from "./checks.ts";
 import type { Plan } from "./plans.ts";
 import { Replay, type Replayed } from "./replay.ts";
@@ -109,8 +111,7 @@ export class WatchedSeries implements SeriesName {
     const open = new Map<Check, Breach | undefined>();
     for (const check of isTroubled ? this.plan.checks : []) {
       const standing = verdicts.standing(this, check);
-      if (standing)
-        open.set(check, standing.version === check.version && !this.#isMoved ? standing.breach : undefined);
+      if (standing) open.set(check, this.#recordedBreach(standing, check));
     }
     const earliest = (timesMs: readonly number[]): number =>
       Math.max(Math.min(nowMs, this.#arrivedFromMs, ...timesMs), nowMs - REPORTED_MS);
@@ -166,6 +167,18 @@ export class WatchedSeries implements SeriesName {
     this.#arrivedFromMs = NEVER;
     this.#unjudged = undefined;
     this.#isMoved = false;
+  }
+
+  /** Returns the breach of a standing condition, if a replay may continue it. */
+  #recordedBreach({ version, breach, sinceMs }: Condition, check: Check): Breach | undefined {
+    // Version 0.3.0 has recorded no breaches, and no history of states from which to find them.
+    if (version === undefined && this.subject === "state")
+      return {
+        sinceMs,
+        firedMs: sinceMs,
+        last: { timeMs: sinceMs, value: this.row.reported.entries[this.name] },
+      };
+    return version === check.version && !this.#isMoved ? breach : undefined;
   }
 
   #follow(check: Check, { track, closed }: Replayed, newsFromMs: number): Followed {
