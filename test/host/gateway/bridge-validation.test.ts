@@ -99,9 +99,9 @@ test("every verb refuses an unknown condition, and each of its fields with a wro
       ...Object.keys(requestSchema(findOperation(verb, exampleOf(verb)) as ListedOperation).properties),
     ]) {
       const right = exampleOf(verb)[field] ?? "";
-      expect(
-        await ask(verb, { ...exampleOf(verb), [field]: typeof right === "string" ? 99 : "99 s" }),
-      ).toEqual({
+      // The preview has gained fields since the examples' version, and none of them takes a list.
+      const wrong = verb === "rule/preview" ? [] : typeof right === "string" ? 99 : "99 s";
+      expect(await ask(verb, { ...exampleOf(verb), [field]: wrong })).toEqual({
         status: "error",
         transaction: 7,
         error: expect.objectContaining({
