@@ -80,7 +80,15 @@ export function AlertCard({ alert }: Props) {
 }
 
 function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | undefined }) {
-  const { raisedMs, sinceMs = raisedMs, clearedMs, place, gateways = [], devices = [] } = alert;
+  const {
+    raisedMs,
+    sinceMs = raisedMs,
+    clearedMs,
+    endedMs = clearedMs,
+    place,
+    gateways = [],
+    devices = [],
+  } = alert;
   const [state, now] = [stateOf(alert), nowMs()];
   const shown = devices.slice(0, devicesMax);
   const more = (alert.deviceCount ?? devices.length) - shown.length;
@@ -96,11 +104,13 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
           {untilMs !== undefined && state !== "resolved" && ` until ${timeText(untilMs, now)}`}
         </span>
       )}
+      {alert.isPast && <span class="pill warned">past breach</span>}
+      {endedMs !== undefined && clearedMs === undefined && <span class="pill good">back to normal</span>}
       <span>
-        {clearedMs === undefined
+        {endedMs === undefined
           ? `since ${timeText(sinceMs, now)}`
-          : `${timeText(sinceMs, now)} to ${timeText(clearedMs, now)}`}{" "}
-        ({ageText((clearedMs ?? now) - sinceMs)})
+          : `${timeText(sinceMs, now)} to ${timeText(endedMs, now)}`}{" "}
+        ({ageText((endedMs ?? now) - sinceMs)})
       </span>
       {place !== undefined && <a href={withQuery("#/", { place })}>{place}</a>}
       {gateways.map((name) => (
@@ -167,7 +177,7 @@ function Details({ alert }: Props) {
   const { code, raisedMs, sinceMs = raisedMs, clearedMs, devices = [], values = [], history = [] } = alert;
   const range = {
     from: Math.round(sinceMs - AROUND_MS),
-    to: clearedMs === undefined ? "" : Math.round(clearedMs + AROUND_MS),
+    to: clearedMs === undefined ? "" : Math.round((alert.endedMs ?? clearedMs) + AROUND_MS),
   };
   const series =
     values.length > 0
@@ -194,10 +204,11 @@ function Details({ alert }: Props) {
           <div>
             <h3>Last values</h3>
             <ul class="past">
-              {values.map(({ device, metric, value, unit, timeMs }) => (
+              {values.map(({ device, metric, value, unit, timeMs, worst = value, worstMs = timeMs }) => (
                 <li key={`${device} ${metric} ${timeMs}`}>
                   <time>{timeText(timeMs, nowMs())}</time> {device} {metric}{" "}
                   <strong>{valueText(value, unit)}</strong>
+                  {worst !== value && `, worst ${valueText(worst, unit)} at ${timeText(worstMs, nowMs())}`}
                 </li>
               ))}
             </ul>

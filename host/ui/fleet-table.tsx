@@ -2,6 +2,7 @@
  * A row a device. Rows stand in blocks, and a block far from the screen is only as much empty room as it
  * took when it was last seen. So thousands scroll smoothly, and a row may be as high as its words need.
  */
+
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
@@ -10,6 +11,7 @@ import { nowMs } from "./clock.ts";
 import type { FleetQuery, SortKey } from "./fleet-query.ts";
 import { agoText, numberText, valueText } from "./format.ts";
 import { StateMark } from "./parts.tsx";
+import { ReadingAge } from "./reading-age.tsx";
 import { setParams } from "./route.ts";
 import { store } from "./store.ts";
 import { alertsByDevice, moodOf } from "./triage.ts";
@@ -148,9 +150,10 @@ function Row({
         {place} <small>{tags?.join(", ")}</small>
       </td>
       <td class={state === "offline" ? "values quiet" : "values"}>
-        {values.map(({ name, value, unit }) => (
+        {values.map(({ name, value, unit, timeMs }) => (
           <span key={name}>
-            {valueText(value, unit)} <small>{name}</small>
+            {valueText(value, unit)} <small>{name}</small>{" "}
+            <ReadingAge device={id} metric={{ name, timeMs }} isBrief />
           </span>
         ))}
       </td>

@@ -1,9 +1,10 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
+
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { nowMs } from "./clock.ts";
-import { agoText, valueText } from "./format.ts";
+import { valueText } from "./format.ts";
 import { Graph } from "./graph.tsx";
 import { Empty } from "./parts.tsx";
+import { ReadingAge } from "./reading-age.tsx";
 import { setParams, useRoute, withQuery } from "./route.ts";
 import { SERIES_MAX, seriesKey } from "./series.ts";
 
@@ -35,7 +36,7 @@ export function Readings({ device: { id, metrics } }: { readonly device: DeviceS
           >
             <small>{name}</small>
             <span class="value">{valueText(value, unit)}</span>
-            <small class="age">{timeMs === undefined ? "no reading yet" : agoText(nowMs() - timeMs)}</small>
+            <ReadingAge device={id} metric={{ name, timeMs }} />
           </button>
         ))}
       </fieldset>

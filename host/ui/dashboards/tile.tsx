@@ -1,14 +1,15 @@
 /** One tile of a saved dashboard. It says when its value is old or its device is gone. */
+
 import type { ComponentChildren } from "preact";
 import { isMeter } from "../../gateway/features/consumption/types.ts";
 import type { Tile } from "../../gateway/features/dashboards/schemas.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import { nowMs } from "../clock.ts";
 import { Periods } from "../consumption.tsx";
 import { Control, stateText } from "../control.tsx";
-import { agoText, valueText } from "../format.ts";
+import { valueText } from "../format.ts";
 import { SmallGraph } from "../graph.tsx";
 import { StateMark } from "../parts.tsx";
+import { ReadingAge } from "../reading-age.tsx";
 import { withQuery } from "../route.ts";
 import { useShadow } from "../shadow.tsx";
 import { useStore } from "../store.ts";
@@ -59,7 +60,7 @@ function Content({ tile, device }: ContentProps) {
     <>
       <p class="reading">
         <strong>{valueText(metric.value, metric.unit)}</strong>{" "}
-        <small>{metric.timeMs === undefined ? "no reading yet" : agoText(nowMs() - metric.timeMs)}</small>
+        <ReadingAge device={device.id} metric={metric} />
       </p>
       {kind === "chart" && <SmallGraph name={{ device: device.id, metric: name }} />}
     </>

@@ -47,7 +47,6 @@ function RuleForm(props: FormProps) {
   const [preview, setPreview] = useState<RulePreview>();
   const Preview = async ({ name, severity, advice, ...body }: Values): Promise<void> => {
     setPreview(undefined);
-    if (body.metric === undefined) throw new Error("Only a rule on a metric has a preview.");
     setPreview(await ask<RulePreview>("api/rules/preview", { method: "POST", body }));
   };
   const main = ["name", "metric", "above", "below", "forSeconds", "device", "tag", "severity"];
@@ -61,7 +60,8 @@ function RuleForm(props: FormProps) {
 }
 
 function Firings({ devices, checked, fromMs, count, newest }: RulePreview) {
-  if (devices === 0) return <p class="warned">No device that the rule applies to has this metric.</p>;
+  if (devices === 0)
+    return <p class="warned">No device that the rule applies to has this metric or state.</p>;
   return (
     <>
       <p>
