@@ -3,8 +3,9 @@
  * ours and leaves the dependencies alone; tsc writes the declarations of the public entry points.
  */
 import { spawnSync } from "node:child_process";
-import { chmodSync, copyFileSync, globSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { BILL_FILE } from "../boards/toolchain/bill-of-materials.ts";
 import { SAMPLE_DATA } from "../host/demo/series-file.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
@@ -12,7 +13,7 @@ import { bundle } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
 import { finishDeclarations, keepImported } from "./declarations.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
-import { COMPILED_IN, noticesOf } from "./notices.ts";
+import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 
 const DIST = join(ROOT, "dist");
@@ -23,8 +24,12 @@ rmSync(join(DIST, "ui/.hash"), { force: true });
 const { inputs } = await bundle({ ...PROGRAMS, ...LIBRARY }, DIST);
 const sampleData = `node_modules/${SAMPLE_DATA.source}`;
 copyFileSync(join(ROOT, sampleData), join(ROOT, SAMPLE_DATA.packed));
-const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(inputs), COMPILED_IN, sampleData]);
-writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), notices);
+const bundled = [...pageInputs, ...Object.keys(inputs), COMPILED_IN, sampleData];
+writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), noticesOf(ROOT, bundled));
+writeFileSync(
+  join(DIST, BILL_FILE),
+  billOf(ROOT, JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")), bundled),
+);
 await buildCorePackage(join(DIST, CORE_PACKAGE));
 // For hosts other than JavaScript's.
 copyFileSync(join(ROOT, "build/core.wasm"), join(DIST, "core.wasm"));

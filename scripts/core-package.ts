@@ -11,16 +11,18 @@ import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { BILL_FILE, type NpmPackage } from "../boards/toolchain/bill-of-materials.ts";
 import { ERRORS } from "../protocols/table.ts";
 import { packageCode } from "./core-package-code.ts";
 import { finishDeclarations } from "./declarations.ts";
 import { CORE_LIBRARY } from "./entry-points.ts";
 import { joinDeclarations } from "./joined-declarations.ts";
-import { COMPILED_IN, noticesOf } from "./notices.ts";
+import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 import { shakeDeclarations } from "./shaken-declarations.ts";
 
 export const CORE_PACKAGE = "tardigrade-core";
+const APPENDIX = /\s+APPENDIX: How to apply[\s\S]*?limitations under the License\./g;
 export const CORE_ENTRIES = Object.keys(CORE_LIBRARY);
 
 /** What the package is made of. */
@@ -63,13 +65,17 @@ async function build(folder: string): Promise<void> {
   for (const [path, code] of files) writeFileSync(join(folder, path), code);
   declare(join(folder, "types"), Object.values(sources));
   writeFileSync(join(folder, "types/package.json"), '{ "type": "commonjs" }\n');
-  // The licences keep every word, but not their indentation.
+  // The licences keep every word of their terms, but neither their indentation nor the advice to authors.
   for (const name of ["LICENSE-MIT", "LICENSE-APACHE"])
-    writeFileSync(join(folder, name), readFileSync(join(ROOT, name), "utf8").replaceAll(/^ +/gm, ""));
+    writeFileSync(
+      join(folder, name),
+      readFileSync(join(ROOT, name), "utf8").replaceAll(/^ +/gm, "").replace(APPENDIX, ""),
+    );
   writeFileSync(
     join(folder, "THIRD-PARTY-NOTICES.txt"),
     termsOnce(noticesOf(ROOT, [...inputs, COMPILED_IN])),
   );
+  writeFileSync(join(folder, BILL_FILE), billOf(ROOT, manifest(), [...inputs, COMPILED_IN]));
   writeFileSync(join(folder, "README.md"), README);
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest())}\n`);
 }
@@ -83,7 +89,7 @@ function termsOnce(notices: string): string {
     words(theirs) === words(ours) ? "Apache License, Version 2.0: its terms are in LICENSE-APACHE." : theirs,
   );
   // Behind the terms stands how to apply them to other work, there as well.
-  return told.replaceAll(/\s+APPENDIX: How to apply[\s\S]*?limitations under the License\./g, "");
+  return told.replaceAll(APPENDIX, "");
 }
 
 /** Of an entry point, for this package and, with its place before the paths, for `tardigrade`. */
@@ -94,7 +100,7 @@ export function entryExports(name: string, place = "."): object {
   };
 }
 
-function manifest(): object {
+function manifest(): NpmPackage & Record<string, unknown> {
   const { version, license } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   return {
     name: CORE_PACKAGE,

@@ -6,13 +6,14 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Metafile } from "esbuild";
+import { BILL_FILE } from "../boards/toolchain/bill-of-materials.ts";
 import { GATEWAY_PACKAGE } from "../boards/toolchain/compile.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { bundle } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE, declare, entryExports } from "./core-package.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
-import { COMPILED_IN, noticesOf } from "./notices.ts";
+import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 
 const manifestOf = (folder: string) => JSON.parse(readFileSync(join(ROOT, folder, "package.json"), "utf8"));
@@ -112,10 +113,17 @@ interface Description {
 
 function describePackage(folder: string, inputs: readonly string[], about: Description): void {
   const { name, description, usage, fields } = about;
-  const manifest = { name, description, ...pick(MAIN, ["version", "license", "type", "engines"]), ...fields };
+  const manifest = {
+    name,
+    description,
+    version: MAIN.version,
+    ...pick(MAIN, ["license", "type", "engines"]),
+    ...fields,
+  };
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(join(folder, "README.md"), `# ${name}\n\n${description}\n\n${usage}\n`);
   writeFileSync(join(folder, "THIRD-PARTY-NOTICES.txt"), noticesOf(ROOT, [...inputs, COMPILED_IN]));
+  writeFileSync(join(folder, BILL_FILE), billOf(ROOT, manifest, [...inputs, COMPILED_IN]));
   for (const file of ["LICENSE-MIT", "LICENSE-APACHE"]) cpSync(join(ROOT, file), join(folder, file));
 }
 

@@ -1,5 +1,7 @@
 /** Audits HTTP requests that change something, and refusals of those who showed a credential. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { Overrides } from "../config/overrides.ts";
+import { masked, maskedOverrides } from "../config/secrets.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import { type Audit, audited } from "../gateway/access/audit.ts";
 import { nameOf } from "../gateway/access/principal.ts";
@@ -77,5 +79,13 @@ function userOf({ body }: FastifyRequest): string {
 /** A log-in's body is left out whole: people type passwords into the field for the name. */
 function argsOf({ body }: FastifyRequest, url: string): unknown {
   if (body instanceof Uint8Array) return { bytes: body.length };
-  return url === LOGIN || typeof body !== "object" || body === null ? undefined : body;
+  if (url === LOGIN || typeof body !== "object" || body === null) return undefined;
+  if (!url.startsWith("/api/config")) return body;
+  const { set, entry } = body as { readonly set?: Overrides; readonly entry?: object };
+  // Of the lists whose entries can be edited, only the receivers have secrets.
+  return {
+    ...body,
+    ...(set && { set: maskedOverrides(set) }),
+    ...(entry && { entry: masked("alerts.receivers[0]", entry) }),
+  };
 }

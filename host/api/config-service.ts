@@ -95,6 +95,7 @@ export const Edited = Type.Object({
     ["already", "live", "restart"],
     "How the change is applied, such as by a restart; the list of versions shows the outcome",
   ),
+  warnings: Type.Optional(Type.Array(Type.String())),
 });
 
 /** What the routes ask; secrets are masked in all that it gives. */

@@ -22,6 +22,7 @@ export interface IdentityOptions {
   /** Somebody beyond this machine can ask, so that nobody may be anonymous. */
   readonly isBeyond: boolean;
   readonly publicUrl?: string;
+  readonly corsOrigins?: readonly string[];
   /** Calls with each later one; log-ins end with the token that they began with. */
   readonly onTokenRenewed?: (listener: (token: string) => void) => void;
   readonly access: AccessControl;
@@ -107,6 +108,12 @@ export class Identity {
   #check(request: FastifyRequest): void {
     if (OPEN_ROUTES.has(request.routeOptions.url ?? "")) return;
     const caller = this.#identify(request);
+    const { publicUrl, corsOrigins = [] } = this.#options;
+    const { authorization, origin = "" } = request.headers;
+    // A browser also acts for a foreign page where no log-in is needed, or where it has a client certificate.
+    const isByToken = caller?.principal !== ANONYMOUS && bearerOf(authorization) !== undefined;
+    if (caller !== undefined && !isByToken && !corsOrigins.includes(origin))
+      requireSameOrigin(request, publicUrl);
     if (caller !== undefined) this.#callers.set(request, caller);
     const principal = caller?.principal;
     const key = `${networkOf(request.ip)} ${principal === undefined ? "" : nameOf(principal)}`;

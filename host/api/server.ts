@@ -109,7 +109,8 @@ export interface Api {
 /** Rejects with AUTH_REQUIRED, PORT_IN_USE, CONFIG_INVALID (an address that this machine does not have). */
 export async function startApi(options: ApiOptions): Promise<Api> {
   const host = options.host ?? "127.0.0.1";
-  requireSafeListen(host, options.token !== undefined || options.access.asks("http"));
+  // A new node gets its users from its site, and refuses everybody until then.
+  requireSafeListen(host, (options.token ?? options.siteBoxes) !== undefined || options.access.asks("http"));
   const streams = eventStreams(options);
   const app = await buildApp({ ...options, host }, streams);
   try {

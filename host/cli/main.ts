@@ -275,7 +275,22 @@ function addPorts(program: Command): void {
 function addGateway(program: Command): void {
   const config = (command: Command) =>
     command.option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)");
-  config(program.command("gateway").description("run a gateway").command("run"))
+  const gateway = program.command("gateway").description("set up and run a gateway");
+  gateway
+    .command("init")
+    .description(
+      "set up a secure gateway here: TLS that renews itself, a first admin, and no shared password",
+    )
+    .option("--site <name>", "name of the site", "home")
+    .option("--admin <name>", "name of the first user", "admin")
+    .option("--name <host...>", "DNS names or addresses for the certificate, besides this machine's own")
+    .option("--data <folder>", "data folder", "data")
+    .option("--config <file>", "configuration file to write (default: ./tardigrade.yaml)")
+    .option("--json", "print the result as JSON")
+    .action(async (options) =>
+      (await import("./config/gateway-init-command.ts")).gatewayInitCommand(options),
+    );
+  config(gateway.command("run"))
     .description("run a gateway until it is stopped")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')

@@ -9,7 +9,7 @@ import { choicesAt } from "./platform-defaults.ts";
 import { effective, latest } from "./versions.ts";
 import { readVersions } from "./versions-file.ts";
 
-const CONFIG_FILES = ["tardigrade.yaml", "tardigrade.yml"] as const;
+export const CONFIG_FILES = ["tardigrade.yaml", "tardigrade.yml"] as const;
 
 export interface ConfigPlace {
   readonly config?: string;

@@ -32,6 +32,7 @@ import { FEATURE_SECTIONS } from "./feature-sections.ts";
 import { reviewAddresses } from "./modbus-addresses.ts";
 import { type Overrides, overridden, pathOfKey, valueAt } from "./overrides.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
+import { masked } from "./secrets.ts";
 import { trafficProblems } from "./sections/proxy-checks.ts";
 
 export type { Known } from "./cross-checks.ts";
@@ -397,7 +398,7 @@ function quoted(path: Path, found: unknown): string {
   // A secret of the wrong type, or with a wrong character, is a secret still.
   if (path.some(isSecretKey)) return typeof found === "string" ? "what is there" : `a ${typeof found}`;
   if (typeof found === "number" || typeof found === "boolean") return String(found);
-  return JSON.stringify(shown(String(found)));
+  return JSON.stringify(shown(String(masked(dotted(path), found))));
 }
 
 function unique(problems: readonly Problem[]): Problem[] {

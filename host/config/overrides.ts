@@ -4,7 +4,6 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
-import { isSecret, maskSecrets, REDACTED } from "../observe/logger.ts";
 
 export type Overrides = Readonly<Record<string, unknown>>;
 
@@ -90,16 +89,6 @@ export function valueAt(value: unknown, path: Path): unknown {
   return found;
 }
 
-/** Fit to be shown: secrets taken out, also those within addresses. */
-export function masked(name: string, value: unknown): unknown {
-  if (value === undefined || value === null) return value;
-  if (isSecret(name)) return REDACTED;
-  if (typeof value === "string") return maskSecrets(value);
-  if (Array.isArray(value)) return value.map((item) => masked("", item));
-  if (!isSection(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([inside, item]) => [inside, masked(inside, item)]));
-}
-
-function isSection(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isSection(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -16,6 +16,7 @@ import {
   FAR,
   MQTT_URL,
   oneOf,
+  secret,
   section,
   Tls,
   text,
@@ -23,6 +24,7 @@ import {
 } from "../io/yaml/schema-parts.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
 import { FEATURE_SCHEMAS } from "./feature-sections.ts";
+import { Authority } from "./sections/authority.ts";
 import { Discovery, VirtualAddress } from "./sections/discovery.ts";
 import { Backup, Otlp, Prometheus } from "./sections/outputs.ts";
 import { Plain } from "./sections/plain.ts";
@@ -67,7 +69,7 @@ const Mqtt = section(
         "Shared user name for clients of the embedded broker, or the gateway's own user name on an external broker",
       ),
     ),
-    password: Type.Optional(text("Password for mqtt.username; prefer passwordEnv")),
+    password: Type.Optional(secret("Password for mqtt.username; prefer passwordEnv")),
     passwordEnv: Type.Optional(
       text("Name of an environment variable that holds the password", { pattern: ENVIRONMENT_NAME }),
     ),
@@ -91,7 +93,7 @@ const Http = section(
     host: text("Address the API listens on", { default: "127.0.0.1" }),
     port: port(8080),
     token: Type.Optional(
-      text("Bearer token for the API; prefer tokenFile or tokenEnv", {
+      secret("Bearer token for the API; prefer tokenFile or tokenEnv", {
         pattern: "^[^\\s]+$",
         minLength: TOKEN_CHARS_MIN,
       }),
@@ -219,7 +221,7 @@ const Cluster = Type.Object(
       ),
     ),
     username: Type.Optional(text("User name for etcd, if it has authentication turned on")),
-    password: Type.Optional(text("Password for etcd; prefer passwordEnv")),
+    password: Type.Optional(secret("Password for etcd; prefer passwordEnv")),
     passwordEnv: LOGIN_KEYS.passwordEnv,
     gateway: text("Name of this gateway, which must be unique in the site", {
       pattern: "^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$",
@@ -435,6 +437,13 @@ export const ConfigSchema = Type.Object(
     prometheus: Prometheus,
     otlp: Type.Optional(Otlp),
     backup: Type.Optional(Backup),
+    authority: Type.Optional(Authority),
+    bindSecrets: Type.Optional(
+      Type.Boolean({
+        description:
+          "Refuse a change of settings that would send a saved password or token to another server (default: only warn)",
+      }),
+    ),
     cluster: Type.Optional(Cluster),
     discovery: Type.Optional(Discovery),
     virtualAddress: Type.Optional(VirtualAddress),

@@ -15,6 +15,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import { type Overrides, withoutKeys } from "./overrides.ts";
+import { masked, maskedOverrides } from "./secrets.ts";
 
 export const VERSIONS_MAX = 100;
 /** A trial that was ended in order proves nothing; after so many of them the version is to blame. */
@@ -65,7 +66,18 @@ export function shownVersion({
   changes,
   ...rest
 }: Version) {
-  return { ...rest, changes: [...changes] };
+  const site = rest.site && { ...rest.site, overrides: maskedOverrides(rest.site.overrides) };
+  return { ...rest, ...(site && { site }), changes: changes.map(shownChange) };
+}
+
+/** Earlier versions masked less when they wrote the history. */
+export function shownChange(change: Change): Change {
+  const { key, before, after } = change;
+  return {
+    ...change,
+    ...(before !== undefined && { before: masked(key, before) }),
+    ...(after !== undefined && { after: masked(key, after) }),
+  };
 }
 
 export interface Reason {

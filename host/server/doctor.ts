@@ -19,6 +19,7 @@ import { withoutSecrets } from "../io/yaml/secrets.ts";
 import { type Finding, finding } from "./finding.ts";
 import { checkCertificates } from "./setup/certificates.ts";
 import { examineUplink } from "./uplink/examine.ts";
+import { findWeaknesses } from "./weaknesses.ts";
 
 const FREE_MB_MIN = 512;
 const SYNC_TRIES = 20;
@@ -34,7 +35,7 @@ export async function examine(config: Config, source: string, warning?: string):
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
       : await checkBroker("MQTT broker", config.mqtt),
-    ...checkSharedLogin(config.mqtt),
+    ...findWeaknesses(config),
     await checkPort("HTTP port", config.http.host, config.http.port),
     ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
@@ -72,20 +73,6 @@ function checkPlatform(data: string): Finding {
 function checkNode(): Finding {
   const problem = nodeProblem(process.versions.node);
   return finding("Node", problem === "" ? "ok" : "failed", `v${process.versions.node}`, problem);
-}
-
-function checkSharedLogin({ mode, username, role }: Config["mqtt"]): readonly Finding[] {
-  if (mode !== "embedded" || username === undefined) return [];
-  const check = "shared MQTT log-in";
-  if (role === "device") return [finding(check, "ok", `${username} can act only as a device`)];
-  return [
-    finding(
-      check,
-      "warning",
-      `whoever knows the password of ${username} can command devices, update firmware and silence alerts`,
-      "Set `mqtt.role: device`, and give people and programs their own log-in with `tardi user add`.",
-    ),
-  ];
 }
 
 function checkClientCertificates({ mqtt, forward, sparkplug }: Config): readonly Finding[] {

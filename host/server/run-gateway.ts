@@ -33,6 +33,7 @@ import { packageVersion } from "./process/package-version.ts";
 import { openAccess } from "./setup/access.ts";
 import { adminOptions } from "./setup/admin.ts";
 import { openAlerts } from "./setup/alerts.ts";
+import { prepareAuthority } from "./setup/authority.ts";
 import { type BrokerParts, openBroker } from "./setup/broker.ts";
 import { openCertificates } from "./setup/certificates.ts";
 import { serialOptions, sourcesOf } from "./setup/devices.ts";
@@ -78,6 +79,7 @@ export async function runGateway(config: Config, place?: ConfigPlace): Promise<G
     const owner = await nodeDisk(resolve(config.data)).lock("lock");
     closers.unshift(() => owner.release());
     mustNotBeRestoring(config.data);
+    await prepareAuthority(config, clock.wallMs());
     const certificates = openCertificates(config, { clock, logger });
     closers.unshift(() => certificates.close());
     const token = openHttpToken(config, logger);

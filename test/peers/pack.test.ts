@@ -59,6 +59,14 @@ describe("in an empty folder", () => {
     expect(counts).toMatchObject({ stored: counts.produced, lost: 0, duplicated: 0 });
     expect(counts.produced).toBeGreaterThan(0);
   });
+  test("a bill of materials with what is bundled and what is installed, and no development tool", () => {
+    const { components } = JSON.parse(
+      readFileSync(join(folder, "node_modules/tardigrade/dist/bom.cdx.json"), "utf8"),
+    );
+    const names = components.map(({ name }: { name: string }) => name);
+    expect(names).toEqual(expect.arrayContaining(["typebox", "preact", "mqtt", "mqtt-packet", "lmdb"]));
+    expect(names).not.toContain("vitest");
+  });
   test("licences of what is bundled", () => {
     const notices = readFileSync(
       join(folder, "node_modules/tardigrade/dist/THIRD-PARTY-NOTICES.txt"),

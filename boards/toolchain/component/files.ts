@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { BILL_FILE, billOfMaterials, type NpmPackage } from "../bill-of-materials.ts";
 import { packageRoot } from "../compile.ts";
 
 /** Texts by their paths in the component, with forward slashes. */
@@ -56,6 +57,35 @@ function withExactSums(c: string): string {
   );
 }
 
+/**
+ * Adds the bill of materials. Every component has parts of AssemblyScript's library and of wasm2c's output.
+ * `sources` are the app's files, some of which may come from npm.
+ */
+export function withBill(
+  files: ComponentFiles,
+  app?: NpmPackage,
+  sources: readonly string[] = [],
+): ComponentFiles {
+  const manifestIn = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  const own = manifestIn(packageRoot());
+  const tools = ["assemblyscript", "wabt"].map((name) => ({
+    name,
+    version: own.dependencies[name],
+    license: "Apache-2.0",
+  }));
+  const folders = sources.flatMap(
+    (path) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? [],
+  );
+  const imported = folders.filter((folder) => existsSync(join(folder, "package.json"))).map(manifestIn);
+  const subject = {
+    type: "firmware",
+    name: app?.name ?? "tardigrade-core",
+    version: (app ?? own).version,
+    description: BANNER,
+  };
+  return new Map(files).set(BILL_FILE, billOfMaterials(subject, [own, ...tools, ...imported]));
+}
+
 /** Throws ARGUMENT, before it writes anything, if a file that is not ours would be overwritten. */
 export async function writeComponent(folder: string, files: ComponentFiles): Promise<void> {
   const foreign = [...files.keys()].find((path) => isOurs(join(folder, path)) === false);
@@ -73,7 +103,8 @@ export async function writeComponent(folder: string, files: ComponentFiles): Pro
   }
   for (const [path, body] of files) {
     const file = join(folder, path);
-    const text = `${/\.[ch]$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;
+    const text =
+      path === BILL_FILE ? body : `${/\.[ch]$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;
     // An unchanged file keeps its time, so that the user's build compiles only what has changed.
     if (existsSync(file) && readFileSync(file, "utf8") === text) continue;
     await mkdir(dirname(file), { recursive: true });

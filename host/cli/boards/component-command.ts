@@ -1,7 +1,7 @@
 /** `tardi build --sdk`: writes C sources for another program's build. */
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
-import { writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { withBill, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
 import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -18,7 +18,15 @@ export interface ComponentOptions {
 export async function componentCommand(path: string, options: ComponentOptions): Promise<void> {
   const { sdk, out, json } = checked(options);
   const key = options.trust === undefined ? undefined : readPublicKey(options.trust);
-  const { app, files } = await buildAppComponent(path, sdk, { usesMqtt: options.mqtt === true, key });
+  const { app, files: sources } = await buildAppComponent(path, sdk, {
+    usesMqtt: options.mqtt === true,
+    key,
+  });
+  const files = withBill(
+    sources,
+    app.manifest,
+    app.siteFiles?.map(([file]) => file),
+  );
   await writeComponent(out, files);
   const { manifest, warnings } = app;
   if (json)
@@ -41,7 +49,7 @@ export async function coreCommand(options: ComponentOptions): Promise<void> {
   const { sdk, out, json } = checked(options);
   if (options.mqtt) throw new TardigradeError("ARGUMENT", "--mqtt is for an app. The core has no link.");
   if (options.trust) throw new TardigradeError("ARGUMENT", "--trust is for an app. The core has no updates.");
-  const files = await buildCoreComponent(sdk);
+  const files = withBill(await buildCoreComponent(sdk));
   await writeComponent(out, files);
   if (json) return printJson({ sdk, out, files: [...files.keys()] });
   print(`the core for ${sdk}`);

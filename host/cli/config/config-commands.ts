@@ -7,13 +7,27 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT, isText } from "../../config/load.ts";
 import { pathOfKey } from "../../config/overrides.ts";
-import { type Author, type Change, inForce, shownVersion, type Version } from "../../config/versions.ts";
+import {
+  type Author,
+  type Change,
+  inForce,
+  shownChange,
+  shownVersion,
+  type Version,
+} from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { auditCommand, whoIsHere } from "../../server/access/local-actor.ts";
 import { writePrivately } from "../../server/data/private-files.ts";
 import { awaitTrial } from "../../server/settings/await-trial.ts";
-import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "../../server/settings/edit.ts";
+import {
+  checkSecrets,
+  type Edit,
+  type Edited,
+  editSettings,
+  rollBack,
+  settingsOf,
+} from "../../server/settings/edit.ts";
 import { siteInForce } from "../../server/site/settings/versions.ts";
 import { note, print, printJson, progress, table } from "../../terminal/output.ts";
 import { firstLine } from "../access/first-line.ts";
@@ -57,12 +71,14 @@ export function configGet(key: string | undefined, options: ConfigOptions & { re
 export async function configSet(pairs: readonly string[], options: ConfigOptions): Promise<void> {
   if (pairs.length % 2 !== 0)
     throw new TardigradeError("REQUEST_INVALID", `${pairs.at(-1)} has no value: write KEY VALUE KEY VALUE.`);
-  const set: Record<string, unknown> = {};
+  const given: Record<string, unknown> = {};
   for (let at = 0; at < pairs.length; at += 2) {
     const [key = "", text = ""] = pairs.slice(at, at + 2);
-    set[key] = typed(key, text === "-" ? await firstLine() : text);
+    given[key] = typed(key, text === "-" ? await firstLine() : text);
   }
   const file = open(options);
+  const { set, warnings } = checkSecrets(file, given);
+  for (const warning of warnings) note(`Warning: ${warning}`);
   if (options.site) return tellSite(file, "config set", { set }, options);
   await tell(file, "config set", await editSettings(file, { set }, author()), options);
 }
@@ -95,7 +111,10 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
   const { siteHistory } = await import("../../server/site/settings/change.ts");
   const site = await siteHistory(open(options));
   const newest = site.versions.toReversed();
-  if (options.json) return printJson(newest.map(({ overrides: _, ...shown }) => shown));
+  if (options.json)
+    return printJson(
+      newest.map(({ overrides: _, ...shown }) => ({ ...shown, changes: shown.changes.map(shownChange) })),
+    );
   if (newest.length === 0) return note("No site-wide setting has been changed yet.");
   const current = siteInForce(site);
   const rows = newest.map((one) => {
@@ -149,7 +168,7 @@ function stateWords(state: string): string {
 function told({ backTo, changes, reason }: Pick<Version, "backTo" | "changes" | "reason">): string {
   const back = backTo === undefined ? [] : [`back to version ${backTo}`];
   const why = reason === undefined ? [] : [`rolled back: ${reason.message.split("\n", 1)[0]}`];
-  return [...back, ...changes.map(changeWords), ...why].join("; ");
+  return [...back, ...changes.map(shownChange).map(changeWords), ...why].join("; ");
 }
 
 function changeWords({ key, before, after }: Change): string {

@@ -51,6 +51,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --hours 02:00-05:00",
   ],
   rollout: ["tardi rollout list", "tardi rollout revert 1"],
+  "gateway init": [
+    "tardi gateway init --site plant --admin ana",
+    "tardi gateway init --name gateway.example.com",
+  ],
   "gateway run": ["tardi gateway run --config /etc/tardigrade/tardigrade.yaml"],
   "config get": ["tardi config get mqtt.port"],
   "config set": [

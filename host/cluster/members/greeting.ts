@@ -43,6 +43,8 @@ export interface Admission {
   readonly members: readonly Member[];
   /** Of the site, for the new box's configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
+  /** The key and certificate of the site's own certificate authority. A witness does not get them. */
+  readonly authority?: string | undefined;
 }
 
 /** Rejects with what the box there says, or TIMED_OUT, LINK_DOWN. */

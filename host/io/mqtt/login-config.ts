@@ -1,7 +1,7 @@
 /** The keys of tardigrade.yaml that `forward`, `sparkplug` and an external broker share for logging in. */
 import { type Static, type TObject, Type } from "typebox";
 import type { Path } from "../yaml/path.ts";
-import { closed, ENVIRONMENT_NAME, Tls, text } from "../yaml/schema-parts.ts";
+import { closed, ENVIRONMENT_NAME, secret, Tls, text } from "../yaml/schema-parts.ts";
 import { usesTls } from "./login.ts";
 
 const variable = (what: string) =>
@@ -33,9 +33,9 @@ export const CLIENT_TLS_KEYS = {
 
 export const LOGIN_KEYS = {
   username: Type.Optional(text("User name for logging in to the broker")),
-  password: Type.Optional(text("Password for the broker; prefer passwordEnv")),
+  password: Type.Optional(secret("Password for the broker; prefer passwordEnv")),
   passwordEnv: variable("password"),
-  token: Type.Optional(text("Access token that the other broker takes as the user name; prefer tokenEnv")),
+  token: Type.Optional(secret("Access token that the other broker takes as the user name; prefer tokenEnv")),
   tokenEnv: variable("token"),
   tls: Type.Optional(
     Type.Object(CLIENT_TLS_KEYS, { ...closed, description: "Certificates for a mqtts:// or wss:// URL" }),

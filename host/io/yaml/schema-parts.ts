@@ -7,8 +7,11 @@ export const oneOf = <const T extends string>(
 ) => Type.Unsafe<T>({ type: "string", enum: [...values], ...more });
 export const text = (
   description: string,
-  more: { default?: string; pattern?: string; minLength?: number } = {},
+  more: { default?: string; pattern?: string; minLength?: number; secret?: Secrecy } = {},
 ) => Type.String({ minLength: 1, maxLength: 1024, ...more, description });
+/** Of a `path`, only the scheme and the host of its URL may be shown (config/secrets.ts). */
+export type Secrecy = "value" | "path";
+export const secret: typeof text = (description, more) => text(description, { ...more, secret: "value" });
 export const whole = (description: string, bounds: { minimum: number; maximum: number; default?: number }) =>
   Type.Integer({ ...bounds, description });
 
@@ -41,7 +44,9 @@ export const Tls = Type.Object(
   {
     cert: text("PEM file with the server certificate and its chain, in any order"),
     key: text("PEM file with the certificate's private key"),
-    passphrase: Type.Optional(text("Passphrase of the private key; prefer passphraseFile or passphraseEnv")),
+    passphrase: Type.Optional(
+      secret("Passphrase of the private key; prefer passphraseFile or passphraseEnv"),
+    ),
     passphraseFile: Type.Optional(text("File whose first line is the key's passphrase")),
     passphraseEnv: Type.Optional(
       text("Name of an environment variable that holds the key's passphrase", { pattern: ENVIRONMENT_NAME }),

@@ -12,6 +12,12 @@ export function accessService(data: string): AccessService {
     const [nodes = []] = await Promise.all([credentials.unconfirmedNodes(), wait(LOOK_MS + 1)]);
     return { secret, unconfirmed: nodes.map(({ node }) => node) };
   };
+  // Two admins who demote each other at once must not both see another admin.
+  let turn: Promise<void> = Promise.resolve();
+  const inTurn = (change: () => Promise<void>): Promise<void> => {
+    turn = turn.then(change, change);
+    return turn;
+  };
   const requireOtherAdmin = (name: string): void => {
     const admins = credentials.read().users.filter(({ role }) => role === "admin");
     if (admins.length === 1 && admins[0]?.name === name)
@@ -40,16 +46,20 @@ export function accessService(data: string): AccessService {
     changeUser: async (name, { role, password }) => {
       if ((role ?? password) === undefined)
         throw new TardigradeError("REQUEST_INVALID", "Give a role, a password or both.");
-      if (role !== undefined && role !== "admin") requireOtherAdmin(name);
-      if (password !== undefined) await credentials.setPassword(name, password);
-      if (role !== undefined) await credentials.setRole(name, role);
+      await inTurn(async () => {
+        if (role !== undefined && role !== "admin") requireOtherAdmin(name);
+        if (password !== undefined) await credentials.setPassword(name, password);
+        if (role !== undefined) await credentials.setRole(name, role);
+      });
       return applied();
     },
     addToken: async ({ name, role, days }) => applied((await credentials.addToken(name, role, days)).token),
     addDevice: async ({ id, topics = [] }) => applied(await credentials.addDevice(id, topics)),
     revoke: async (kind, id) => {
-      if (kind === "user") requireOtherAdmin(id);
-      await credentials.revoke(kind, id);
+      await inTurn(async () => {
+        if (kind === "user") requireOtherAdmin(id);
+        await credentials.revoke(kind, id);
+      });
       return applied();
     },
   };

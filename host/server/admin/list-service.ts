@@ -1,14 +1,14 @@
 /** Edits one entry of a list in the settings. In a site, the list is changed for all nodes. */
-import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { AlertEdit, Changed, ListService } from "../../api/admin/schemas.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
-import { masked, overridden, pathOfKey, valueAt } from "../../config/overrides.ts";
+import { overridden, pathOfKey, valueAt } from "../../config/overrides.ts";
+import { masked, movedSecrets, unmasked } from "../../config/secrets.ts";
 import { type Author, effective, latest } from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { Alerts } from "../../gateway/features/alerts/config.ts";
 import { systemClock } from "../../io/clock.ts";
-import { REDACTED } from "../../observe/logger.ts";
+import type { Path } from "../../io/yaml/path.ts";
 import { awaitTrial } from "../settings/await-trial.ts";
 import { type Edit, editSettings } from "../settings/edit.ts";
 import { isLive } from "../settings/live.ts";
@@ -72,16 +72,15 @@ function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit)
       `"${replaces}" is not in alerts.${list}. Somebody may have removed it.`,
     );
   if (entry === undefined) return entries.toSpliced(at, 1);
-  const shown = maskedEntry(list, before);
-  const fields = Object.entries(entry).map(([name, value]) => {
-    if (isDeepStrictEqual(value, shown[name])) return [name, before[name]];
-    if (!JSON.stringify(value).includes(REDACTED)) return [name, value];
+  const path = ["alerts", list, at];
+  const field = (inside: Path): string => `body/${inside[path.length]}`;
+  const [moved] = movedSecrets(path, entry, before);
+  if (moved !== undefined)
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `body/${name}: a part of it is masked, so enter the whole value again`,
+      `${field(moved)}: the address names another server, so enter this again`,
     );
-  });
-  return entries.with(at, Object.fromEntries(fields));
+  return entries.with(at, unmasked(path, entry, before, field) as Entry);
 }
 
 /** A change that restarts the gateway cannot be awaited, because the restart ends the request. */

@@ -11,6 +11,7 @@ import type { Part } from "./part.ts";
 const KNOWN = [
   "access.json",
   "authentication.json",
+  "authority.key",
   "settings.json",
   "canaries.json",
   "proxy-key.json",

@@ -5,7 +5,6 @@ import type { ConfigFile } from "../../config/config-file.ts";
 import { inOrder, requireKey } from "../../config/load.ts";
 import {
   leavesOf,
-  masked,
   type Overrides,
   overridden,
   pathOfKey,
@@ -13,6 +12,7 @@ import {
   withChanges,
   withoutKeys,
 } from "../../config/overrides.ts";
+import { checkedChange, masked } from "../../config/secrets.ts";
 import {
   type Author,
   type Change,
@@ -56,6 +56,11 @@ export async function editSettings(file: ConfigFile, edit: Edit, author: Author)
     for (const key of unset) requireKey(pathOfKey(key));
     return { overrides: withChanges(withoutKeys(before, unset), set, file.load({}).given) };
   });
+}
+
+/** Call this on values that somebody has typed, before they are set. Throws REQUEST_INVALID. */
+export function checkSecrets(file: ConfigFile, set: Overrides): ReturnType<typeof checkedChange> {
+  return checkedChange(overridden(file.load({}).given, effective(latest(readVersions(file.data)))), set);
 }
 
 /** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED. */

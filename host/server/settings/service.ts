@@ -4,7 +4,7 @@ import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { type Author, inForce, shownVersion } from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
-import { type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
+import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
 
 export function configService(place: ConfigPlace): ConfigService {
   const author = (who: string): Author => ({ who, via: "http", timeMs: systemClock().wallMs() });
@@ -25,7 +25,11 @@ export function configService(place: ConfigPlace): ConfigService {
     },
     edit: async (change, who) => {
       const file = openConfig(place);
-      return answer(file.data, await editSettings(file, change, author(who)));
+      const { set, warnings } = checkSecrets(file, change.set ?? {});
+      return {
+        ...answer(file.data, await editSettings(file, { ...change, set }, author(who))),
+        ...(warnings.length > 0 && { warnings }),
+      };
     },
     rollBack: async (version, who) => {
       const file = openConfig(place);

@@ -82,7 +82,7 @@ export function knownIn(data: string): Known {
   const noted = readAuthentication(data);
   const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
   // A new box gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
-  return { people: asks("http"), clients: asks("mqtt") || isMember(data) };
+  return { people: asks("http") || isMember(data), clients: asks("mqtt") || isMember(data) };
 }
 
 /** Without the audit log, which is the gateway's. Throws ACCESS_INVALID, FILE_UNREADABLE. */

@@ -2,14 +2,19 @@
  * The certificates of the configuration's servers: opened by the gateway's start, looked through by `tardi
  * doctor`.
  */
+
+import { existsSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
+import { AUTO_TLS } from "../../config/sections/authority.ts";
+import { every } from "../../gateway/every.ts";
 import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
-import { ServerCertificate } from "./server-certificate.ts";
+import { renewIfDue, serverKeyPath } from "./authority.ts";
+import { LOOK_MS, ServerCertificate } from "./server-certificate.ts";
 
 type TlsConfig = NonNullable<Config["http"]["tls"]>;
 
@@ -47,16 +52,30 @@ export function openCertificates(
     }
   });
   const all = opened.map(({ certificate }) => certificate);
+  let alerts: ErrorMonitor | undefined;
+  const look = (): void => {
+    try {
+      if (config.authority !== undefined) renewIfDue(config, parts.clock.wallMs());
+      alerts?.clear("authority");
+    } catch (error) {
+      alerts?.raise("authority", {
+        code: "CERTIFICATE_INVALID",
+        message: `The gateway cannot renew its certificate: ${(error as Error).message}`,
+      });
+    }
+    for (const certificate of all) certificate.look();
+  };
+  const stopRenewals = config.authority && every(LOOK_MS, parts.clock, look);
   return {
     ...Object.fromEntries(opened.map(({ name, certificate }) => [name, certificate.tls])),
     notify: (monitor) => {
+      alerts = monitor;
       for (const certificate of all) certificate.notify(monitor);
     },
     ends: () => Object.fromEntries(opened.map(({ name, certificate }) => [name, certificate.endMs])),
-    look: () => {
-      for (const certificate of all) certificate.look();
-    },
+    look,
     close: () => {
+      stopRenewals?.();
       for (const certificate of all) certificate.close();
     },
   };
@@ -72,6 +91,8 @@ export interface CertificateFinding {
 /** One at least for each server with TLS. */
 export function checkCertificates(config: Config, nowMs: number): readonly CertificateFinding[] {
   return serversOf(config).flatMap(({ name: server, tls, ...more }): CertificateFinding[] => {
+    if (tls.cert === serverKeyPath(config.data) && !existsSync(tls.cert))
+      return [{ server, state: "ok", detail: "the gateway issues it when it starts", advice: "" }];
     try {
       const { leaf, warnings } = readIdentification(tls, { nowMs, ...more });
       const validity = validityOf(leaf, nowMs);
@@ -95,16 +116,21 @@ export function checkCertificates(config: Config, nowMs: number): readonly Certi
   });
 }
 
-function serversOf({ mqtt, http }: Config): readonly Server[] {
+function serversOf(config: Config): readonly Server[] {
+  const { mqtt, http, authority, data } = config;
+  const filesOf = (files: TlsConfig): TlsConfig =>
+    authority !== undefined && files.cert === AUTO_TLS.cert
+      ? { ...files, cert: serverKeyPath(data), key: serverKeyPath(data) }
+      : files;
   // Devices may know the broker by another name than people know the page.
   const { publicUrl } = http;
   const host = publicUrl === undefined ? undefined : new URL(publicUrl).hostname.replace(/^\[|\]$/g, "");
   // The configuration's check has made sure that the embedded broker has both files.
   const tls = mqtt.mode === "embedded" && mqtt.tls && { cert: "", key: "", ...mqtt.tls };
   return [
-    ...(tls ? [{ name: "mqtt" as const, tls }] : []),
+    ...(tls ? [{ name: "mqtt" as const, tls: filesOf(tls) }] : []),
     ...(http.tls === undefined
       ? []
-      : [{ name: "http" as const, tls: http.tls, ...(host === undefined ? {} : { host }) }]),
+      : [{ name: "http" as const, tls: filesOf(http.tls), ...(host === undefined ? {} : { host }) }]),
   ];
 }

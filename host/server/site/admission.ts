@@ -13,8 +13,12 @@ import type { NodeGateway } from "./site-access.ts";
 
 const NAMED_DEVICES_MAX = 5;
 
+import { readAuthority } from "../setup/authority.ts";
+
 export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
   readonly site: string;
+  /** This node's data folder. */
+  readonly data: string;
   /** What a new box needs to know of the site. */
   readonly settings: (own: Member) => Readonly<Record<string, unknown>>;
   /** Resolves when this node's gateway has started. */
@@ -26,7 +30,7 @@ export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "
  * errors of the store.
  */
 export async function admit(
-  { site, settings, own, kv, started, ...rest }: AdmissionParts,
+  { site, data, settings, own, kv, started, ...rest }: AdmissionParts,
   request: Request,
   guest: Guest,
 ): Promise<Admission> {
@@ -62,6 +66,7 @@ export async function admit(
     address,
     members: await membersOf(coordination),
     settings: isWitness ? {} : settings(own()),
+    authority: isWitness ? undefined : readAuthority(data),
   };
 }
 

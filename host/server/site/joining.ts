@@ -11,6 +11,7 @@ import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { note, progress } from "../../terminal/output.ts";
 import { setMark } from "../data/folder-marks.ts";
+import { keepAuthority } from "../setup/authority.ts";
 import type { BoxOptions } from "./inviting.ts";
 import {
   isMember,
@@ -84,6 +85,10 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
   shown.done(`${gateway} is ${isWitness ? "a witness" : `node ${admission.node}`} of ${admission.site}`);
   const { site, node, members } = admission;
   if (hasOldCredentials) await setCredentialsAside(data);
+  if (admission.authority !== undefined && !(await keepAuthority(data, admission.authority)))
+    note(
+      `Warning: this node has another certificate authority than its site, so the site's boards will not trust it. To change that, copy authority.key from another node's data folder into ${data}.`,
+    );
   await writeMembership(data, {
     ...{ version: 1, site, gateway, node, port, isFirst: false, members },
     ...kind,

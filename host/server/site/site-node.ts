@@ -133,7 +133,7 @@ export async function openSiteBox(
 
     const users = settings === undefined ? undefined : shareUsers(data, parts);
     if (settings !== undefined && users !== undefined) {
-      const admission = { ...parts, site, settings, started: started.promise };
+      const admission = { ...parts, site, data, settings, started: started.promise };
       port.onGuest(
         JOIN_PROTOCOL,
         (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),

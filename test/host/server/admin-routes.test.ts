@@ -46,6 +46,16 @@ test("the last admin keeps that role until there is another admin", async () => 
   expect(roles()).toEqual(["first operator", "second admin"]);
 });
 
+test("two admins cannot be demoted at once", async () => {
+  await request("PATCH /api/users/first", { role: "admin" });
+  await Promise.all(
+    ["first", "second"].map((name) => request(`PATCH /api/users/${name}`, { role: "operator" })),
+  );
+  expect(roles().filter((role) => role.endsWith("admin"))).toHaveLength(1);
+  await credentials.setRole("first", "operator");
+  await credentials.setRole("second", "admin");
+});
+
 test.for<[string, object?]>([
   ["POST /api/backups", {}],
   ["GET /api/access"],

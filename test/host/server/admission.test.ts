@@ -32,6 +32,7 @@ async function siteOf(size: number) {
     clock,
     logger: quietLogger,
     site: "home",
+    data: "no-such-folder",
     own: () => first,
     settings: () => ({}),
     started: Promise.resolve({ knows: () => false }),

@@ -10,6 +10,7 @@ import {
   FAR,
   LABEL,
   oneOf,
+  secret,
   section,
   TIME_OF_DAY,
   text,
@@ -142,6 +143,7 @@ const Receiver = Type.Object(
       text(
         "Where to send notifications, such as https://example.com/hook, https://ntfy.sh/TOPIC, " +
           "http://alertmanager:9093, smtp://host:587 or smtps://host",
+        { secret: "path" },
       ),
     ),
     urlEnv: variable("URL of a webhook, which is often a secret"),
@@ -163,7 +165,7 @@ const Receiver = Type.Object(
       }),
     ),
     headers: Type.Optional(
-      Type.Record(Type.String(), Type.String(), {
+      Type.Record(Type.String(), Type.String({ secret: "value" }), {
         description: "Further headers of a webhook; their values are templates",
       }),
     ),
@@ -181,10 +183,10 @@ const Receiver = Type.Object(
       }),
     ),
     username: Type.Optional(text("User name for logging in to the server")),
-    password: Type.Optional(text("Password for the server; prefer passwordEnv")),
+    password: Type.Optional(secret("Password for the server; prefer passwordEnv")),
     passwordEnv: variable("password"),
     token: Type.Optional(
-      text("Bearer token, or the token of a Telegram bot; prefer tokenEnv", { pattern: "^[!-~]+$" }),
+      secret("Bearer token, or the token of a Telegram bot; prefer tokenEnv", { pattern: "^[!-~]+$" }),
     ),
     tokenEnv: variable("token"),
     severity: severity("Lowest severity that this receiver is notified of", "warning"),

@@ -3,7 +3,7 @@
 import type { Static } from "typebox";
 import { Type } from "typebox";
 import type { Path } from "../../../io/yaml/path.ts";
-import { closed, ENVIRONMENT_NAME, text } from "../../../io/yaml/schema-parts.ts";
+import { closed, ENVIRONMENT_NAME, secret, text } from "../../../io/yaml/schema-parts.ts";
 
 /** It is not stretched, so it has to be random: `openssl rand -hex 16`. */
 export const SITE_TOKEN_CHARS_MIN = 32;
@@ -11,7 +11,7 @@ export const SITE_TOKEN_CHARS_MIN = 32;
 export const Enrolment = Type.Object(
   {
     token: Type.Optional(
-      text(
+      secret(
         "The site's enrolment key: at least 32 random characters, the same on all nodes. If you lose it, " +
           "enrolled boards must be flashed again",
       ),

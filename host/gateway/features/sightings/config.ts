@@ -4,14 +4,14 @@ import type { Static } from "typebox";
 import { Type } from "typebox";
 import { GROUP_TOKEN_CHARS_MIN } from "../../../io/tls/token-length.ts";
 import type { Path } from "../../../io/yaml/path.ts";
-import { closed, ENVIRONMENT_NAME, text, whole } from "../../../io/yaml/schema-parts.ts";
+import { closed, ENVIRONMENT_NAME, secret, text, whole } from "../../../io/yaml/schema-parts.ts";
 
 const ADDRESS = "^(?:[\\w.-]{1,120}|\\[[0-9A-Fa-f:]+\\]):[0-9]{1,5}$";
 
 export const GossipSection = Type.Object(
   {
     token: Type.Optional(
-      text("Shared secret of at least 32 random characters, the same on all nodes of the gossip group"),
+      secret("Shared secret of at least 32 random characters, the same on all nodes of the gossip group"),
     ),
     tokenEnv: Type.Optional(
       text("Name of an environment variable that holds the token", { pattern: ENVIRONMENT_NAME }),

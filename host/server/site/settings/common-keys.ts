@@ -4,6 +4,7 @@ import { isLoopback } from "../../../api/access.ts";
 import { parseAddress } from "../../../cluster/address.ts";
 import type { Member } from "../../../cluster/members/member.ts";
 import type { Config } from "../../../config/load.ts";
+import { AUTO_TLS } from "../../../config/sections/authority.ts";
 import { DEFAULT_SETTINGS } from "../../../gateway/features/alerts/settings.ts";
 import type { BrokerLogin } from "../../../io/mqtt/login.ts";
 
@@ -18,16 +19,23 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
   // Plugins are files of this machine.
   const { families, rules, controls } = plain;
   const hasPlain = families.length + rules.length > 0;
+  const isAuto = ({ tls }: Config["mqtt" | "http"]): boolean =>
+    config.authority !== undefined && tls?.cert === AUTO_TLS.cert;
   return withoutEmpty({
     site,
     timeZone: config.timeZone,
     mqtt: {
       mode,
-      ...(mode === "external" ? { url: reachable(url, host), ...loginFor(mqtt) } : listener(mqtt)),
+      ...(mode === "external"
+        ? { url: reachable(url, host), ...loginFor(mqtt) }
+        : listener(mqtt, isAuto(mqtt))),
       username,
       password,
       role,
     },
+    authority: config.authority,
+    bindSecrets: config.bindSecrets,
+    ...(isAuto(config.http) && { http: listener(config.http, true) }),
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     alerts: alertsFor(config, host),
     homeAssistant,
@@ -64,10 +72,14 @@ function receiverFor({ passwordEnv, tokenEnv, urlEnv, ...receiver }: Receiver, h
   return receiver.url === undefined ? receiver : { ...receiver, url: reachable(receiver.url, host) };
 }
 
-/** A certificate is one machine's: until the new box has its own, its broker stays on loopback. */
-function listener({ host, port, tls }: Config["mqtt"]): Pick<Config["mqtt"], "host" | "port"> {
-  if (tls !== undefined || isLoopback(host)) return { host: "127.0.0.1", port };
-  return { host: host.includes(":") ? "::" : "0.0.0.0", port };
+/**
+ * A new node stays on loopback until it has the files of its TLS, unless the site's authority is all it
+ * needs.
+ */
+function listener({ host, port, tls }: Config["mqtt" | "http"], isAuto: boolean): object {
+  const own = isAuto ? { port, tls: AUTO_TLS } : { port };
+  if ((isAuto ? tls?.ca : tls) !== undefined || isLoopback(host)) return { host: "127.0.0.1", ...own };
+  return { host: host.includes(":") ? "::" : "0.0.0.0", ...own };
 }
 
 /** A broker on this machine, as another one reaches it. */

@@ -1,0 +1,117 @@
+/**
+ * A site's own certificate authority, in the data folder. It never expires, so boards that trust it need
+ * nothing when the gateway renews its certificate or gets another address.
+ */
+import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { hostname, networkInterfaces } from "node:os";
+import { resolve } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Config } from "../../config/load.ts";
+import { HOST_NAME } from "../../config/sections/authority.ts";
+import { changeText, readText } from "../../io/access-store.ts";
+import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
+import { FOR_EVER_MS, type Issued, issueCertificate } from "../../io/tls/issue.ts";
+
+const DAY_MS = 86_400_000;
+/**
+ * A certificate is valid for a year before and after its issue, and is renewed half-way to either end. So a
+ * clock may be wrong by months. Apple's systems accept at most 825 days.
+ */
+const VALID_MS = 365 * DAY_MS;
+const RENEW_MS = VALID_MS / 2;
+/** A clock that shows less has not been set. */
+const SET_MS = Date.UTC(2026, 0, 1);
+/** A board has little memory for a certificate, and a machine with containers has many addresses. */
+const ADDRESSES_MAX = 8;
+
+/** The authority's certificate, which boards and browsers get. */
+export const authorityPath = (data: string): string => resolve(data, "authority.pem");
+/** Each of these has a private key and its certificate. */
+const authorityKeyPath = (data: string): string => resolve(data, "authority.key");
+export const serverKeyPath = (data: string): string => resolve(data, "authority-server.key");
+
+/** Returns the authority's private key and certificate, if this folder has them. */
+export function readAuthority(data: string): string | undefined {
+  return readText(authorityKeyPath(data));
+}
+
+/** Does nothing if the folder has an authority. Returns whether it has the given one then. */
+export function keepAuthority(data: string, pem: string): Promise<boolean> {
+  return changeText(authorityKeyPath(data), async (text = pem) => ({ text, result: text === pem }));
+}
+
+/** Creates the authority if there has never been one, and issues the gateway's certificate. */
+export async function prepareAuthority(config: Config, nowMs: number): Promise<void> {
+  const { data, site, authority } = config;
+  if (authority === undefined) return;
+  if (!existsSync(authorityKeyPath(data)) && !existsSync(authorityPath(data))) {
+    const name = `Tardigrade ${site} ${randomBytes(4).toString("hex")}`;
+    const { key, cert } = issueCertificate({ name, fromMs: 0, untilMs: FOR_EVER_MS, isAuthority: true });
+    await keepAuthority(data, key + cert);
+  }
+  try {
+    renewIfDue(config, nowMs);
+  } catch (error) {
+    // The gateway runs with the certificate that it has, and raises an alert.
+    if (pairIn(serverKeyPath(data)) === undefined) throw error;
+  }
+}
+
+/** Throws CERTIFICATE_INVALID, and the errors of the disk. */
+export function renewIfDue(config: Config, nowMs: number): void {
+  const { data, site } = config;
+  const authority = pairIn(authorityKeyPath(data));
+  if (authority === undefined)
+    throw new TardigradeError(
+      "CERTIFICATE_INVALID",
+      `${authorityKeyPath(data)} is missing or damaged. Copy it from a backup or from another node. Or delete it and authority.pem and restart, which creates a new authority that every board must be given.`,
+    );
+  if (readText(authorityPath(data)) !== authority.cert)
+    replaceWithoutSync(authorityPath(data), authority.cert);
+  const hosts = hostsOf(config);
+  const current = pairIn(serverKeyPath(data))?.parsed;
+  const issuedMs = current === undefined ? SET_MS : current.validToDate.getTime() - VALID_MS;
+  const trustedMs = nowMs < SET_MS ? issuedMs : nowMs;
+  const named = current?.subjectAltName?.split(", ") ?? [];
+  const isGood =
+    current?.verify(authority.parsed.publicKey) && hosts.every((host) => named.includes(`DNS:${host}`));
+  if (isGood && Math.abs(trustedMs - issuedMs) < RENEW_MS) return;
+  const { key, cert } = issueCertificate({
+    name: site,
+    fromMs: trustedMs - VALID_MS,
+    untilMs: trustedMs + VALID_MS,
+    server: { hosts, authority },
+  });
+  // If a power cut loses this file, it is issued again.
+  replaceWithoutSync(serverKeyPath(data), key + cert + authority.cert);
+}
+
+/** The names and IPv4 addresses by which clients may reach this machine. */
+export function hostsOf({ authority, http }: Config): string[] {
+  const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
+    all.filter(({ family }) => family === "IPv4").map(({ address }) => address),
+  );
+  const own = [
+    hostname(),
+    `${hostname().split(".")[0]}.local`,
+    "localhost",
+    ...addresses.slice(0, ADDRESSES_MAX),
+  ];
+  const all = [...(authority?.names ?? []), URL.parse(http.publicUrl ?? "")?.hostname ?? "", ...own];
+  return [...new Set(all.map((host) => host.toLowerCase()))].filter((host) =>
+    new RegExp(HOST_NAME).test(host),
+  );
+}
+
+function pairIn(path: string): (Issued & { readonly parsed: X509Certificate }) | undefined {
+  const key = readText(path) ?? "";
+  try {
+    const parsed = new X509Certificate(key);
+    return parsed.checkPrivateKey(createPrivateKey(key))
+      ? { key, cert: parsed.toString(), parsed }
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
