@@ -3,6 +3,8 @@
  * `bridge/response/<verb>`.
  */
 import type { MqttClient, OnMessageCallback } from "mqtt";
+import { type Static, Type } from "typebox";
+import { Value } from "typebox/value";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
@@ -12,6 +14,7 @@ import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import type { BrokerLogin } from "../io/mqtt/login.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
+import { parseOutsideJson } from "../io/outside-json.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Dispose } from "../io/seams.ts";
 import { followBrokers } from "./broker-failover.ts";
@@ -25,7 +28,16 @@ export interface BridgeOptions extends BrokerLogin {
 
 const ANSWER_MS = 5_000;
 const REPEAT_AFTER_MS = [0, 250];
-const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+export const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+/**
+ * A site sends at most half of this in the parts of one response. Each part counts at least PART_CHARS_MIN.
+ */
+const PARTS_CHARS_MAX = 16 * 1024 * 1024;
+const PART_CHARS_MIN = 64;
+
+const Envelope = Type.Object({ transaction: Type.String(), status: Type.String() });
+const Part = Type.Object({ index: Type.Integer(), of: Type.Integer(), text: Type.String() });
+type Answer = Static<typeof Envelope> & Readonly<Record<string, unknown>>;
 
 interface Pending {
   resolve(data: unknown): void;
@@ -35,7 +47,7 @@ interface Pending {
   /** Sends the request again with the ticket that a site's uplink has issued. Only the first call counts. */
   confirm(ticket: string): void;
   /** Adds a part of a long response, and returns the whole when it is complete. */
-  assemble(part: Readonly<Record<string, unknown>>): string | undefined;
+  assemble(part: Static<typeof Part>): string | undefined;
   cancelTimeout: Dispose;
   readonly repeat: (() => void) | undefined;
 }
@@ -169,6 +181,7 @@ export class BridgeClient {
         pending.cancelTimeout();
         pending.cancelTimeout = timeOut();
       };
+      let partsChars = 0;
       const pending: Pending = {
         resolve,
         reject,
@@ -185,9 +198,13 @@ export class BridgeClient {
           send();
         },
         assemble: ({ index, of, text }) => {
+          partsChars += Math.max(text.length, PART_CHARS_MIN);
+          if (partsChars > PARTS_CHARS_MAX) return undefined;
           waitAgain();
           if (parts.set(index, text).size !== of) return undefined;
-          return Array.from({ length: parts.size }, (_, at) => parts.get(at)).join("");
+          const whole = Array.from({ length: parts.size }, (_, at) => parts.get(at)).join("");
+          parts.clear();
+          return whole;
         },
       };
       this.#pending.set(transaction, pending);
@@ -204,12 +221,13 @@ export class BridgeClient {
 
   #answered(text: string): void {
     const answer = parse(text);
-    const pending = this.#pending.get(String(answer?.transaction));
+    const pending = this.#pending.get(answer?.transaction ?? "");
     if (answer === undefined || pending === undefined) return;
     if (answer.status === "progress") return pending.progressed(answer.data);
-    if (answer.status === "part") return this.#answered(pending.assemble(answer) ?? "");
+    if (answer.status === "part")
+      return this.#answered((Value.Check(Part, answer) && pending.assemble(answer)) || "");
     if (typeof answer.ticket === "string") return pending.confirm(answer.ticket);
-    this.#pending.delete(String(answer.transaction));
+    this.#pending.delete(answer.transaction);
     pending.cancelTimeout();
     if (answer.status === "ok") return pending.resolve(answer.data);
     pending.reject(errorFromJSON(answer.error));
@@ -241,10 +259,11 @@ function missingRole(client: MqttClient, what: string, role: string): Tardigrade
   );
 }
 
-function parse(text: string): Record<string, unknown> | undefined {
+/** Returns undefined for anything that cannot be a response to one of this client's requests. */
+function parse(text: string): Answer | undefined {
   try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : undefined;
+    const value = parseOutsideJson(text);
+    return Value.Check(Envelope, value) ? value : undefined;
   } catch {
     return undefined;
   }

@@ -4,6 +4,7 @@ import { type Static, type TProperties, Type } from "typebox";
 import { Compile } from "typebox/compile";
 import { ClockRevision, QUESTIONS, type Step } from "../gateway/features/forwarding/comparison/questions.ts";
 import { problemsOf } from "../gateway/operations/problems.ts";
+import { parseOutsideJson } from "../io/outside-json.ts";
 
 export const PAYLOAD_BYTES_MAX = 1024 * 1024;
 const BEGINNING_CHARS = 1000;
@@ -82,7 +83,7 @@ export function readPublish(from: string, payload: Buffer): Sorted {
   if (payload.length > PAYLOAD_BYTES_MAX)
     return rejectedWhole(from, payload, `It has more than ${PAYLOAD_BYTES_MAX} bytes.`);
   try {
-    const { messages } = JSON.parse(payload.toString());
+    const { messages } = Object(parseOutsideJson(payload.toString()));
     if (Array.isArray(messages)) return sortMessages(from, messages);
   } catch {
     // It is set aside below.

@@ -3,7 +3,7 @@ import type { MqttClient } from "mqtt";
 import { TardigradeError } from "../../protocols/error.ts";
 import { bridgeTopic, isSite } from "../../protocols/topic.ts";
 import type { Confirmation } from "../../protocols/uplink.ts";
-import { BridgeClient } from "../client/bridge-client.ts";
+import { ANSWER_BYTES_MAX, BridgeClient } from "../client/bridge-client.ts";
 import { connectBroker } from "../io/mqtt/connect.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import type { BrokerLogin } from "../io/mqtt/login.ts";
@@ -12,6 +12,7 @@ import { sendAtOnce } from "../io/mqtt/no-delay.ts";
 /** The broker gives each batch to one instance, and each response to all of them. */
 const FILTERS = ["$share/tardigrade-fleet/tardi/+/bridge/batch", "tardi/+/bridge/response/#"];
 const ASKING_MAX = 512;
+const TOPIC_BYTES_MAX = 1024;
 
 export interface SiteLinkEvents {
   readonly onBatch: (site: string, payload: Buffer) => void;
@@ -28,6 +29,7 @@ export class SiteLink {
     const client = connectBroker(login, {
       clientId,
       protocolVersion: 5,
+      properties: { maximumPacketSize: ANSWER_BYTES_MAX + TOPIC_BYTES_MAX },
       keepalive: 20,
       resubscribe: false,
       queueQoSZero: false,

@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { LIMITS } from "../../protocols/table.ts";
+import { JSON_DEPTH_MAX, parseOutsideJson } from "../io/outside-json.ts";
 
 /** A change of a shadow; null removes a key. */
 export type Patch = Readonly<Record<string, Value | null>>;
@@ -23,9 +24,13 @@ export function problemOf(key: string, value: unknown): string | undefined {
 export function parseObject(payload: Uint8Array, what: string): Readonly<Record<string, unknown>> {
   let value: unknown;
   try {
-    value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(payload));
+    value = parseOutsideJson(new TextDecoder("utf-8", { fatal: true }).decode(payload));
   } catch (cause) {
-    throw new TardigradeError("REQUEST_INVALID", `${what} must be JSON in UTF-8.`, { cause });
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `${what} must be JSON in UTF-8, nested at most ${JSON_DEPTH_MAX} levels deep.`,
+      { cause },
+    );
   }
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new TardigradeError("REQUEST_INVALID", `${what} must be a JSON object.`);

@@ -14,7 +14,7 @@ function numberIn(value: unknown): number | undefined {
   if (typeof value === "number" || typeof value === "boolean" || typeof value === "bigint")
     return Number(value);
   const isDecimal =
-    typeof value === "string" && /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(value);
+    typeof value === "string" && /^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(value);
   return isDecimal ? Number(value) : undefined;
 }
 

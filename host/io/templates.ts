@@ -1,7 +1,7 @@
 /**
  * Runs the Jinja templates of Home Assistant's discovery messages. They come from devices, so they run in
- * MiniJinja, which is compiled to WebAssembly and can reach nothing but its variables. Its memory and its
- * number of steps are limited. A template that exceeds the memory is never run again.
+ * MiniJinja, which is compiled to WebAssembly and can reach nothing but its variables. Its memory, its
+ * steps and its time are limited. A template that exceeds the memory or the time is never run again.
  */
 
 import { readFileSync } from "node:fs";
@@ -10,6 +10,7 @@ import { dirname } from "node:path";
 import { compileFunction } from "node:vm";
 import type { Environment } from "minijinja-js";
 import { TardigradeError } from "../../protocols/error.ts";
+import { DeadlineError, withDeadline } from "./deadline.ts";
 import { limitModule } from "./plugins/wasm-limits.ts";
 import type { Templates } from "./seams.ts";
 import { FILTERS, FUNCTIONS } from "./template-filters.ts";
@@ -25,6 +26,16 @@ const SILENT = { error: (): void => undefined };
 /** An undefined value can be tested, but not printed. The package spells the name like this. */
 const SEMI_STRICT = "semi_strct";
 const TOO_LARGE = "it needs more than 32 MB of memory";
+/** One step can take any time, such as the sum of a long list. A real template takes microseconds. */
+const DEADLINE_MS = 500;
+const TOO_SLOW = "it takes too much time";
+/** A list can hold one text many times, and JavaScript's filters would get a copy of each. */
+const PASSED_BYTES_MAX = 8 * 1024 * 1024;
+/**
+ * Most templates only pick one value and convert it. They cannot be slow, and are spared the deadline's cost.
+ */
+const ONLY_PICKS =
+  /^\{\{ *\w+(?:\.\w+|\[(?:'[\w -]*'|"[\w -]*"|\d+)\])*(?: *\| *(?:float|int|round|is_defined|lower|upper)(?:\(\d\))?){0,4} *\}\}$/;
 
 export function openTemplates(): Templates {
   return new Engine();
@@ -34,7 +45,8 @@ class Engine implements Templates {
   #environment: Environment | undefined;
   /** The name of each compiled template. */
   readonly #names = new Map<string, string>();
-  readonly #refused = new Set<string>();
+  readonly #refused = new Map<string, string>();
+  #passedBytes = 0;
   #variables: Readonly<Record<string, unknown>> = {};
   /** Why a filter failed. It must not throw, because that would leave the engine locked. */
   #failure: string | undefined;
@@ -73,23 +85,37 @@ class Engine implements Templates {
 
   #guarded(template: string, run: () => string): string | Error {
     const failed = (message: string): Error => new TardigradeError("ARGUMENT", message);
-    if (this.#refused.has(template)) return failed(TOO_LARGE);
+    const refusal = this.#refused.get(template);
+    if (refusal !== undefined) return failed(refusal);
     if (template.length > SOURCE_CHARS_MAX) return failed(`it has more than ${SOURCE_CHARS_MAX} characters`);
     try {
-      return run();
+      this.#open();
+      this.#passedBytes = 0;
+      const reopen = (): void => {
+        this.#discard();
+        this.#open();
+      };
+      return ONLY_PICKS.test(template) ? run() : withDeadline(DEADLINE_MS, run, reopen);
     } catch (error) {
-      if (!(error instanceof WebAssembly.RuntimeError || error instanceof RangeError))
+      const isLate = error instanceof DeadlineError;
+      if (!(isLate || error instanceof WebAssembly.RuntimeError || error instanceof RangeError))
         return failed(String((error as Error).message).replace(/ \(in .*|\n.*/s, ""));
-      // The instance is unusable after a trap.
-      this.#environment = undefined;
-      this.#variables = {};
-      this.#names.clear();
+      if (!isLate) this.#discard();
       if (this.#isConverting) return failed("the payload is nested too deeply");
-      if (this.#refused.size < COMPILED_MAX) this.#refused.add(template);
-      return failed(TOO_LARGE);
+      const reason = isLate ? TOO_SLOW : TOO_LARGE;
+      if (this.#refused.size < COMPILED_MAX) this.#refused.set(template, reason);
+      return failed(reason);
     } finally {
       this.#isConverting = false;
     }
+  }
+
+  /** The instance is unusable after it has trapped or was stopped. */
+  #discard(): void {
+    this.#passedBytes = 0;
+    this.#environment = undefined;
+    this.#variables = {};
+    this.#names.clear();
   }
 
   #nameOf(template: string): string {
@@ -108,7 +134,11 @@ class Engine implements Templates {
 
   #open(): Environment {
     if (this.#environment !== undefined) return this.#environment;
-    const environment = new (loadEngine().Environment)();
+    const onPassed = (bytes: number): void => {
+      this.#passedBytes += bytes;
+      if (this.#passedBytes > PASSED_BYTES_MAX) throw new RangeError(TOO_LARGE);
+    };
+    const environment = new (loadEngine(onPassed).Environment)();
     environment.enablePyCompat();
     environment.fuel = STEPS_MAX;
     const safely =
@@ -130,12 +160,22 @@ class Engine implements Templates {
 
 /**
  * Runs the package's own loader, but gives it a module whose memory has a maximum. Each call is a new
- * instance.
+ * instance. `onPassed` gets the size of each text that leaves it.
  */
-function loadEngine(): { readonly Environment: new () => Environment } {
+function loadEngine(onPassed: (bytes: number) => void): { readonly Environment: new () => Environment } {
   const require = createRequire(import.meta.url);
   const path = require.resolve("minijinja-js");
   const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
+  class CountingDecoder extends TextDecoder {
+    override decode(bytes?: Uint8Array): string {
+      onPassed(bytes?.length ?? 0);
+      return super.decode(bytes);
+    }
+  }
+  const replaced: Readonly<Record<string, object>> = {
+    fs: files,
+    util: { TextEncoder, TextDecoder: CountingDecoder },
+  };
   // Without a FinalizationRegistry: freeing the objects of an instance that has trapped would throw,
   // uncaught.
   const module = { exports: {} };
@@ -146,6 +186,6 @@ function loadEngine(): { readonly Environment: new () => Environment } {
       filename: path,
     },
   );
-  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path), SILENT, undefined);
+  run(module, (name: string) => replaced[name] ?? require(name), dirname(path), SILENT, undefined);
   return module.exports as ReturnType<typeof loadEngine>;
 }

@@ -147,6 +147,23 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["a client's subscriptions", count(SUBSCRIPTIONS_MAX), "refused"],
     ["a client's open QoS 2 messages", count(RECEIVE_MAX), "its connection is closed"],
   ],
+  "Uplink and fleet server": [
+    [
+      "a packet that comes down an uplink with MQTT 5",
+      "1 MiB",
+      "the broker does not send it; with MQTT 3.1.1, set a limit at the broker",
+    ],
+    ["levels of JSON in a request over MQTT, its response, or a batch", "64", "refused"],
+    ["a batch", "1 MiB", "the fleet server sets it aside"],
+    ["a response, and all its parts together", "4 MiB, 16 MiB", "the request times out"],
+  ],
+  Discovery: [
+    ["entities", "250,000", "refused"],
+    ["a discovery message", "1 MiB", "refused"],
+    ["what all discovery messages have beyond 2 KiB an entity", "32 MiB", "refused"],
+    ["a template's length and steps", "16,384 characters, 2,000", "it gives no value"],
+    ["a template's memory and time", "32 MiB, 0.5 s", "it is never run again; the gateway waits for it once"],
+  ],
   "Linked brokers": [
     [
       "a publisher's wait for an unreachable node",

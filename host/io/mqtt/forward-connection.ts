@@ -35,6 +35,8 @@ import { VersionChoice } from "./version.ts";
 /** Client id of a gateway that has none of its own; a unique end follows it. */
 export const DEFAULT_CLIENT_ID = "tardigrade-forwarder";
 const NEVER_EXPIRES = 0xffff_ffff;
+/** The broker drops a larger packet instead of sending it down the uplink. */
+const DOWN_BYTES_MAX = 1024 * 1024;
 /**
  * Lost connections within a minute that mean more than a bad line; fewer, where the broker says that it was
  * taken over.
@@ -242,7 +244,9 @@ class ForwardLink implements ExactlyOnceLink {
       clientId,
       clean: this.#isClean,
       protocolVersion: this.#version.next,
-      ...(this.#version.next === 5 ? { properties: { sessionExpiryInterval: NEVER_EXPIRES } } : {}),
+      ...(this.#version.next === 5
+        ? { properties: { sessionExpiryInterval: NEVER_EXPIRES, maximumPacketSize: DOWN_BYTES_MAX } }
+        : {}),
     });
     this.#isOverQuota = false;
     this.#connection.onAnswer = (answer) => {

@@ -59,3 +59,12 @@ describe("templates", () => {
     expect(render("{{ value }}")).toBe("2.5");
   });
 });
+
+test.each([
+  ["{{ ([1] * 1000000000) | sum }}", "too much time"],
+  ["{{ (['x' * 1000000] * 200) | to_json | length }}", "32 MB"],
+])("%s is stopped, and other templates go on", { timeout: 60_000 }, (template, reason) => {
+  const render = openTemplates().with({ value: "2" });
+  for (const _ of ["stopped", "refused"]) expect(`${render(template)}`).toContain(reason);
+  expect(render("{{ value | int + 1 }}")).toBe("3");
+});

@@ -143,3 +143,12 @@ test("the site reports its health regularly, and repeats a refused status until 
   expect(await after(61_000)).toContainEqual(expect.objectContaining({ type: "status", device: "valve" }));
   expect(world.gateway.errorMonitor.isRaised("forward live")).toBe(false);
 });
+
+test("a deeply nested request is refused, and brackets in a text are no nesting", async () => {
+  const { ask } = await started("viewer");
+  const nested = `${"[".repeat(8000)}${"]".repeat(8000)}`;
+  expect(await ask("health", `{"transaction":${nested}}`)).toMatchObject({
+    error: { code: "REQUEST_INVALID" },
+  });
+  expect(await ask("health", { transaction: `"${nested.slice(0, 100)}` })).toMatchObject({ status: "ok" });
+});

@@ -184,7 +184,17 @@ export class UplinkLive implements LiveSide {
     );
   }
 
+  /** Whatever a message causes, it fails only itself. */
   received(topic: string, payload: Uint8Array): void {
+    this.#take(topic, payload).catch((error: unknown) =>
+      this.#host.monitor.report("REQUEST_INVALID", {
+        component: "forwarder",
+        message: `A message on ${topic.slice(0, 200)} from ${this.#options.target} failed: ${error}`,
+      }),
+    );
+  }
+
+  async #take(topic: string, payload: Uint8Array): Promise<void> {
     const confirmation = topic === this.#options.confirm?.topic && this.#confirmations?.received(payload);
     if (confirmation) {
       this.#comparison?.confirmed(confirmation);
@@ -195,7 +205,7 @@ export class UplinkLive implements LiveSide {
     if (request === undefined || !this.#isReady || !this.#speaksForSite) return;
     // The verb becomes a part of the response's topic, which the broker might refuse.
     if (!requests.hasOneResponse && !VERB_PATTERN.test(request.verb)) return;
-    void this.#requests?.handle(request.verb, request.payload, (response) => {
+    await this.#requests?.handle(request.verb, request.payload, (response) => {
       this.#responses.add(request, response);
       this.#forwarder?.link.wake?.();
     });

@@ -20,6 +20,9 @@ import { pathOf, readValue } from "./read-value.ts";
 const FAMILY = "ha";
 const ENTITIES_MAX = 250_000;
 const CONFIG_BYTES_MAX = 1024 * 1024;
+/** Messages are kept. What they have beyond the usual size of their entities comes from one allowance. */
+const ENTITY_CHARS = 2048;
+const EXCESS_CHARS_MAX = 32 * 1024 * 1024;
 
 type Render = (template: string | undefined) => string | Error;
 
@@ -40,6 +43,7 @@ class Discovery implements Decoder {
   readonly #available = new Map<string, boolean>();
   readonly #paths = new WeakMap<EntityValue, string>();
   #entityCount = 0;
+  #excessChars = 0;
   #context!: DecoderContext;
 
   constructor(prefixes: readonly string[], templates: Templates) {
@@ -78,6 +82,16 @@ class Discovery implements Decoder {
     // The same entities are about to come again in a message for the whole device.
     if (text === before?.text || /"migr(?:ate)?_discovery"/.test(text)) return true;
     const entities = text === "" ? [] : this.#entitiesOf(topic, payloadOf(payload), { platform, place });
+    const excessChars =
+      this.#excessChars + excessOf(text, entities) - excessOf(before?.text, before?.entities);
+    if (excessChars > EXCESS_CHARS_MAX) {
+      this.#context.problem(
+        topic,
+        "It is unusually large, and the gateway already keeps 32 MB of such discovery messages.",
+      );
+      return true;
+    }
+    this.#excessChars = excessChars;
     for (const entity of before?.entities ?? []) this.#forget(entity);
     if (entities.length === 0) this.#configs.delete(topic);
     else this.#configs.set(topic, { text, entities });
@@ -295,6 +309,10 @@ function namingOf(
   { part }: EntityValue,
 ): { readonly field: string; readonly name: string } {
   return part === "" ? { field: id, name } : { field: `${id} ${part}`, name: `${name} ${part}` };
+}
+
+function excessOf(text = "", entities: readonly Entity[] = []): number {
+  return entities.length === 0 ? 0 : Math.max(0, text.length - ENTITY_CHARS * entities.length);
 }
 
 function topicsOf({ values, availability }: Entity): ReadonlySet<string> {

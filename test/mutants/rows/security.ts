@@ -1,7 +1,21 @@
-/** Bugs in keeping secrets and in renewing certificates. */
+/** Bugs in keeping secrets, renewing certificates and limiting input. */
 import type { Mutant } from "../table.ts";
 
 export const ROWS: readonly Mutant[] = [
+  {
+    name: "a request can be nested without limit",
+    file: "host/io/outside-json.ts",
+    find: "depth > JSON_DEPTH_MAX",
+    replace: "false",
+    test: "test/host/gateway/uplink/live.test.ts",
+  },
+  {
+    name: "a template can copy a large text without limit",
+    file: "host/io/templates.ts",
+    find: "this.#passedBytes > PASSED_BYTES_MAX",
+    replace: "false",
+    test: "test/host/io/templates.test.ts",
+  },
   {
     name: "a receiver's URL is shown",
     file: "host/config/secrets.ts",
