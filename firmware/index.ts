@@ -80,6 +80,7 @@ export {
 } from "./sdk/shadow";
 export { Sleep } from "./sdk/sleep";
 export { Spi } from "./sdk/spi";
+export { StateBool, StateNumber, StateText, stateBool, stateNumber, stateText } from "./sdk/state";
 export { Histogram, Quantile, Summary } from "./sdk/statistics";
 export { Stored, stored } from "./sdk/storage";
 export {

@@ -341,6 +341,8 @@ export interface Shadow {
     /** A boolean, a number or a string. */
     readonly value: Value;
   }[];
+  /** What the reported entries mean and accept; protocols/state-descriptions.ts documents the layout. */
+  readonly descriptions?: Uint8Array;
   /**
    * The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.
    */

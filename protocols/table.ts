@@ -62,6 +62,8 @@ export const LIMITS = {
   SEQUENCE_RESERVE: 1024,
   /** Keys of an app's shadow that are texts. */
   SHADOW_TEXTS_MAX: 4,
+  /** The descriptions of all states of an app. They fit into a sealed message beside the longest entries. */
+  STATE_DESCRIPTIONS_BYTES_MAX: 384,
   /** Numbers that an app keeps in flash. */
   STORED_MAX: 16,
   /** Writes of all of them together. Four sectors of 100,000 erases take 21,000 a day for ten years. */
@@ -1698,6 +1700,13 @@ export const MESSAGES = [
         "In a message from the gateway, the version of the desired state. In a message from the device, the version of the desired state that the device has applied.",
       ),
       list(3, "entries", LIMITS.SHADOW_ENTRIES_MAX, entry, "Names and values."),
+      later(17, {
+        key: 4,
+        name: "descriptions",
+        type: "bytes",
+        max: LIMITS.STATE_DESCRIPTIONS_BYTES_MAX,
+        doc: "What the reported entries mean and accept; protocols/state-descriptions.ts documents the layout.",
+      }),
       stamp(
         "The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.",
       ),

@@ -29,6 +29,7 @@ export const LOG_BYTES_MAX: i32 = 160;
 export const DEVICE_ID_BYTES_MAX: i32 = 31;
 export const SEQUENCE_RESERVE: i32 = 1024;
 export const SHADOW_TEXTS_MAX: i32 = 4;
+export const STATE_DESCRIPTIONS_BYTES_MAX: i32 = 384;
 export const STORED_MAX: i32 = 16;
 export const STORED_WRITES_A_DAY_MAX: i32 = 10000;
 export const STORAGE_KEY_BYTES_MAX: i32 = 32;

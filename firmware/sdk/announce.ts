@@ -14,6 +14,9 @@ export const USES_WRONG_ARGUMENT: u32 = 8;
 export const USES_WRITES_A_DAY: u32 = 9;
 export const USES_DURATION_MS: u32 = 10;
 export const USES_OPTIONS: u32 = 11;
+export const USES_STATE_BYTES: u32 = 12;
+export const USES_WRONG_RANGE: u32 = 13;
+export const USES_WRONG_CHOICES: u32 = 14;
 
 /** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
 export function announce(_what: u32, _value: u32): void {}

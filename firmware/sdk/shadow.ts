@@ -9,11 +9,11 @@ import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
 
-const TYPE_BOOL: u32 = 1;
-const TYPE_NUMBER: u32 = 2;
-const TYPE_TEXT: u32 = 3;
+export const TYPE_BOOL: u32 = 1;
+export const TYPE_NUMBER: u32 = 2;
+export const TYPE_TEXT: u32 = 3;
 
-function declare_(name: string, type: u32, value: f64): i32 {
+export function declareEntry(name: string, type: u32, value: f64): i32 {
   textStart();
   textAppend(name);
   return tardi.shadow_declare(textPtr(), textLength(), type, value);
@@ -58,26 +58,33 @@ export class ShadowText {
  * setup() only. An app can have at most 16 settings.
  */
 export function shadowNumber(key: string, initial: f64): ShadowNumber {
-  return new ShadowNumber(declare_(key, TYPE_NUMBER, initial));
+  return new ShadowNumber(declareEntry(key, TYPE_NUMBER, initial));
 }
 /** Declares a boolean setting, in the same way as `shadowNumber()`. */
 export function shadowBool(key: string, initial: bool): ShadowBool {
-  return new ShadowBool(declare_(key, TYPE_BOOL, initial ? 1 : 0));
+  return new ShadowBool(declareEntry(key, TYPE_BOOL, initial ? 1 : 0));
 }
 /** Declares a string setting of up to 48 bytes. At most four of an app's settings can be strings. */
 export function shadowText(key: string, initial: string): ShadowText {
-  const text = new ShadowText(declare_(key, TYPE_TEXT, 0));
+  const text = new ShadowText(declareEntry(key, TYPE_TEXT, 0));
   text.report(text.value.text(initial));
   return text;
 }
 
 function nothing(): void {}
 let listener: () => void = nothing;
+let guard: (() => void) | null = null;
 
 /** Sets the callback that runs after a desired value has been applied. */
 export function onShadow(callback: () => void): void {
   listener = callback;
 }
+/** Sets what checks the desired values before the app sees them. */
+export function setShadowGuard(check: () => void): void {
+  guard = check;
+}
 export function callShadow(): void {
+  const check = guard;
+  if (check !== null) check();
   listener();
 }

@@ -17,6 +17,7 @@ import {
   tokenStore,
 } from "../../assembly/codec/token";
 import { FRAME_HEAD_ROOM } from "./frame";
+import { hal_app_read } from "./hal";
 import { reserve } from "./memory";
 import { SENT_BYTES_MAX, TOKENS_MAX } from "./sizes";
 import { tokens } from "./tokens";
@@ -65,7 +66,14 @@ export function buildText(key: u8, ptr: usize, length: i32): void {
 export function buildBytes(key: u8, ptr: usize, length: i32): void {
   put(TYPE_BYTES, key, <u32>length, <u64>ptr);
 }
-/** Room for a histogram's bytes: the output's end, which the encoder reads before it writes there. */
+/** Adds bytes of the app, and returns a status. They wait at the output's end, behind the earlier fields. */
+export function buildAppBytes(key: u8, app: usize, length: i32): i32 {
+  const spare = output + SENT_BYTES_MAX - length;
+  const status = hal_app_read(app, spare, length);
+  if (status == 0) buildBytes(key, spare, length);
+  return status;
+}
+/** Room for up to 512 bytes: the output's end, which the encoder reads before it writes there. */
 export function buildSpare(): usize {
   return output + SENT_BYTES_MAX - HISTOGRAM_BYTES_MAX;
 }

@@ -35,7 +35,7 @@ export function retainedBytes(): u32 {
 
 /** Hands out zeroed, 8-byte aligned memory at start; traps when the arena is too small. */
 export function reserve(bytes: usize): usize {
-  if (next == 0) next = (__heap_base + 15) & ~15;
+  if (next == 0) next = (__heap_base + 7) & ~7;
   const at = next;
   next = (next + bytes + 7) & ~7;
   if (next > RETAINED_BASE) unreachable();

@@ -9,6 +9,7 @@ import { utf8Status } from "../../assembly/codec/cbor";
 import { KIND_SHADOW, NAME_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import {
+  buildAppBytes,
   buildElement,
   buildEnd,
   buildList,
@@ -26,7 +27,7 @@ import { hal_app_read, hal_app_write } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
-import { SHADOW_ENTRIES_MAX, SHADOW_TEXTS_MAX } from "./sizes";
+import { SHADOW_ENTRIES_MAX, SHADOW_TEXTS_MAX, STATE_DESCRIPTIONS_BYTES_MAX } from "./sizes";
 
 /**
  * Each slot: +0 value f64, or a text's address u32 and length u32, +8 type u32, +12 name length u32,
@@ -39,10 +40,16 @@ const texts: usize = reserve(<usize>SHADOW_TEXTS_MAX * TEXT_VALUE_BYTES_MAX);
 let textCount: u32 = 0;
 let version: u32 = 0;
 let unreported: bool = true;
+/**
+ * The descriptions of the app's states stay in the app's memory (sdk/state-description.ts). This is their
+ * address x 512 + their length, because the compact build has no RAM for a second word.
+ */
+let descriptions: u32 = 0;
 
 export function shadowClear(): void {
   slotCount = 0;
   textCount = 0;
+  descriptions = 0;
   unreported = true;
 }
 
@@ -71,11 +78,15 @@ export function shadowValue(slot: u32): f64 {
 
 export function shadowReport(slot: u32, value: f64): i32 {
   if (slot >= slotCount || textSlot(slot) != 0) return -ARGUMENT;
-  const at = slots + <usize>slot * SLOT_BYTES;
-  if (load<f64>(at) == value) return 0;
-  store<f64>(at, value);
-  unreported = true;
+  if (setNumber(slots + <usize>slot * SLOT_BYTES, value)) unreported = true;
   return 0;
+}
+
+/** Returns whether the value has changed. */
+function setNumber(slot: usize, value: f64): bool {
+  if (load<f64>(slot) == value) return false;
+  store<f64>(slot, value);
+  return true;
 }
 
 function textSlot(slot: u32): usize {
@@ -90,7 +101,12 @@ export function shadowText(slot: u32, app: usize): i32 {
   return status < 0 ? status : load<i32>(at, 4);
 }
 
+/** The slot -1 takes the descriptions. With an import of its own, an app would not run on older bases. */
 export function shadowReportText(slot: u32, app: usize, length: u32): i32 {
+  if (slot == u32.MAX_VALUE && length <= <u32>STATE_DESCRIPTIONS_BYTES_MAX) {
+    descriptions = ((<u32>app) << 9) | length;
+    return 0;
+  }
   const at = textSlot(slot);
   if (at == 0 || length > <u32>TEXT_VALUE_BYTES_MAX) return -ARGUMENT;
   const status = hal_app_read(app, buildSpare(), length);
@@ -121,12 +137,7 @@ export function shadowApply(): bool {
     if (slot == 0 || load<u32>(slot, 8) != parseValueType(name + 1)) continue;
     if (load<u32>(slot, 8) == VALUE_TEXT) {
       if (setText(slot, parsePointer(name + 1), parseLength(name + 1))) changed = true;
-      continue;
-    }
-    const value = parseValue(name + 1);
-    if (load<f64>(slot) == value) continue;
-    store<f64>(slot, value);
-    changed = true;
+    } else if (setNumber(slot, parseValue(name + 1))) changed = true;
   }
   version = <u32>parseUint(2);
   unreported = true;
@@ -159,6 +170,7 @@ export function shadowSend(): void {
     if (load<u32>(at, 8) == VALUE_TEXT) buildText(1, load<u32>(at), load<i32>(at, 4));
     else buildValue(1, load<u32>(at, 8), load<f64>(at));
   }
+  if (descriptions != 0) buildAppBytes(4, descriptions >> 9, descriptions & 511);
   clockStamp();
   const length = buildEnd();
   if (length < 0 || linkSend(built(), length) == 0) unreported = false;

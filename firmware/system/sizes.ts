@@ -12,6 +12,7 @@ export const METRICS_MAX: i32 = IS_COMPACT ? 8 : protocol.METRICS_MAX;
 export const DECLARED_ARGS_MAX: i32 = IS_COMPACT ? 4 : protocol.DECLARED_ARGS_MAX;
 export const SHADOW_ENTRIES_MAX: i32 = IS_COMPACT ? 8 : protocol.SHADOW_ENTRIES_MAX;
 export const SHADOW_TEXTS_MAX: i32 = IS_COMPACT ? 2 : protocol.SHADOW_TEXTS_MAX;
+export const STATE_DESCRIPTIONS_BYTES_MAX: i32 = IS_COMPACT ? 192 : protocol.STATE_DESCRIPTIONS_BYTES_MAX;
 export const PINS_MAX: i32 = IS_COMPACT ? 16 : protocol.PINS_MAX;
 
 /** A batch that has this many readings is sent, and the next one begins. */
@@ -23,4 +24,4 @@ export const TOKENS_MAX: i32 = IS_COMPACT ? 82 : token.TOKENS_MAX;
 /** The longest message that the system sends. In the compact build, that is a hello with full tables. */
 export const SENT_BYTES_MAX: i32 = IS_COMPACT ? 920 : protocol.MESSAGE_BYTES_MAX;
 /** Frames that wait for their receipt: a window of usual ones, or the longest. A hello is not held. */
-export const HELD_BYTES: u32 = IS_COMPACT ? 640 : 1536;
+export const HELD_BYTES: u32 = IS_COMPACT ? 632 : 1536;

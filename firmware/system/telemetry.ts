@@ -18,13 +18,12 @@ import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import { monitorRate, monitorRecord } from "../../assembly/errors/monitor";
 import { bootNumber, bootReserve } from "./boot";
 import {
-  buildBytes,
+  buildAppBytes,
   buildElement,
   buildEnd,
   buildFloat,
   buildInt,
   buildList,
-  buildSpare,
   buildStart,
   buildText,
   buildUint,
@@ -196,13 +195,11 @@ export function batchClose(): i32 {
 /** A histogram's bytes, which lie in the app's arena; the gateway reads them. */
 export function histogramAdd(metric: u32, ptr: usize, length: i32, now: u64): i32 {
   if (metric >= metricCount || length < 1 || length > HISTOGRAM_BYTES_MAX) return -ARGUMENT;
-  const status = hal_app_read(ptr, buildSpare(), length);
-  if (status != 0) return status;
   sequencedStart(KIND_TELEMETRY, now);
   buildList(4, 0);
   buildUint(5, metric);
-  buildBytes(6, buildSpare(), length);
-  return sequencedEnd(0);
+  const status = buildAppBytes(6, ptr, length);
+  return status != 0 ? status : sequencedEnd(0);
 }
 
 export function eventAdd(name: usize, length: i32, severity: u32, type: u32, value: f64, now: u64): i32 {

@@ -1023,6 +1023,57 @@ declare module "tardigrade/firmware" {
      */
     transfer(bytes: Uint8Array, count: i32): i32;
   }
+  export class StateBool {
+    private readonly isStateBool: true;
+    constructor(slot: i32);
+    get value(): boolean;
+    report(value: boolean): i32;
+    /** Says what true means, with a device class of Home Assistant such as "door" or "moisture". */
+    deviceClass(name: string): StateBool;
+    /** Sets the name that people see. */
+    label(text: string): StateBool;
+    /** Lets users set the state. */
+    settable(): StateBool;
+  }
+  export class StateNumber {
+    private readonly isStateNumber: true;
+    constructor(slot: i32);
+    get value(): f64;
+    report(value: f64): i32;
+    /** Limits what users can set, to seven significant digits. `step` is only a hint for controls. */
+    range(low: f64, high: f64, step?: f64): StateNumber;
+    /** Sets the unit in UCUM style, such as "Cel". */
+    unit(code: string): StateNumber;
+    /** Names a device class of Home Assistant, such as "temperature". */
+    deviceClass(name: string): StateNumber;
+    /** Sets the name that people see. */
+    label(text: string): StateNumber;
+    /** Lets users set the state. */
+    settable(): StateNumber;
+  }
+  export class StateText {
+    private readonly isStateText: true;
+    constructor(slot: i32);
+    /** The current value. It is copied into the same buffer at each use. */
+    get value(): Text;
+    /** Reports a value. Returns 0, or -ARGUMENT if it is longer than 48 bytes or is not UTF-8. */
+    report(value: Text | string): i32;
+    /** Limits what users can set to a list such as "cool, defrost, off", which must have the initial value. */
+    choices(list: string): StateText;
+    /** Sets the name that people see. */
+    label(text: string): StateText;
+    /** Lets users set the state. */
+    settable(): StateText;
+  }
+  /**
+   * Declares a read-only state that is true or false. Call this in setup() only. States count towards an app's
+   * 16 settings.
+   */
+  export function stateBool(key: string, initial: boolean): StateBool;
+  /** Declares a state that is a number, in the same way as `stateBool()`. */
+  export function stateNumber(key: string, initial: f64): StateNumber;
+  /** Declares a state that is a string of up to 48 bytes, in the same way as `stateBool()`. */
+  export function stateText(key: string, initial: string): StateText;
   /** A histogram of integers in fixed memory. Its quantiles are accurate to one part in 2^bits. */
   export class Histogram {
     private readonly isHistogram: true;

@@ -23,13 +23,14 @@ export class BoardMonitor {
   readonly #board: AttachedBoard;
   readonly #listener: BoardListener;
 
-  constructor(board: AttachedBoard, listener: BoardListener) {
+  constructor(board: AttachedBoard, listener: BoardListener, minor?: number) {
     this.#board = board;
     this.#listener = listener;
     this.session = new BoardSession({
       stream: board.stream,
       clock: systemClock(),
       firstId: systemRandom().u32() >>> 1,
+      minor,
       tellsTime: true,
       onRecord: (message) => this.#receive(message),
     });

@@ -34,9 +34,10 @@ const REJECTING: Methods = {
   applyGroup: [1, named("desired", "id")],
   command: [1, COMMAND],
   consumption: [0, named("device", "metric", "by", "from", "to")],
+  correct: [0, named("device", "metric", "kind", "at", "until", "value", "by", "comment")],
   decideEnrolment: [0, named("device", "standing", "key")],
   forecast: [0, named("device", "metric", "above", "below")],
-  note: [1, named("label", "tags", "addTags", "removeTags", "place")],
+  note: [1, named("label", "tags", "addTags", "removeTags", "place", "valueLabels")],
   previewRule: [
     0,
     named(
@@ -71,6 +72,7 @@ const REJECTING: Methods = {
     named("release", "target", "force", "waves", "watchMs", "patienceMs", "failuresMax", "metric", "hours"),
   ],
   switchRecovery: [0, named("enabled", "by", "kind", "target")],
+  undoCorrection: [2, named("by")],
   unsilence: [1, REMARK],
   updateDevice: [2, named("onProgress", "signal", "force", "retry")],
 };

@@ -11,6 +11,8 @@ export const METRIC_KINDS = ["measurement", "counter", "total", "angle"] as cons
 
 /** What a metric means. Classes have the names of Home Assistant's device classes, such as `water`. */
 export interface MetricMeaning {
+  /** The name that people see. */
+  readonly label?: string;
   readonly kind?: MetricKind;
   readonly class?: string;
   /** A counter starts again at 0 when it reaches this value. */
@@ -42,6 +44,7 @@ export type WordPair = readonly [whenFalse: string, whenTrue: string];
 
 export interface StateModel {
   readonly name: string;
+  readonly label?: string;
   /** A text is free-form. A state is a boolean, a number, or one of a few words. */
   readonly kind: "state" | "text";
   readonly class?: string;
@@ -57,6 +60,7 @@ export interface StateModel {
 
 export interface EventModel {
   readonly name: string;
+  readonly label?: string;
   readonly class?: string;
   readonly field?: string;
 }
@@ -79,3 +83,7 @@ export const MODEL_VALUES_MAX = 512;
 /** Home Assistant allows a state 255 characters. */
 export const STATE_TEXT_BYTES_MAX = 1024;
 export const MODEL_UNIT_BYTES_MAX = 32;
+/** A declared label is cut here, and a user's is refused. */
+export const VALUE_LABEL_CHARS_MAX = 100;
+/** The state that says when a total began at 0 has the total's field, a space and this as its own field. */
+export const LAST_RESET_PART = "last reset";

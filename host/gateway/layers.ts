@@ -75,7 +75,10 @@ export function layersOf(
     return known?.open === true && ownership.serves(device) ? known : undefined;
   };
   const isProxied = (device: string): boolean => links.isProxied(device);
-  const readOnly = (device: string): readonly string[] => links.readOnly(device);
+  const meanings = new Meanings(options.meanings);
+  const readOnly = (device: string): readonly string[] => [
+    ...new Set([...links.readOnly(device), ...meanings.readOnlyOf(row(device))]),
+  ];
   const transmit = (device: string, message: Message): void => {
     if (!links.send(device, message))
       broker.publish(deviceTopic(site, device, "down"), encodeMessage(message));
@@ -275,6 +278,6 @@ export function layersOf(
     storing,
     discards,
     state,
-    meanings: new Meanings(options.meanings),
+    meanings,
   };
 }

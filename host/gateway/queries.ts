@@ -11,6 +11,7 @@ import { TIME_MS_MAX } from "../store/history/history.ts";
 import { STREAM_OF } from "../store/history/streams.ts";
 import { SummaryReader } from "../store/history/summaries.ts";
 import type { StateStore } from "../store/state-store.ts";
+import { knownDevice } from "./features/devices/known-device.ts";
 import type {
   DeviceNotes,
   DeviceService,
@@ -34,6 +35,7 @@ import { wordsOf } from "./state/state-codes.ts";
 import { timelineOf } from "./state/state-history.ts";
 import { summaryOf } from "./state/summary.ts";
 import { changedTags } from "./tags.ts";
+import { changedLabels } from "./value-labels.ts";
 
 export const HISTORY_POINTS_MAX = 10_000;
 
@@ -51,8 +53,8 @@ type OwnMethod = keyof DeviceService | "info" | "health" | "events";
 export class Queries {
   readonly #parts: QueriesParts;
   readonly #startedMs: number;
-  /** Tags that are not in the state yet; a further change builds on them. */
-  readonly #newTags = new Map<string, readonly string[]>();
+  /** Edits that are not in the state yet. A further change builds on them. */
+  readonly #pendingEdits = new Map<string, DeviceEdit>();
   /** The part of the service that no feature implements. */
   readonly own: Pick<GatewayService, OwnMethod>;
   /** The whole service. Features add their answers when they open, and gateway.ts checks that none lacks. */
@@ -268,17 +270,21 @@ export class Queries {
 
   async #note(id: string, notes: DeviceNotes): Promise<DeviceSummary> {
     const { label, place } = notes;
-    const before = this.#newTags.get(id) ?? this.#parts.projection.rows.get(id)?.tags;
-    const tags = changedTags(before, notes);
-    if (tags !== undefined) this.#newTags.set(id, tags);
+    const device = knownDevice(this.answers, id);
+    const before = { ...this.#parts.projection.rows.get(id), ...this.#pendingEdits.get(id) };
+    const tags = changedTags(before.tags, notes);
+    const valueLabels = notes.valueLabels && changedLabels(before.valueLabels, notes.valueLabels, device);
+    const lists = { ...(tags && { tags }), ...(valueLabels && { valueLabels }) };
+    const pending = { ...this.#pendingEdits.get(id), ...lists };
+    this.#pendingEdits.set(id, pending);
     try {
       await this.#edit(id, {
         ...(label === undefined ? {} : { label: shortText("label", label) }),
-        ...(tags === undefined ? {} : { tags }),
+        ...lists,
         ...(place === undefined ? {} : { place: shortText("place", place) }),
       });
     } finally {
-      if (this.#newTags.get(id) === tags) this.#newTags.delete(id);
+      if (this.#pendingEdits.get(id) === pending) this.#pendingEdits.delete(id);
     }
     return this.#device(id) as DeviceSummary;
   }

@@ -7,20 +7,15 @@ import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import type { GatewayService } from "../gateway/service.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { Metrics } from "./metrics.ts";
+import { type ReadingsOptions, sampleValues } from "./value-metrics.ts";
 
 /** No tag can be called so. */
 const ALL = "*";
 
-export interface ReadingsOptions {
-  /** DEVICE/METRIC, with * for any characters. */
-  readonly readings: readonly string[];
-  readonly readingsMax: number;
-}
-
 export function observeFleet(
   metrics: Metrics,
   service: Pick<GatewayService, "devices">,
-  { readings, readingsMax }: ReadingsOptions,
+  options: ReadingsOptions,
 ): Dispose {
   const { meter } = metrics;
   const countsOf = (devices: readonly DeviceSummary[]) =>
@@ -61,19 +56,7 @@ export function observeFleet(
     gaugeByGroup("group_processor_max_ratio", (devices) => highest(devices, "processorShare"));
     gaugeByGroup("group_outbox_max_ratio", (devices) => highest(devices, "outboxShare"));
     gaugeByGroup("group_signal_min_dbm", weakestSignal);
-    const values = (readings.length === 0 ? [] : served.filter(isOnline)).flatMap(
-      ({ id: device, metrics: own }) =>
-        own.flatMap(({ name: metric, unit, value, kind }) =>
-          value !== undefined && readings.some((pattern) => fits(`${device}/${metric}`, pattern))
-            ? { labels: { device, metric, unit }, value, kind }
-            : [],
-        ),
-    );
-    metrics.replaceGauge("reading", values, readingsMax);
-    const counters = values
-      .slice(0, readingsMax)
-      .filter(({ kind, value }) => kind === "counter" && value >= 0);
-    metrics.replaceCounter("meter", counters);
+    sampleValues(metrics, served.filter(isOnline), options);
   });
 }
 
@@ -97,17 +80,4 @@ function highest(devices: readonly DeviceSummary[], share: "processorShare" | "o
 function weakestSignal(devices: readonly DeviceSummary[]): number | undefined {
   const signals = devices.filter(isOnline).flatMap(({ resources }) => resources?.signalDbm ?? []);
   return signals.length === 0 ? undefined : signals.reduce((least, dbm) => Math.min(least, dbm));
-}
-
-function fits(name: string, pattern: string): boolean {
-  const [head = "", ...parts] = pattern.split("*");
-  const tail = parts.pop();
-  if (tail === undefined) return name === head;
-  let at = head.length;
-  for (const part of parts) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.startsWith(head) && name.slice(at).endsWith(tail);
 }

@@ -50,7 +50,7 @@ export function sensorOf(metric: MetricSummary, unique: string): Component {
   const named = classOf(metric, unit);
   return {
     platform: "sensor",
-    name,
+    name: metric.label ?? name,
     unique_id: unique,
     value_template: `{{ ((value_json.metrics | default({}, true))[${literal(name)}] | default({}, true)).value | default(none) }}`,
     // A sum of money can only be a total.
@@ -98,7 +98,11 @@ export function controlOf(state: StateModel, value: Value, options: ControlOptio
   const isFlag = typeof value === "boolean";
   const isSettable = options.isSettable && !state.isReadOnly && !(isFlag && DETECTED_CLASSES.includes(named));
   const place = `(value_json.reported | default({}, true))[${literal(name)}] | default(none)`;
-  const common = { name, unique_id: options.unique, ...(isSettable ? { command_topic: options.set } : {}) };
+  const common = {
+    name: state.label ?? name,
+    unique_id: options.unique,
+    ...(isSettable ? { command_topic: options.set } : {}),
+  };
   if (isFlag && !isSettable) {
     // ON means that the class applies. Without a class, the entity shows the value as it is.
     const hasClass = STATE_CLASSES.includes(named);
@@ -138,10 +142,14 @@ export function controlOf(state: StateModel, value: Value, options: ControlOptio
  * advance. The type is therefore the event's name, and the value is an attribute. All events of a device
  * share `topic`, and an entity ignores a message that its template leaves empty.
  */
-export function eventOf({ name, class: named = "" }: EventModel, unique: string, topic: string): Component {
+export function eventOf(
+  { name, label = name, class: named = "" }: EventModel,
+  unique: string,
+  topic: string,
+): Component {
   return {
     platform: "event",
-    name,
+    name: label,
     unique_id: unique,
     state_topic: topic,
     event_types: [name],

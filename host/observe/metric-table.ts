@@ -81,6 +81,16 @@ export const METRICS: readonly MetricRow[] = [
     "Latest reading of those metrics in `prometheus.readings` that are counters, for `rate()` and `increase()`.",
     ["device", "metric", "unit"],
   ),
+  gauge(
+    "tardigrade_state",
+    "Present value of an online device's states in `prometheus.readings`. A boolean is 0 or 1, and a word is 1 for its `choice`.",
+    ["device", "state", "choice"],
+  ),
+  gauge(
+    "tardigrade_device_info",
+    "Always 1. Join it by `device` to give readings and states a name, a place and a site.",
+    ["device", "name", "place", "site"],
+  ),
 
   // Segment log.
   counter("tardigrade_log_batches_total", "Batches committed to the segment log."),

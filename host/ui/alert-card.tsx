@@ -1,8 +1,10 @@
 /** One alert: what, where, since when, why and what to do, with one click to answer it. */
+
 import { useId, useState } from "preact/hooks";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { Choice, Failure } from "./fields.tsx";
 import { ageText, countText, timeText, valueText } from "./format.ts";
 import { Prose, Severity } from "./parts.tsx";
@@ -119,9 +121,7 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
         </a>
       ))}
       {shown.map((id) => (
-        <a key={id} href={`#/device/${id}`}>
-          {id}
-        </a>
+        <DeviceLink key={id} id={id} />
       ))}
       {more > 0 && <span>and {countText(more)} more</span>}
     </p>

@@ -1,5 +1,7 @@
 /** Metrics of several devices in one chart. Its address is all there is to save or share. */
+
 import { useState } from "preact/hooks";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import { Choice, DeviceField } from "./fields.tsx";
 import { Graph } from "./graph.tsx";
 import { Empty } from "./parts.tsx";
@@ -29,7 +31,12 @@ export function Charts() {
         }}
       >
         <DeviceField value={device} onChange={setDevice} />
-        <Choice label="Metric" value={metric} options={metrics} onChange={setWanted} />
+        <Choice
+          label="Metric"
+          value={metric}
+          options={metrics.map((name) => [name, labelOfValue(model.devices.get(device), name)] as const)}
+          onChange={setWanted}
+        />
         <button type="submit" class="primary" disabled={metric === "" || isFull}>
           Add line
         </button>

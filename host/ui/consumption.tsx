@@ -1,4 +1,5 @@
 /** What a device's meters have counted, as a bar for each hour, day or month. */
+
 import { useState } from "preact/hooks";
 import {
   type Consumption as Answer,
@@ -7,7 +8,9 @@ import {
   type PeriodUnit,
   remarksOf,
 } from "../gateway/features/consumption/types.ts";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import { Corrections } from "./corrections.tsx";
 import { saveCsv } from "./csv.ts";
 import { unitText, valueText } from "./format.ts";
 import { usePolled } from "./polled.ts";
@@ -15,7 +18,8 @@ import { usePolled } from "./polled.ts";
 const ASK_AGAIN_MS = 60_000;
 const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };
 
-export function Consumption({ device: { id, metrics } }: { readonly device: DeviceSummary }) {
+export function Consumption({ device }: { readonly device: DeviceSummary }) {
+  const { id, metrics } = device;
   const meters = metrics.filter(isMeter).map(({ name }) => name);
   const [chosen, choose] = useState("");
   const [by, setBy] = useState<PeriodUnit>("day");
@@ -28,7 +32,9 @@ export function Consumption({ device: { id, metrics } }: { readonly device: Devi
       <fieldset class="ranges" aria-label="Meter and periods">
         <select aria-label="Meter" value={metric} onChange={(event) => choose(event.currentTarget.value)}>
           {meters.map((name) => (
-            <option key={name}>{name}</option>
+            <option key={name} value={name}>
+              {labelOfValue(device, name)}
+            </option>
           ))}
         </select>
         <div class="segments">
@@ -39,13 +45,14 @@ export function Consumption({ device: { id, metrics } }: { readonly device: Devi
           ))}
         </div>
       </fieldset>
-      <Periods key={path} path={path} />
+      <Periods key={path} path={path} canCorrect />
     </section>
   );
 }
 
-export function Periods({ path }: { readonly path: string }) {
-  const [answer] = usePolled<Answer>(path, undefined, ASK_AGAIN_MS);
+export function Periods({ path, canCorrect }: { readonly path: string; readonly canCorrect?: boolean }) {
+  const [edits, setEdits] = useState(0);
+  const [answer] = usePolled<Answer>(path, edits, ASK_AGAIN_MS);
   if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
   const { device, metric, unit, by, timeZone, total, periods } = answer;
   const amounts = periods.map(({ amount = 0 }) => amount);
@@ -56,13 +63,15 @@ export function Periods({ path }: { readonly path: string }) {
     <>
       <p>
         <strong>{valueText(total, unit)}</strong> in all, and at most {valueText(high, unit)} in one {by}.{" "}
-        <span class="quiet">Times are in {timeZone}. A striped bar is estimated or incomplete.</span>
+        <span class="quiet">
+          Times are in {timeZone}. A striped bar is estimated, incomplete or uncertain.
+        </span>
       </p>
       <div class="bars" role="img" aria-label={`${metric} by ${by}. The table below has the numbers.`}>
         {periods.map((one) => (
           <div key={one.fromMs} title={`${one.name}: ${valueText(one.amount, unit)} ${remarksOf(one)}`}>
             <span
-              class={one.isEstimated || one.isIncomplete ? "doubtful" : undefined}
+              class={one.isEstimated || one.isIncomplete || one.isUncertain ? "doubtful" : undefined}
               style={{
                 bottom: percent(Math.min(one.amount ?? 0, 0) - low),
                 height: percent(Math.abs(one.amount ?? 0)),
@@ -101,6 +110,7 @@ export function Periods({ path }: { readonly path: string }) {
           Save as CSV
         </button>
       </details>
+      {canCorrect && <Corrections answer={answer} onChange={() => setEdits(edits + 1)} />}
     </>
   );
 }

@@ -2,17 +2,22 @@
  * A switch, slider, list or field for one value of a device. It shows what the device reports, and says
  * whether a change is pending, confirmed or refused.
  */
+
 import { useRef, useState } from "preact/hooks";
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { StateModel } from "../gateway/device-model.ts";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import type { ShadowView } from "../gateway/features/shadows/types.ts";
+import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
+import { DETECTED_CLASSES } from "../gateway/value-classes.ts";
 import { messageOf } from "./action.ts";
 import { after } from "./clock.ts";
-import { parseDesired, sliderStep, unitText, valueText } from "./format.ts";
+import { parseDesired, sliderStep, unitText } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { useShadow } from "./shadow.tsx";
 import { ApiError, ask } from "./store.ts";
+import { stateOf, stateText } from "./values.ts";
 
 export interface Range {
   readonly min?: number;
@@ -35,19 +40,11 @@ const SETTLE_MS = 500;
 /** After these errors the device may still have made the change. */
 const UNCERTAIN = ["COMMAND_TIMEOUT", "COMMAND_OUTCOME_UNKNOWN", "GATEWAY_UNREACHABLE"];
 
-const stateOf = ({ states }: DeviceSummary, name: string) => states?.find((one) => one.name === name);
-
-export function stateText(device: DeviceSummary, name: string, value: Value | undefined): string {
-  return typeof value === "number"
-    ? valueText(value, stateOf(device, name)?.unit ?? "")
-    : String(value ?? "–");
-}
-
 /** A device's booleans, and the values that it declares to be settable. */
 export function Controls({ device }: { readonly device: DeviceSummary }) {
   const shadow = useShadow(device.id);
   const names = Object.entries(shadow?.reported ?? {})
-    .filter(([name, value]) => typeof value === "boolean" || stateOf(device, name)?.isReadOnly === false)
+    .filter(([name, value]) => isControl(stateOf(device, name), value))
     .flatMap(([name]) => (shadow?.readOnly?.includes(name) ? [] : name));
   if (shadow === undefined || names.length === 0) return null;
   return (
@@ -56,13 +53,24 @@ export function Controls({ device }: { readonly device: DeviceSummary }) {
       <div class="fields">
         {names.sort().map((name) => (
           <div key={name}>
-            <h3>{name}</h3>
-            <Control device={device} shadow={shadow} name={name} label={name} range={{}} />
+            <h3>{labelOfValue(device, name)}</h3>
+            <Control
+              device={device}
+              shadow={shadow}
+              name={name}
+              label={labelOfValue(device, name)}
+              range={{}}
+            />
           </div>
         ))}
       </div>
     </section>
   );
+}
+
+function isControl(state: StateModel | undefined, value: Value): boolean {
+  if (state?.isReadOnly !== undefined) return !state.isReadOnly;
+  return typeof value === "boolean" && !DETECTED_CLASSES.includes(state?.class ?? "");
 }
 
 interface ControlProps {
@@ -88,7 +96,7 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
   const isOverruled =
     asked !== undefined &&
     !change?.isUnderWay &&
-    device.states === undefined &&
+    !isAdapterBoot(device.boot) &&
     shadow.reportedVersion >= shadow.version;
   const wanted = isOverruled ? undefined : asked;
   const [mood, status] =
@@ -125,12 +133,12 @@ function rangeOf(state: StateModel | undefined, { choices = [], ...tile }: Range
  * button. If it has a desired value already, that would undo the command, so it is changed.
  */
 function send(
-  { id, states, commands }: DeviceSummary,
+  { id, boot, states, commands }: DeviceSummary,
   shadow: ShadowView,
   values: Record<string, Value>,
 ): Promise<unknown> {
   const isDesired = Object.keys(values).some((name) => name in shadow.desired);
-  return states !== undefined && commands.includes("set") && !isDesired
+  return isAdapterBoot(boot) && states !== undefined && commands.includes("set") && !isDesired
     ? ask(`api/devices/${id}/commands`, { method: "POST", body: { name: "set", args: values } })
     : ask(`api/devices/${id}/shadow`, { method: "PATCH", body: { desired: values } });
 }
@@ -208,7 +216,7 @@ function Input({
   if (typeof reported === "boolean")
     return (
       <button {...common} type="button" role="switch" aria-checked={reported} onClick={() => set(!wanted)}>
-        {onOff(reported)}
+        {text}
       </button>
     );
   if (choices.length > 0)

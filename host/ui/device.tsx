@@ -1,4 +1,5 @@
 /** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
+
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
 import { AlertCard } from "./alert-card.tsx";
@@ -17,6 +18,7 @@ import { Readings } from "./readings.tsx";
 import { Shadow } from "./shadow.tsx";
 import { Silences } from "./silences.tsx";
 import { DevicePlace } from "./site.tsx";
+import { States } from "./states.tsx";
 import { useStore } from "./store.ts";
 import { keyOf, openAlerts } from "./triage.ts";
 
@@ -35,7 +37,7 @@ export function Device({ id }: { readonly id: string }) {
   return (
     <>
       <h1>
-        {id} <StateMark state={device.state} servedBy={device.servedBy} />
+        {device.label ?? id} <StateMark state={device.state} servedBy={device.servedBy} />
       </h1>
       <DevicePlace device={device} />
       {openAlerts(model.alerts)
@@ -46,6 +48,7 @@ export function Device({ id }: { readonly id: string }) {
       <Facts device={device} />
       <Controls device={device} />
       <Readings device={device} />
+      <States device={device} />
       <Consumption device={device} />
       <BoardHealth device={device} />
       <Histograms id={id} />
@@ -66,7 +69,7 @@ function Facts({ device }: { readonly device: DeviceSummary }) {
   const { board, chipId, label, place, tags, app, version, boot, lastSeenMs, counts } = device;
   return (
     <dl class="summary">
-      {label !== undefined && <Figure label="Name" value={label} />}
+      {label !== undefined && <Figure label="Id" value={device.id} />}
       {place !== undefined && <Figure label="Place" value={place} />}
       {tags !== undefined && <Figure label="Tags" value={tags.join(", ")} />}
       <Figure label="Last seen" value={agoText(nowMs() - lastSeenMs)} />

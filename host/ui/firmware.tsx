@@ -1,4 +1,5 @@
 /** Rollouts wave by wave, the releases that the site keeps, and the form that starts one. */
+
 import { useState } from "preact/hooks";
 import {
   comparisonTitle,
@@ -12,6 +13,7 @@ import {
 } from "../gateway/features/rollouts/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { Choice, Failure } from "./fields.tsx";
 import { counted, timeText } from "./format.ts";
 import { Empty, Prose } from "./parts.tsx";
@@ -118,7 +120,7 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
       </ol>
       {problems.map(({ device, problem }) => (
         <p key={device}>
-          <a href={`#/device/${device}`}>{device}</a> <Prose text={problem} />
+          <DeviceLink id={device} /> <Prose text={problem} />
         </p>
       ))}
       {STATES[state].actions.map((action) => (
@@ -141,9 +143,7 @@ function WaveDevices({ named, count }: { readonly named: readonly string[]; read
   return (
     <p class="named">
       {named.map((id) => (
-        <a key={id} href={`#/device/${id}`}>
-          {id}
-        </a>
+        <DeviceLink key={id} id={id} />
       ))}
       {named.length > 0 && count > named.length && `and ${count - named.length} more`}
     </p>

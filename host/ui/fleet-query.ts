@@ -14,7 +14,7 @@ export const FACET_NAMES = Object.keys(FACETS) as Facet[];
 
 const KEYS = {
   state: (device, { alerted }) => (alerted.has(device.id) ? 0 : 2) + (isAway(device) ? 0 : 1),
-  id: ({ id }) => id,
+  id: ({ id, label = id }) => label.toLowerCase(),
   place: ({ place = "\uFFFF" }) => place.toLowerCase(),
   app: ({ app, version, board }) => `${app} ${version} ${board}`,
   seen: ({ lastSeenMs }) => -lastSeenMs,

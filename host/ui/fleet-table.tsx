@@ -5,6 +5,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import type { AlertView } from "../gateway/service.ts";
 import { nowMs } from "./clock.ts";
@@ -15,16 +16,18 @@ import { ReadingAge } from "./reading-age.tsx";
 import { setParams } from "./route.ts";
 import { store } from "./store.ts";
 import { alertsByDevice, moodOf } from "./triage.ts";
+import { mainValues, stateText } from "./values.ts";
 
 const BLOCK_ROWS = 20;
 const ROW_GUESS_PX = 52;
 const NEAR = { rootMargin: "500px 0px" };
 const VALUES_SHOWN = 3;
+const TEXT_CHARS_MAX = 40;
 const COLUMNS: readonly (readonly [key: SortKey | undefined, label: string, kind: string])[] = [
   ["state", "State", "presence"],
   ["id", "Device", "id"],
   ["place", "Place", "place"],
-  [undefined, "Newest readings", "values"],
+  [undefined, "Newest values", "values"],
   ["seen", "Last seen", "number seen"],
   ["app", "Firmware", "app wide"],
   ["rate", "Rate", "number widest"],
@@ -127,18 +130,17 @@ function Row({
   readonly alert: AlertView | undefined;
   readonly index: number;
 }) {
-  const { id, label, place, tags, state, servedBy, app, version, board, metrics, lastSeenMs, counts } =
-    device;
-  const values = metrics.filter(({ value }) => value !== undefined).slice(0, VALUES_SHOWN);
+  const { id, label, place, tags, state, servedBy, app, version, board, lastSeenMs, counts } = device;
+  const values = mainValues(device, VALUES_SHOWN);
   return (
     <tr aria-rowindex={index} data-device={id}>
       <td class="presence">
         <StateMark state={state} servedBy={servedBy} />
       </td>
       <td class="id">
-        <a href={`#/device/${id}`}>{id}</a>{" "}
+        <a href={`#/device/${id}`}>{label ?? id}</a>{" "}
         <small>
-          {label}{" "}
+          {label !== undefined && id}{" "}
           {alert !== undefined && (
             <span class={`pill ${moodOf(alert.severity)}`}>
               {alert.code.toLowerCase().replaceAll("_", " ")}
@@ -150,12 +152,22 @@ function Row({
         {place} <small>{tags?.join(", ")}</small>
       </td>
       <td class={state === "offline" ? "values quiet" : "values"}>
-        {values.map(({ name, value, unit, timeMs }) => (
-          <span key={name}>
-            {valueText(value, unit)} <small>{name}</small>{" "}
-            <ReadingAge device={id} metric={{ name, timeMs }} isBrief />
-          </span>
-        ))}
+        {values
+          .filter((one) => typeof one === "string")
+          .map((name) => (
+            <span key={`state ${name}`}>
+              {stateText(device, name, device.reported?.[name]).slice(0, TEXT_CHARS_MAX)}{" "}
+              <small>{labelOfValue(device, name)}</small>
+            </span>
+          ))}
+        {values
+          .filter((one) => typeof one !== "string")
+          .map(({ name, value, unit, timeMs }) => (
+            <span key={name}>
+              {valueText(value, unit)} <small>{labelOfValue(device, name)}</small>{" "}
+              <ReadingAge device={id} metric={{ name, timeMs }} isBrief />
+            </span>
+          ))}
       </td>
       <td class="number seen">{agoText(nowMs() - lastSeenMs)}</td>
       <td class="app wide">

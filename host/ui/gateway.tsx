@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { every, nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "./format.ts";
 import { GatewayHealth } from "./health.tsx";
 import { byDevice, latencySeconds, parseMetrics, type Scrape } from "./metrics.ts";
@@ -164,7 +165,7 @@ function Links({ scrape }: { readonly scrape: Scrape | undefined }) {
           {devices.map((device) => (
             <tr key={device} data-link={device}>
               <th scope="row">
-                <a href={`#/device/${device}`}>{device}</a>
+                <DeviceLink id={device} />
               </th>
               <td>{model.devices.get(device)?.state ?? "never connected"}</td>
               {columns.map((column, at) => (
@@ -203,8 +204,8 @@ export function Errors() {
           <ul>
             {last.map(({ timeMs, message, device }, at) => (
               <li key={`${timeMs} ${at}`}>
-                <time>{dateTimeText(timeMs)}</time>{" "}
-                {device === undefined ? "" : <a href={`#/device/${device}`}>{device}</a>} {message}
+                <time>{dateTimeText(timeMs)}</time> {device === undefined ? "" : <DeviceLink id={device} />}{" "}
+                {message}
               </li>
             ))}
           </ul>

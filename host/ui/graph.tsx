@@ -1,8 +1,11 @@
 /** A chart with its range, its legend and what happened. All that the canvas shows is also said in words. */
+
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isMeter } from "../gateway/features/consumption/types.ts";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink, nameOfDevice } from "./device-link.tsx";
 import { CsvButton, Failure } from "./fields.tsx";
 import { counted, dateTimeText, unitText, valueText } from "./format.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
@@ -100,12 +103,14 @@ export function SmallGraph({ name }: { readonly name: SeriesName }) {
       <Failure text={data.failure} />
       <Canvas lines={lines} picture={{ span, lines: columns, marks: marksOf(data, span) }} onZoom={onZoom} />
       <a href={withQuery("#/charts", { s: seriesKey(name), ...range })}>
-        Open these 24 hours of {name.metric}
+        Open these 24 hours of {labelOf(name)}
       </a>
     </>
   );
 }
 
+const labelOf = ({ device, metric }: SeriesName): string =>
+  labelOfValue(store.model.devices.get(device), metric);
 const unitOf = (name: SeriesName): string => metricOf(name)?.unit ?? "";
 
 function metricOf({ device, metric }: SeriesName) {
@@ -128,7 +133,7 @@ function marksOf({ lines, events }: GraphData, span: Span): Mark[] {
     fromMs: entry.timeMs,
     toMs: entry.timeMs,
     mood: moodOf(entry.level),
-    text: `${entry.device}: ${entryText(entry)}`,
+    text: `${nameOfDevice(entry.device)}: ${entryText(entry)}`,
   }));
   return [...alerts, ...moments]
     .filter(({ fromMs, toMs }) => fromMs <= span.toMs && toMs >= span.fromMs)
@@ -184,7 +189,7 @@ function Tooltip({ lines, picture, timeMs }: CanvasProps & { readonly timeMs: nu
       {lines.map((line, at) => (
         <div key={seriesKey(line)}>
           <Swatch index={at} /> <strong>{valueText(valueAt(picture.lines[at]), unitOf(line))}</strong>{" "}
-          {line.device} {line.metric}
+          {nameOfDevice(line.device)} {labelOf(line)}
         </div>
       ))}
       {marks.slice(0, MARKS_POINTED_MAX).map(({ mood, text }, at) => (
@@ -209,7 +214,7 @@ function Legend({
   index,
   onRemove,
 }: Pick<GraphProps, "onRemove"> & { readonly line: Line; readonly index: number }) {
-  const { device, metric, parts } = line;
+  const { device, parts } = line;
   const figures = useMemo(() => {
     const points = parts.flatMap((part) => part.points);
     const { min, value, max } = merged(points, isAngle(line));
@@ -218,7 +223,7 @@ function Legend({
   return (
     <li>
       <span class="grow">
-        <Swatch index={index} /> <a href={`#/device/${device}`}>{device}</a> {metric}
+        <Swatch index={index} /> <DeviceLink id={device} /> {labelOf(line)}
       </span>
       <span class="figures">
         {figures.map(([name, value]) => (
@@ -228,7 +233,11 @@ function Legend({
         ))}
       </span>
       {onRemove !== undefined && (
-        <button type="button" aria-label={`Remove ${metric} of ${device}`} onClick={() => onRemove(line)}>
+        <button
+          type="button"
+          aria-label={`Remove ${labelOf(line)} of ${nameOfDevice(device)}`}
+          onClick={() => onRemove(line)}
+        >
           ×
         </button>
       )}

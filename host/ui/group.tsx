@@ -1,7 +1,9 @@
 /** One command for all devices of a tag: how many have answered, and which failed and why. */
+
 import { useState } from "preact/hooks";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import type { GroupOutcome, GroupReport } from "../gateway/features/groups/types.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { parseArguments } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask } from "./store.ts";
@@ -82,8 +84,7 @@ export function Group({
         <ul class="past failed" aria-label="Those that failed">
           {failed.map(({ device, outcome, message }) => (
             <li key={device}>
-              <a href={`#/device/${device}`}>{device}</a> <span class="outcome failed">{outcome}</span>{" "}
-              {message}
+              <DeviceLink id={device} /> <span class="outcome failed">{outcome}</span> {message}
             </li>
           ))}
         </ul>

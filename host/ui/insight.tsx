@@ -1,4 +1,5 @@
 /** What the site knows of itself, a question after the other. */
+
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
@@ -11,6 +12,7 @@ import {
   tuningText,
 } from "../gateway/features/insight/types.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { counted, timeText } from "./format.ts";
 import { Inspections } from "./inspection.tsx";
 import { Outlooks } from "./outlook.tsx";
@@ -123,7 +125,7 @@ function Oddities() {
           <ul>
             {odd.map(({ device, oddity, why }) => (
               <li key={device}>
-                <a href={`#/device/${device}`}>{device}</a>: {why}{" "}
+                <DeviceLink id={device} />: {why}{" "}
                 <span class="quiet">More unusual than {Math.floor(100 * oddity)} % of those points.</span>
               </li>
             ))}
@@ -147,8 +149,8 @@ function Tunings() {
       {answer?.tunings.map((tuning) => (
         <div key={`${tuning.device} ${tuning.setting}`}>
           <p>
-            {tuning.isOfGateway ? tuning.device : <a href={`#/device/${tuning.device}`}>{tuning.device}</a>}:{" "}
-            {tuningText(tuning)}. <strong>{tuning.state}</strong>
+            {tuning.isOfGateway ? tuning.device : <DeviceLink id={tuning.device} />}: {tuningText(tuning)}.{" "}
+            <strong>{tuning.state}</strong>
           </p>
           <ol class="happened">
             {tuning.trials.map(({ timeMs, from, to, isKept, why }) => (

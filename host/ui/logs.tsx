@@ -1,7 +1,9 @@
 /** Log search: events, log lines and errors of all devices, or the newest of one. */
+
 import { useMemo } from "preact/hooks";
 import { ENTRY_TYPES, LEVELS, type LogEntry } from "../gateway/log-search.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { Choice, CsvButton, DeviceField, Failure, SearchField } from "./fields.tsx";
 import { counted, dateTimeText } from "./format.ts";
 import { entryText, type Found, findLogs, timeQuery, useLogs } from "./log-data.ts";
@@ -117,7 +119,7 @@ function Lines({
       entries.map((entry) => (
         <li key={entry.id}>
           <time>{dateTimeText(entry.timeMs)}</time> <Severity of={entry.level} />{" "}
-          {entry.device === "" ? <span /> : <a href={`#/device/${entry.device}`}>{entry.device}</a>}{" "}
+          {entry.device === "" ? <span /> : <DeviceLink id={entry.device} />}{" "}
           <samp>
             {highlighted(entryText(entry), search)}
             {isTraced(entry) && (

@@ -70,9 +70,13 @@ export function apply(model: Model, event: GatewayEvent): void {
     case "error":
       model.logCount += 1;
       return;
-    case "shadow":
-      model.shadows.set(event.shadow.device, event.shadow);
+    case "shadow": {
+      const { device, reported } = event.shadow;
+      const known = model.devices.get(device);
+      if (known !== undefined) model.devices.set(device, { ...known, reported });
+      model.shadows.set(device, event.shadow);
       return;
+    }
     case "command": {
       const { command } = event;
       const past = model.commands.get(command.device) ?? [];

@@ -1,6 +1,10 @@
-/** What people say of a device: what they call it, where it is, and its tags. */
+/** What people say of a device: what they call it and its values, where it is, and its tags. */
+
 import { useState } from "preact/hooks";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import { useAction } from "./action.ts";
+import { Choice, Failure } from "./fields.tsx";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store } from "./store.ts";
 
@@ -59,9 +63,60 @@ export function Notes({ device }: { readonly device: DeviceSummary }) {
           Save
         </button>
       </form>
+      <ValueLabel device={device} isDisabled={refusal !== undefined} />
       <p role="status" class="status">
         {status}
       </p>
     </section>
+  );
+}
+
+function ValueLabel({
+  device,
+  isDisabled,
+}: {
+  readonly device: DeviceSummary;
+  readonly isDisabled: boolean;
+}) {
+  const { id, metrics, events = [], reported = {} } = device;
+  const names = [...[...metrics, ...events].map((one) => one.name), ...Object.keys(reported)];
+  const [name = names[0], setName] = useState<string>();
+  const [label, setLabel] = useState("");
+  const { run, failure } = useAction();
+  if (name === undefined) return null;
+  const save = async (): Promise<void> => {
+    const body = { valueLabels: { [name]: label } };
+    store.model.devices.set(id, await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body }));
+    store.changed();
+    setLabel("");
+  };
+  return (
+    <form
+      class="filters"
+      onSubmit={(event) => {
+        event.preventDefault();
+        run(save);
+      }}
+    >
+      <Choice
+        label="Value"
+        value={name}
+        options={names.map((one) => [one, labelOfValue(device, one)] as const)}
+        onChange={setName}
+      />
+      <label>
+        Its label
+        <input
+          value={label}
+          placeholder="empty: its own"
+          disabled={isDisabled}
+          onInput={(event) => setLabel(event.currentTarget.value)}
+        />
+      </label>
+      <button type="submit" disabled={isDisabled}>
+        Relabel
+      </button>
+      <Failure text={failure} />
+    </form>
   );
 }

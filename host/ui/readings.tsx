@@ -1,5 +1,5 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
-
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { valueText } from "./format.ts";
 import { Graph } from "./graph.tsx";
@@ -8,9 +8,11 @@ import { ReadingAge } from "./reading-age.tsx";
 import { setParams, useRoute, withQuery } from "./route.ts";
 import { SERIES_MAX, seriesKey } from "./series.ts";
 
-export function Readings({ device: { id, metrics } }: { readonly device: DeviceSummary }) {
+export function Readings({ device }: { readonly device: DeviceSummary }) {
+  const { id, metrics } = device;
   const { params } = useRoute();
   const [first] = metrics;
+  if (first === undefined && device.reported !== undefined) return null;
   if (first === undefined)
     return <Empty title="No readings">This device's firmware declares no metric.</Empty>;
   const chosen = params.has("metric") ? params.getAll("metric").slice(-SERIES_MAX) : [first.name];
@@ -34,7 +36,7 @@ export function Readings({ device: { id, metrics } }: { readonly device: DeviceS
             aria-pressed={chosen.includes(name)}
             onClick={() => toggle(name)}
           >
-            <small>{name}</small>
+            <small>{labelOfValue(device, name)}</small>
             <span class="value">{valueText(value, unit)}</span>
             <ReadingAge device={id} metric={{ name, timeMs }} />
           </button>

@@ -1,6 +1,8 @@
 /** What a device should be and what it says it is, side by side; who may sets the one. */
+
 import { useEffect, useState } from "preact/hooks";
 import type { Value } from "../../protocols/messages.generated.ts";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
 import { parseDesired } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
@@ -77,6 +79,8 @@ export function Shadow({ id }: { readonly id: string }) {
               <ShadowRow
                 key={key}
                 name={key}
+                label={labelOfValue(model.devices.get(id), key)}
+                isReadOnly={shadow?.readOnly?.includes(key) === true}
                 desired={shadow?.desired[key]}
                 reported={shadow?.reported[key]}
                 disabled={refusal !== undefined}
@@ -118,19 +122,23 @@ function Conflict({ conflict: { key, writes }, disabled, onChoose }: ConflictPro
 
 interface ShadowRowProps {
   readonly name: string;
+  readonly label: string;
+  readonly isReadOnly: boolean;
   readonly desired: boolean | number | string | undefined;
   readonly reported: boolean | number | string | undefined;
   readonly disabled: boolean;
   readonly onSave: (text: string) => void;
 }
 
-function ShadowRow({ name, desired, reported, disabled, onSave }: ShadowRowProps) {
+function ShadowRow({ name, label, isReadOnly, desired, reported, disabled, onSave }: ShadowRowProps) {
   const [text, setText] = useState<string | undefined>(undefined);
   const shown = text ?? (desired === undefined ? "" : String(desired));
   const differs = desired !== undefined && desired !== reported;
   return (
     <tr data-key={name}>
-      <th scope="row">{name}</th>
+      <th scope="row">
+        {name} {label !== name && <small>{label}</small>}
+      </th>
       <td>
         <form
           class="edit"
@@ -143,7 +151,8 @@ function ShadowRow({ name, desired, reported, disabled, onSave }: ShadowRowProps
           <input
             aria-label={`Desired ${name}; empty removes it`}
             value={shown}
-            disabled={disabled}
+            placeholder={isReadOnly ? "read-only" : undefined}
+            disabled={disabled || (isReadOnly && desired === undefined)}
             onInput={(event) => setText(event.currentTarget.value)}
           />
           {text === undefined ? null : (

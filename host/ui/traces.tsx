@@ -1,4 +1,5 @@
 /** Where the time is lost: latency by hop, and one message's way as a waterfall. */
+
 import { useEffect, useState } from "preact/hooks";
 import {
   durationText,
@@ -9,6 +10,7 @@ import {
 } from "../gateway/features/traces/types.ts";
 import { messageOf } from "./action.ts";
 import { nowMs } from "./clock.ts";
+import { DeviceLink } from "./device-link.tsx";
 import { Failure } from "./fields.tsx";
 import { timeText } from "./format.ts";
 import { Prose } from "./parts.tsx";
@@ -99,8 +101,7 @@ function Waterfall({ id, cause }: { readonly id: string; readonly cause: unknown
   return (
     <section class="panel" aria-labelledby="trace">
       <h2 id="trace">
-        <a href={`#/device/${device}`}>{device}</a>: {kind} {seq} of boot {boot} took{" "}
-        {durationText(durationMs)}
+        <DeviceLink id={device} />: {kind} {seq} of boot {boot} took {durationText(durationMs)}
       </h2>
       <p class="quiet">
         {error && `Failed: ${error}. `}The solid bars are the critical path, which determines the total time.{" "}

@@ -26,6 +26,7 @@ const TITLES: Readonly<Record<string, string>> = {
   "text-buffer": "Strings",
   telemetry: "Readings, events, errors, log",
   shadow: "Shadow",
+  state: "States",
   command: "Commands",
   topics: "The app's own MQTT topics",
   "codes.generated": "Status codes",

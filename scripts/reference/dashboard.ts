@@ -11,12 +11,18 @@ const sum = (label: string, of: string) => `sum by (${label}) (${of})`;
 const p99 = (label: string, name: string) =>
   `histogram_quantile(0.99, ${sum(`le, ${label}`, rate(`${name}_seconds_bucket`))})`;
 
+const named = (of: string) => `${of} * on (instance, device) group_left (name, place) ${now("device_info")}`;
+
 const ROWS: Readonly<Record<string, readonly Panel[]>> = {
   "Golden signals": [
     ["Traffic: readings a second", "short", rate("readings_total"), "instance"],
     ["Errors a second", "short", sum("code", rate("errors_total")), "code"],
     ["Latency: sync to disk, p99", "s", p99("instance", "log_sync"), "instance"],
     ["Saturation: event loop", "percentunit", now("process_event_loop_utilization_ratio"), "instance"],
+  ],
+  "Values (those in the setting prometheus.readings)": [
+    ["Readings", "none", named(now("reading", ',metric=~"$metric"')), "name place metric unit"],
+    ["States", "none", named(now("state")), "name place state choice"],
   ],
   "Device groups (* is all devices)": [
     [
@@ -66,17 +72,21 @@ export function dashboardJson(): string {
   let y = 0;
   for (const [row, charts] of Object.entries(ROWS)) {
     panels.push({ type: "row", title: row, collapsed: false, gridPos: { x: 0, y, w: ACROSS * WIDTH, h: 1 } });
+    const width = (WIDTH * ACROSS) / Math.min(charts.length, ACROSS);
     for (const [at, [title, unit, expr, legend]] of charts.entries())
       panels.push({
         ...{ type: "timeseries", title, datasource },
         gridPos: {
-          x: (at % ACROSS) * WIDTH,
+          x: (at % ACROSS) * width,
           y: y + 1 + Math.floor(at / ACROSS) * HEIGHT,
-          w: WIDTH,
+          w: width,
           h: HEIGHT,
         },
-        fieldConfig: { defaults: { unit, min: 0, ...(unit === "percentunit" && { max: 1 }) }, overrides: [] },
-        targets: [{ refId: "A", expr, legendFormat: `{{${legend}}}` }],
+        fieldConfig: {
+          defaults: { unit, ...(unit !== "none" && { min: 0 }), ...(unit === "percentunit" && { max: 1 }) },
+          overrides: [],
+        },
+        targets: [{ refId: "A", expr, legendFormat: legend.replace(/\w+/g, "{{$&}}") }],
       });
     y += 1 + Math.ceil(charts.length / ACROSS) * HEIGHT;
   }
@@ -87,13 +97,25 @@ export function dashboardJson(): string {
     datasource,
     query: "label_values(tardigrade_ready, instance)",
   };
+  const metrics = {
+    ...gateways,
+    name: "metric",
+    label: "Reading",
+    query: "label_values(tardigrade_reading, metric)",
+  };
   const dashboard = {
     ...{ uid: "tardigrade", title: "Tardigrade", schemaVersion: 39, graphTooltip: 1, refresh: "1m" },
     time: { from: "now-6h", to: "now" },
     templating: {
       list: [
         { name: "datasource", label: "Prometheus", type: "datasource", query: "prometheus" },
-        { ...gateways, refresh: 2, multi: true, includeAll: true, allValue: ".*" },
+        ...[gateways, metrics].map((one) => ({
+          ...one,
+          refresh: 2,
+          multi: true,
+          includeAll: true,
+          allValue: ".*",
+        })),
       ],
     },
     panels: panels.map((panel, at) => ({ id: at + 1, ...panel })),

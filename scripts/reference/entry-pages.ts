@@ -7,6 +7,15 @@ const ENTRIES = [
   ...["locks", "transactions", "gossip", "replication", "services"],
 ];
 
+export function virtualPage(): string {
+  const intro =
+    "These exports run virtual boards in a program of your own. For the tests of an app, [`tardigrade/testing`](testing.md) is simpler, and it has the simulated parts. A `?` marks an optional argument or field.";
+  return page("host/exports/virtual.ts", code("tardigrade/virtual"), [
+    intro,
+    ...tablesOf("virtual", new Set(COMMON)),
+  ]);
+}
+
 export function entryPages(): readonly (readonly [string, string])[] {
   return ENTRIES.map((name) => {
     const intro = `These are the exports of this entry point. [The guide](../library/${name}.md) explains how to use them. A \`?\` marks an optional argument or field.`;

@@ -176,6 +176,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["peers/fleet.test.ts", "peers/fleet-kills.test.ts", "page/fleet.test.ts"],
     },
     {
+      name: "States with a history, and consumption with corrections",
+      limits: "A board keeps no changes of states while it is offline.",
+      ran: "emulated",
+      tests: ["boards/declared-states.test.ts", "host/gateway/consumption-truth.test.ts"],
+    },
+    {
       name: "Shadows, commands with progress, and device groups",
       limits: "A board can keep four long commands open at a time.",
       ran: "emulated",

@@ -1,4 +1,5 @@
 /** The pages of docs that are made from the sources, by path. */
+
 import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
@@ -6,9 +7,10 @@ import { configurationPage } from "./configuration.ts";
 import { dashboardJson } from "./dashboard.ts";
 import { familyPage } from "./device-families.ts";
 import { driverPage } from "./drivers.ts";
-import { entryPages } from "./entry-pages.ts";
+import { entryPages, virtualPage } from "./entry-pages.ts";
 import { environmentsPage } from "./environments.ts";
 import { errorPage } from "./errors.ts";
+import { fleetDashboardJson } from "./fleet-dashboard.ts";
 import { httpPage } from "./http.ts";
 import { libraryPage, policyPage } from "./library-api.ts";
 import { limitsPage } from "./limits.ts";
@@ -39,10 +41,12 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/policies.md", policyPage()],
     ["docs/reference/proxy.md", proxyPage()],
     ["docs/deploy/grafana-dashboard.generated.json", dashboardJson()],
+    ["docs/deploy/grafana-fleet-dashboard.generated.json", fleetDashboardJson()],
     ["docs/reference/environments.md", environmentsPage()],
     ["docs/reference/traces.md", tracesPage()],
     ["docs/reference/requests.md", requestsPage()],
     ["docs/reference/testing.md", testingPage()],
+    ["docs/reference/virtual.md", virtualPage()],
     ["docs/status.md", statusPage()],
   ]);
 }

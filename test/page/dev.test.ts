@@ -10,6 +10,9 @@ import { pressOn, typeInto } from "../support/keyboard.ts";
 import { IS_DEEP } from "../support/tier.ts";
 import { expectUsable } from "../support/usable.ts";
 import { watchedCommand } from "../support/watched-command.ts";
+import { appWriter } from "../support/written-app.ts";
+
+const write = appWriter();
 
 test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
   "with %s, the button changes the display, and power and link can be cut",
@@ -25,6 +28,9 @@ test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
     const shows = (name: RegExp) => page.getByRole("img", { name }).waitFor();
     const toggle = (name: string) => pressOn(page.getByRole("switch", { name }), "Space");
     await shows(/\d hPa/);
+    await typeInto(page.getByLabel("New value of place"), "Garden");
+    await pressOn(page.getByRole("button", { name: "Set place" }));
+    await shows(/Garden/);
     const before = await page.locator(".oled path").getAttribute("d");
     await page.getByRole("button", { name: "Click" }).click();
     await shows(/lowest.*highest/);
@@ -59,6 +65,29 @@ test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
     await page.getByText("does not answer").waitFor();
   },
 );
+
+test("the page runs a command, and offers only the states that can be set", {
+  timeout: 120_000,
+}, async () => {
+  const app = write([
+    'import { onCommand, stateBool, stateNumber } from "tardigrade/firmware";',
+    'const door = stateBool("door", false).deviceClass("door");',
+    'stateNumber("limit", 5).range(0, 9).label("Upper limit").settable();',
+    'export function setup(): void { onCommand("open", () => door.report(true)); }',
+  ]);
+  const dev = watchedCommand(["dev", app, "--web"]);
+  await using browser = await launchBrowser();
+  await dev.says("Running on");
+  const page = await browser.newPage();
+  await page.goto(/http:\S+/.exec(dev.said())?.[0] ?? "");
+  await page.getByRole("button", { name: "Run open" }).click();
+  await page.getByText("door: open").waitFor();
+  await page.getByText("open: done").waitFor();
+  await page.getByLabel("New value of Upper limit").fill("10");
+  await page.keyboard.press("Enter");
+  await page.getByText('"limit" must be a number from 0 to 9').waitFor();
+  expect(await dev.interrupt()).toBe(0);
+});
 
 test("a recording keeps a short pulse visible, and does not invent what it has forgotten", () => {
   const circuit = new Circuit();

@@ -55,7 +55,7 @@ writeFileSync(
     ...{ mqtt: { port: mqtt }, http: { port: http }, log: { level: "error" }, store: { segmentMb: 1 } },
     serial: [{ port: join(folder, "unplugged"), device: "cable" }],
     sparkplug: { url: `mqtt://127.0.0.1:${line.port}`, primaryHost: "scada" },
-    prometheus: { readings: ["p*/level"] },
+    prometheus: { readings: ["p*/level", "*/running"] },
     backup: { folder: "backups", keep: 2 },
   }),
 );
@@ -151,6 +151,7 @@ test("a Sparkplug host follows births, deaths and a rebirth, and misses no readi
 test("Prometheus scrapes it, and answers every query of the dashboard", async () => {
   pump.model.connect();
   await measure();
+  pump.model.raw({ kind: "shadow", role: 1, version: 0, entries: [{ key: "running", value: true }] });
   await ask("/api/devices/pump", "PATCH", { tags: ["cellar"] });
   await ask("/api/devices/pump/commands", "POST", { name: "any" });
   await ask("/api/devices/nobody");
@@ -174,7 +175,7 @@ test("Prometheus scrapes it, and answers every query of the dashboard", async ()
   expect(queries.length).toBeGreaterThan(20);
   for (const { expr } of queries)
     await expect
-      .poll(() => values(expr.replaceAll("$instance", ".*").replaceAll("$__rate_interval", "1m")), {
+      .poll(() => values(expr.replace(/\$(instance|metric)/g, ".*").replaceAll("$__rate_interval", "1m")), {
         ...POLL,
         message: expr,
       })

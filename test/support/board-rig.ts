@@ -2,7 +2,7 @@
  * A virtual board on a simulated clock, opposite a gateway of few lines that keeps what came and acknowledges
  * when told to. The real gateway has its own tests; this one shows what the firmware does on the wire.
  */
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import {
   type BoardImage,
   type BoardLink,
@@ -22,7 +22,7 @@ let system: Promise<WebAssembly.Module> | undefined;
 export function builtApp(name: string): Promise<BuiltApp> {
   let app = apps.get(name);
   if (app === undefined) {
-    app = buildApp({ path: join(ROOT, name), board: "virtual" });
+    app = buildApp({ path: resolve(ROOT, name), board: "virtual" });
     apps.set(name, app);
   }
   return app;

@@ -45,6 +45,12 @@ export async function misfits(
       await compare(path, `${path}?alert=${encodeURIComponent(alert)}`, alert === undefined ? "4XX" : "200");
       continue;
     }
+    if (path.endsWith("states")) {
+      const asked = path.replace("{id}", options.device);
+      const [state] = Object.keys((await ask(asked.replace(/states$/, "shadow"))).json.reported);
+      await compare(path, state ? `${asked}?state=${state}` : asked, state ? "200" : "4XX");
+      continue;
+    }
     const listed = async (list: string, key: string) => (await ask(list)).json[key][0]?.id;
     let id: string | undefined = options.device;
     if (path.includes("traces")) id = await listed("/api/traces", "traces");

@@ -187,6 +187,9 @@ export function fakeService(): FakeService {
     consumption: async ({ device, metric, by = "day" }) => {
       return { device, metric, unit: "", by, timeZone: "UTC", total: 0, periods: [] };
     },
+    corrections: () => [],
+    correct: () => Promise.reject(new Error("The fake service has no meters.")),
+    undoCorrection: () => Promise.reject(new Error("The fake service has no meters.")),
     oddities: async () => [],
     tunings: () => [],
     traces: () => ({ isOn: false, verdict: "Tracing is off.", hops: [], traces: [] }),

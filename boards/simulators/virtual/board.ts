@@ -22,7 +22,8 @@ import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
 import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
 
-export type { BoardClock, BoardImage };
+export type { BoardImage } from "./image.ts";
+export type { BoardClock } from "./wire-clock.ts";
 
 export interface BoardLink {
   /** message: whole messages in order (MQTT). stream: bytes (serial). */

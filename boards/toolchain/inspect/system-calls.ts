@@ -163,6 +163,8 @@ export class SystemCalls {
       case "shadow_report":
         return write("sends", this.#names("shadow", a));
       case "shadow_report_text":
+        // The slot -1 takes the descriptions of the states.
+        if (BigInt.asIntN(32, only(a) ?? 0n) === -1n) return OK;
         return write("sends", this.#names("shadow", a), memory.inputsIn(b, c));
       case "command_text":
         memory.scramble(b, TEXT_BYTES, this.input(ARGUMENTS));

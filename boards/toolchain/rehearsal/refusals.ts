@@ -139,6 +139,13 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   11: (isWrong) =>
     isWrong === 1 &&
     "An option is out of range, so this object does not work, and its `status` is negative. docs/reference/firmware.md lists the ranges.",
+  12: (bytes, board) =>
+    bytes > appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX &&
+    `The descriptions of all states can have ${appLimitsOf(board).STATE_DESCRIPTIONS_BYTES_MAX} bytes, and each string 156. Shorten the labels or choices, or move the labels to the gateway's setting \`meanings\`.`,
+  13: (isWrong) =>
+    isWrong === 1 && "range() takes the lower limit, the upper limit, and a step that is not negative.",
+  14: (isWrong) =>
+    isWrong === 1 && 'choices() takes a list with commas, such as "cool, off", that has the initial value.',
 };
 /** Earlier versions accepted apps with these problems, so they still build. */
 const ONLY_WARNED = [10, 11];

@@ -25,7 +25,7 @@ const KEPT_ARGUMENTS: Readonly<Record<string, { module: string; holder: string; 
   onHostCall: { module: "host", holder: "Handler", field: "name" },
 };
 const SETUP_ONLY =
-  /^(every\w*|on(Command|HostCall|TopicsReady)|subscribe|command(Argument|Text)|metric|shadow\w+|stored|sendWithin|secondUart)$/;
+  /^(every\w*|on(Command|HostCall|TopicsReady)|subscribe|command(Argument|Text)|metric|shadow\w+|state(Bool|Number|Text)|stored|sendWithin|secondUart)$/;
 
 /** `declaration` is the first of a function's overloads, which has all its parameters. */
 export function callSdk(

@@ -16,7 +16,7 @@ export async function consumptionCommand(
     bridge.request("consumption", { device, metric, by, from, to }, PATIENCE),
   );
   if (options.json) return printJson(answer);
-  const { unit, timeZone, total, periods } = answer;
+  const { unit, timeZone, total, periods, doubts = [] } = answer;
   const textOf = (amount: number | undefined): string => amount?.toFixed(3) ?? "-";
   const width = Math.max(...[total, ...periods.map(({ amount }) => amount)].map((one) => textOf(one).length));
   const rows = periods.map((period) => [
@@ -31,4 +31,12 @@ export async function consumptionCommand(
       [...rows, ["total", textOf(total).padStart(width), ""]],
     ),
   );
+  if (!periods.some(({ isUncertain }) => isUncertain)) return;
+  print("\nCheck these readings. If the gateway has judged one wrongly, see `tardi corrections --help`.");
+  const listed = doubts.map(({ timeMs, value, verdict }) => [
+    new Date(timeMs).toISOString(),
+    String(value),
+    verdict,
+  ]);
+  print(table(["time", "value", "verdict"], listed));
 }

@@ -1,5 +1,5 @@
-/** The options of `tardi consumption`. */
-import { type Command, Option } from "commander";
+/** The options of `tardi consumption` and `tardi corrections`. */
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { PERIOD_UNITS } from "../../gateway/features/consumption/types.ts";
 import type { FleetOptions } from "../fleet/fleet-commands.ts";
 
@@ -19,4 +19,41 @@ export function addConsumption(
     .action(async (device, metric, options) =>
       (await import("./consumption-command.ts")).consumptionCommand(device, metric, withPassword(options)),
     );
+  const commands = () => import("./correction-commands.ts");
+  const corrections = program
+    .command("corrections")
+    .description("exclude or correct a meter's readings for its consumption; the stored readings stay");
+  const adding = (name: string): Command =>
+    fleet(corrections.command(`${name} <device> <metric> <time>`)).option(
+      "--comment <text>",
+      "reason, for the list and the audit log",
+    );
+  fleet(corrections.command("list <device>"))
+    .description("list the corrections of a device's meters")
+    .action(async (device, options) => (await commands()).listCommand(device, withPassword(options)));
+  adding("exclude")
+    .description("leave out the reading at a time")
+    .option("--until <time>", "leave out all readings up to this time")
+    .action(async (device, metric, at, options) =>
+      (await commands()).correctCommand({ device, metric, at, kind: "exclude" }, withPassword(options)),
+    );
+  adding("set")
+    .description("give the true value at a time")
+    .argument("<value>", "the true value, in the metric's unit", meterValue)
+    .action(async (...[device, metric, at, value, options]) =>
+      (await commands()).correctCommand({ device, metric, at, kind: "value", value }, withPassword(options)),
+    );
+  adding("replaced")
+    .description("note that the meter was replaced within an hour of a time")
+    .action(async (device, metric, at, options) =>
+      (await commands()).correctCommand({ device, metric, at, kind: "replaced" }, withPassword(options)),
+    );
+  fleet(corrections.command("undo <device> <id>"))
+    .description("undo a correction")
+    .action(async (device, id, options) => (await commands()).undoCommand(device, id, withPassword(options)));
+}
+
+function meterValue(text: string): number {
+  if (/^-?\d+(\.\d+)?$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("Give a number with a decimal point, such as 425.31.");
 }

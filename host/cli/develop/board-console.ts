@@ -1,7 +1,7 @@
 /** Prints what one board sends, and turns typed lines into its commands. */
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { Message, Value } from "../../../protocols/messages.generated.ts";
-import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
+import { ERRORS, LOG_LEVELS, PROTOCOL_MINOR, SEVERITIES } from "../../../protocols/table.ts";
 import { BoardMonitor } from "../../develop/board-monitor.ts";
 import type { AttachedBoard } from "../../develop/local-board.ts";
 import { textOf } from "../../gateway/state/device-error.ts";
@@ -17,10 +17,16 @@ export class BoardConsole {
 
   constructor(board: AttachedBoard, onLine?: (line: string) => void) {
     this.#onLine = onLine;
-    this.monitor = new BoardMonitor(board, {
-      onRecord: (message) => this.#show(message),
-      onTrap: (uptimeUs, text) => this.#print(uptimeUs, "critical", `APP_TRAP ${text}`),
-    });
+    // The page of a simulated board shows the descriptions of its states, which protocol 1.3 lacks.
+    const minor = onLine && PROTOCOL_MINOR;
+    this.monitor = new BoardMonitor(
+      board,
+      {
+        onRecord: (message) => this.#show(message),
+        onTrap: (uptimeUs, text) => this.#print(uptimeUs, "critical", `APP_TRAP ${text}`),
+      },
+      minor,
+    );
   }
 
   /** A typed line: `water seconds=5`. What goes wrong is told, and ends nothing. */
@@ -28,17 +34,24 @@ export class BoardConsole {
     const [name, ...pairs] = line.match(/(?:"[^"]*"|\S)+/g) ?? [];
     if (name === undefined) return;
     const { parsePairs } = await import("../fleet/fleet-commands.ts");
+    const say = (write: (text: string) => void, text: string): void => {
+      write(text);
+      this.#onLine?.(text);
+    };
     try {
       const { code, result } = await this.monitor.session.command(
         name,
         parsePairs(pairs, false) as Record<string, Value>,
       );
-      if (code === 0) return print(`${name}: ${JSON.stringify(result) ?? "done"}`);
+      if (code === 0) return say(print, `${name}: ${JSON.stringify(result) ?? "done"}`);
       const error = errorCodeOf(code) ?? "ERROR_UNKNOWN";
       const known = this.monitor.session.hello?.commands.map((command) => command.name).join(", ") || "none";
-      note(`${name}: ${error} ${error === "COMMAND_UNKNOWN" ? `The app has ${known}.` : ERRORS[error].help}`);
+      say(
+        note,
+        `${name}: ${error} ${error === "COMMAND_UNKNOWN" ? `The app has ${known}.` : ERRORS[error].help}`,
+      );
     } catch (error) {
-      if (!this.monitor.isClosed) note(`${name}: ${(error as Error).message}`);
+      if (!this.monitor.isClosed) say(note, `${name}: ${(error as Error).message}`);
     }
   }
 

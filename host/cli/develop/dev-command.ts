@@ -55,6 +55,7 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
         };
         shown?.monitor.close();
         shown = new BoardConsole(build.board, page?.log);
+        page?.attach(shown);
         shown.monitor.run(onHello).catch((error: unknown) => printError(error, false));
       }
       if (build.isFirst) {

@@ -10,6 +10,11 @@ export function addExport(program: Command): void {
     .description("export stored readings as CSV or InfluxDB line protocol, even while the gateway runs")
     .option("--device <ids>", "only these devices, separated by commas", commaList)
     .option("--metric <names>", "only these metrics, separated by commas", commaList)
+    .addOption(
+      new Option("--states [names]", "export the changes of all states, or of these, instead of readings")
+        .argParser(commaList)
+        .conflicts(["metric", "resolution", "markEstimates"]),
+    )
     .option("--from <time>", "start at this date or time, such as 2026-03-03")
     .option("--to <time>", "stop at this time, or at the end of this day")
     .addOption(

@@ -2,6 +2,7 @@
 
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { tagDevices } from "../../client/tag-client.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { print, printJson } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
@@ -15,6 +16,20 @@ export async function deviceRenameCommand(
   const renamed = await withBridge(options, (bridge) => bridge.request("device/rename", { device, label }));
   if (options.json) return printJson(renamed);
   print(`${device} is called ${renamed.label ?? device}.`);
+}
+
+export async function valueLabelCommand(
+  device: string,
+  name: string,
+  label: string,
+  options: FleetOptions,
+): Promise<void> {
+  checkDeviceId(device);
+  const noted = await withBridge(options, (bridge) =>
+    bridge.request("device/note", { device, valueLabels: { [name]: label } }),
+  );
+  if (options.json) return printJson(noted);
+  print(`${name} of ${device} is called ${labelOfValue(noted, name)}.`);
 }
 
 export async function deviceRemoveCommand(device: string, options: FleetOptions): Promise<void> {

@@ -65,6 +65,13 @@ function addDevice(program: Command): void {
   );
   fleet(
     device
+      .command("label <id> <value> [label]")
+      .description("set the label of a metric, state or event; omit the label to use the declared one again"),
+  ).action(async (id, value, label, options) =>
+    (await commands()).valueLabelCommand(id, value, label ?? "", withPassword(options)),
+  );
+  fleet(
+    device
       .command("remove <id>")
       .description("remove a device from all lists; it reappears if it sends another message"),
   ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));

@@ -5,6 +5,7 @@ const DEVICE = "id of the device";
 const TARGET = "id of a device, or tag:NAME for all devices with that tag";
 const SETTINGS = "settings as KEY=VALUE, such as fanOnC=27";
 const ALERT = "id of the alert, as `tardi alerts` shows it";
+const READING = [DEVICE, "name of the meter", `time such as "2026-03-01 14:30:05", in the site's time zone`];
 const USER = "name of the user";
 const STORE_NODE = "id of the node";
 const BOARD_KEY = "first digits of the board's key, if several boards have this device id";
@@ -42,6 +43,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   backup: ["file to write, such as today.tar.gz"],
   restore: ["backup file, or the folder into which it was unpacked"],
   "device rename": [DEVICE, "its new label"],
+  "device label": [DEVICE, "name of the metric, state or event", "its new label"],
   "device inspect": [DEVICE],
   "device remove": [DEVICE],
   "device tag": ["tag to add", "ids of the devices"],
@@ -67,6 +69,11 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   why: [ALERT],
   trace: ["trace id of one message"],
   consumption: [DEVICE, "name of a metric that is a counter, such as energy"],
+  "corrections list": [DEVICE],
+  "corrections exclude": READING,
+  "corrections set": READING,
+  "corrections replaced": READING,
+  "corrections undo": [DEVICE, "id of the correction"],
   forecast: [DEVICE, "name of the metric to forecast"],
   "user add": [USER],
   "user password": [USER],

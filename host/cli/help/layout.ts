@@ -46,7 +46,8 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     shadow: "show or change a device's settings",
     logs: "search and follow device logs",
     consumption: "show a meter's consumption by hour, day or month",
-    export: "export readings to a file",
+    corrections: "exclude or correct a meter's readings",
+    export: "export readings or states to a file",
     plugin: "build and test decoders for third-party devices",
   },
   "Find problems:": {

@@ -9,10 +9,11 @@ export const Prometheus = section(
       {
         maxItems: 100,
         default: [],
-        description: 'Readings to export as the metric tardigrade_reading, such as "*/temperature"',
+        description:
+          'Readings and states to export as tardigrade_reading and tardigrade_state, such as "*/temperature"',
       },
     ),
-    readingsMax: whole("Maximum number of tardigrade_reading series", {
+    readingsMax: whole("Maximum number of series of each of those two metrics", {
       minimum: 1,
       maximum: 100_000,
       default: 2000,

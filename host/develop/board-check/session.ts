@@ -7,7 +7,15 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { StreamLink } from "../../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
-import type { Command, CommandResult, Hello, Message, Value } from "../../../protocols/messages.generated.ts";
+import type {
+  Backlog,
+  Command,
+  CommandResult,
+  Hello,
+  Message,
+  Shadow,
+  Value,
+} from "../../../protocols/messages.generated.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 
 /** Longer than any backoff of a hello that was lost. */
@@ -26,6 +34,8 @@ export interface BoardSessionOptions {
   readonly firstId: number;
   /** Whether the board learns the time of day. */
   readonly tellsTime?: boolean;
+  /** The protocol's minor version, instead of 1.3. A board then also gives up the backlog in its flash. */
+  readonly minor?: number | undefined;
   /** Takes each numbered message once; `lines` then stays empty. */
   readonly onRecord?: (message: Message) => void;
 }
@@ -45,6 +55,8 @@ export class BoardSession {
   /** Texts of the log, in order, each once. */
   readonly lines: string[] = [];
   hello: Hello | undefined;
+  report: Shadow | undefined;
+  #desired: Shadow | undefined;
   #bytes = 0;
   #frames = 0;
   #damaged = 0;
@@ -159,6 +171,14 @@ export class BoardSession {
     this.#nextId += 1;
   }
 
+  /** Changes a desired value. Like a gateway, the session sends them all again after each hello. */
+  desire(key: string, value: Value): void {
+    const { version = 0, entries = [] } = this.#desired ?? {};
+    const others = entries.filter((entry) => entry.key !== key);
+    this.#desired = { kind: "shadow", role: 0, version: version + 1, entries: [...others, { key, value }] };
+    this.#send(this.#desired);
+  }
+
   close(): void {
     this.#lost ??= new TardigradeError("SERIAL_LOST", "The port was closed.");
     this.#options.stream.close();
@@ -174,6 +194,8 @@ export class BoardSession {
     const { message } = decoded;
     if (message.kind === "hello") this.#greet(message);
     else if (message.kind === "commandResult") this.#answers.set(message.id, message);
+    else if (message.kind === "shadow") this.report = message;
+    else if (message.kind === "backlog") this.#takeBacklog(message);
     else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
   }
 
@@ -181,10 +203,25 @@ export class BoardSession {
     if (this.boots.at(-1)?.boot !== hello.boot) this.boots.push(hello);
     this.hello = hello;
     if (this.#durable.boot === 0) this.#durable = { boot: hello.oldestBoot, seq: hello.oldestSeq - 1 };
-    const { session } = hello;
+    const [{ session }, { minor }] = [hello, this.#options];
     const wallMs = this.#options.tellsTime ? this.clock.wallMs() : 0;
-    this.#send({ kind: "welcome", session, code: 0, ...this.#durable, window: WINDOW, wallMs });
+    this.#send({
+      kind: "welcome",
+      session,
+      code: 0,
+      ...this.#durable,
+      window: WINDOW,
+      wallMs,
+      ...(minor && { minor }),
+    });
+    if (this.#desired !== undefined) this.#send(this.#desired);
     if (this.#asked !== undefined) this.#send(this.#asked);
+  }
+
+  #takeBacklog({ session, index, message }: Backlog): void {
+    const decoded = message && decodeMessage(message);
+    if (decoded?.ok) this.#options.onRecord?.(decoded.message);
+    this.#send({ kind: "backlog", session, index });
   }
 
   #sequenced(message: Extract<Message, { readonly seq: number; readonly uptimeUs: number }>): void {

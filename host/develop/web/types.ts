@@ -1,4 +1,6 @@
 /** What the page of `tardi dev --web` reads and sends. */
+import type { Value } from "../../../protocols/messages.generated.ts";
+import type { StateDescription } from "../../../protocols/state-descriptions.ts";
 
 export interface ControlView {
   readonly name: string;
@@ -42,15 +44,31 @@ export interface BoardView {
   readonly pins: readonly PinView[];
 }
 
+export interface SettingView extends StateDescription {
+  readonly value: Value;
+}
+
+export interface AppView {
+  readonly settings: readonly SettingView[];
+  /** `usage` lists the arguments that the command declares. */
+  readonly commands: readonly { readonly name: string; readonly usage: string }[];
+}
+
 export interface DevState {
   readonly path: string;
   readonly board: BoardView | undefined;
+  readonly app: AppView | undefined;
   /** Why the last build failed, or empty. */
   readonly error: string;
   readonly log: readonly string[];
 }
 
 export type Action =
+  | BoardAction
+  | { readonly kind: "desire"; readonly key: string; readonly value: Value }
+  | { readonly kind: "command"; readonly line: string };
+
+export type BoardAction =
   | { readonly kind: "power" | "link"; readonly isOn: boolean }
   | { readonly kind: "set"; readonly part: string; readonly control: string; readonly value: number }
   | { readonly kind: "click"; readonly part: string; readonly control: string };

@@ -9,7 +9,7 @@ import { shownBy } from "../../testing/panel.ts";
 import { controlsOf, type WiredPart } from "../../testing/wiring.ts";
 import type { LocalBoard } from "../local-board.ts";
 import { PinRecorder } from "./pin-recorder.ts";
-import type { Action, BoardView, PartView } from "./types.ts";
+import type { BoardAction, BoardView, PartView } from "./types.ts";
 
 /** GP2 to GP28. The first two carry the board's own link. */
 const PINS = Array.from({ length: 27 }, (_, at) => at + 2);
@@ -40,7 +40,7 @@ export class Workbench {
   }
 
   /** Throws ARGUMENT for a control that does not exist, and for a value outside its range. */
-  act(action: Action): void {
+  act(action: BoardAction): void {
     const { wiring, parts, circuit, setPower, setLink } = this.#board;
     if (!("part" in action)) {
       if (this.#isOn[action.kind] !== action.isOn)

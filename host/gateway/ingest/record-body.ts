@@ -23,6 +23,7 @@
  *   reported    A third-party device's states, if they are too large for a message of the protocol.
  * ```
  */
+
 import { decodeLater, decodeMessage, encodeMessage, type LaterMessage } from "../../../protocols/message.ts";
 import type {
   Command,
@@ -33,6 +34,7 @@ import type {
 } from "../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import type { DeviceModel } from "../device-model.ts";
+import type { Correction } from "../features/consumption/types.ts";
 import type { GatewayLine } from "../log-search.ts";
 import type { AlertView } from "../service.ts";
 import { type BootOrigin, GAP_BYTES, type Gap, helloBytes, readGap, readHello } from "./hello-bytes.ts";
@@ -43,6 +45,8 @@ export interface DeviceEdit {
   readonly label?: string;
   readonly tags?: readonly string[];
   readonly place?: string;
+  readonly valueLabels?: Readonly<Record<string, string>>;
+  readonly correction?: Correction;
   readonly isRemoved?: true;
   /** The desired shadow as a CRDT (state/desired-replica.ts). */
   readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };

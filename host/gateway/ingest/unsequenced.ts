@@ -71,8 +71,10 @@ const HANDLERS: Handlers = {
   },
 };
 
-export function crcOfReport({ version, entries }: MessageOf<"shadow">): number {
-  return crc32(new TextEncoder().encode(JSON.stringify([version, entries])));
+export function crcOfReport({ version, entries, descriptions }: MessageOf<"shadow">): number {
+  return crc32(
+    new TextEncoder().encode(JSON.stringify([version, entries, descriptions && crc32(descriptions)])),
+  );
 }
 
 /** True when the message should be logged. */

@@ -2,12 +2,14 @@
 
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
+import { statesDescribedIn } from "../../../protocols/state-descriptions.ts";
 import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
 import { parseTraceparent } from "../../../protocols/trace.ts";
 import type { DeviceReadings } from "../../store/history/recent.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
+import { interned } from "../interned.ts";
 import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
@@ -136,10 +138,13 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   event: applyWords,
   log: applyWords,
   error: applyWords,
-  shadow: (row, { version, entries }, { offset, source, stamp, wallMs }, effects) => {
+  shadow: (row, report, { offset, source, stamp, wallMs }, effects) => {
     if (source !== undefined && !isNewest(row, "reported", stamp)) return;
     if (stampText(stamp) > (row.stamps?.hello ?? "")) delete row.isReportStale;
-    row.reported = { version, entries: entriesOf(entries) };
+    const states =
+      report.descriptions &&
+      interned(statesDescribedIn(report).map((state) => ({ ...state, kind: "state" as const })));
+    row.reported = { version: report.version, entries: entriesOf(report.entries), ...(states && { states }) };
     effects.applied.push({
       type: "reported",
       offset,

@@ -5,7 +5,8 @@
 
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
-import type { DeviceModel } from "../device-model.ts";
+import type { DeviceModel, StateModel } from "../device-model.ts";
+import type { Correction } from "../features/consumption/types.ts";
 import type { DeclaredArgument } from "../features/devices/types.ts";
 import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
@@ -14,6 +15,7 @@ import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, isAfter, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import { interned } from "../interned.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
+import { addCorrections } from "./corrections.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
 import { type LateData, noteLateData } from "./late-data.ts";
@@ -65,6 +67,9 @@ export interface DeviceRow extends Lives {
   /** The tags and the place that a user has given it. */
   tags?: readonly string[];
   place?: string;
+  /** The labels that users have given to metrics, states and events, by their names. */
+  valueLabels?: Readonly<Record<string, string>>;
+  corrections?: readonly Correction[];
   /** A removed device returns when it sends a message. */
   isRemoved?: boolean;
   /** As chipIdOf() has it; absent in rows of older versions. */
@@ -94,7 +99,8 @@ export interface DeviceRow extends Lives {
   replica?: DesiredReplica;
   /** Highest version of a desired shadow that lost to one whose version was not above it. */
   rivalVersion?: number;
-  reported: Reported;
+  /** `states` has those that a board's app has described. */
+  reported: Reported & { readonly states?: readonly StateModel[] };
   stateWords?: StateWords;
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;
@@ -124,7 +130,8 @@ export type Stamped =
   | "firmware"
   | "edit"
   | "tags"
-  | "place";
+  | "place"
+  | "valueLabels";
 
 /** Notes the timestamp, and returns false if a newer record of its kind has been applied. */
 export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean {
@@ -407,13 +414,15 @@ export function entriesOf(
 
 /** Applies those parts of an edit that no newer edit has changed. */
 export function applyEdit(row: DeviceRow, edit: DeviceEdit, isNews: (kind: Stamped) => boolean): void {
-  const { label, tags, place, isRemoved } = edit;
+  const { label, tags, place, valueLabels, isRemoved } = edit;
   if ((label !== undefined || isRemoved !== undefined) && isNews("edit")) {
     if (label !== undefined) row.givenLabel = label;
     if (isRemoved !== undefined) row.isRemoved = isRemoved;
   }
   if (tags !== undefined && isNews("tags")) row.tags = tags;
   if (place !== undefined && isNews("place")) row.place = place;
+  if (valueLabels !== undefined && isNews("valueLabels")) row.valueLabels = valueLabels;
+  addCorrections(row, edit.correction && [edit.correction]);
 }
 
 export function applyCommand(row: DeviceRow, command: Command): void {

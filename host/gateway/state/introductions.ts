@@ -5,6 +5,7 @@
 
 import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
 import { encodeRecord } from "../ingest/record.ts";
+import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { enterLife, lifeOf } from "./lives.ts";
@@ -47,12 +48,13 @@ export class Introductions {
  * Fills the row of a device whose earlier records are gone. `isCopy`: another node wrote the introduction.
  */
 export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
-  const { values, lastSeenMs, counts, replica, desired, stamps } = row;
+  const { values, lastSeenMs, counts, replica, desired, stamps, corrections } = row;
   const { otherLives, ...told } = parseRow(json);
   enterLife(row, lifeOf(told), lastSeenMs);
   // What the other gateway had stored may still come here, and counts then.
   const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : otherLives && { otherLives };
   Object.assign(row, told, { values, lastSeenMs }, stored);
+  addCorrections(row, corrections);
   // Changes of the shadow may have come before any hello, in another gateway's run.
   takeReplica(row, replica);
   if ((stamps?.desired ?? "") > (row.stamps?.desired ?? ""))
@@ -66,7 +68,8 @@ export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
 export function takeNotes(row: DeviceRow, json: string): boolean {
   const told = parseRow(json);
   takeReplica(row, told.replica);
-  const news = (["tags", "place"] as const).filter(
+  addCorrections(row, told.corrections);
+  const news = (["tags", "place", "valueLabels"] as const).filter(
     (kind) =>
       told[kind] !== undefined &&
       (row[kind] === undefined || (told.stamps?.[kind] ?? "") > (row.stamps?.[kind] ?? "")),

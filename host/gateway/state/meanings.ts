@@ -1,8 +1,11 @@
 /**
  * Answers what a metric or a state of a device means. The setting `meanings` decides first, then what the
- * device declares, and last the unit and the name.
+ * device declares, and last the unit and the name. A label that a user has given on the device's page comes
+ * before all of them.
  */
+
 import type { MetricMeaning, StateModel } from "../device-model.ts";
+import type { DeviceRow } from "./device-row.ts";
 import { meaningOf, overridden } from "./metric-meaning.ts";
 
 /** An entry of the setting `meanings`. It applies to the devices that match all of device, tag and app. */
@@ -13,13 +16,14 @@ export interface GivenMeaning extends MetricMeaning {
   readonly tag?: string;
   readonly app?: string;
   readonly isInverted?: boolean;
+  readonly isReadOnly?: boolean;
 }
 
 type Described = Parameters<typeof meaningOf>[0] & {
   readonly id: string;
   readonly app: string;
   readonly tags?: readonly string[];
-};
+} & Partial<Pick<DeviceRow, "reported" | "valueLabels">>;
 
 /** A state with one of these names can mean only one thing. `gas` is missing because it may be a valve. */
 const USUAL_STATES = new Map([
@@ -42,26 +46,53 @@ export class Meanings {
   }
 
   ofMetric(row: Described, name: string, unit?: string): MetricMeaning {
-    const meaning = meaningOf(row, name, unit);
-    const given = firstFor(row, this.#metrics.get(name.toLowerCase()));
-    return given === undefined ? meaning : overridden(meaning, given);
+    const declared = meaningOf(row, name, unit);
+    const entries = entriesFor(row, this.#metrics.get(name.toLowerCase()));
+    const given = entries?.find((one) => (one.kind ?? one.class ?? one.wrapsAt) !== undefined);
+    return labelled(given === undefined ? declared : overridden(declared, given), row, name, entries);
   }
 
   ofState(row: Described, name: string): StateModel {
-    const declared: StateModel = (row.model?.states && indexOf(row.model.states).get(name)) ?? {
-      name,
-      kind: "state",
-    };
-    const given = firstFor(row, this.#states.get(name.toLowerCase()));
-    if (given?.class !== undefined)
-      return { ...declared, class: given.class, isInverted: !!given.isInverted };
-    const usual = declared.class ?? USUAL_STATES.get(name.toLowerCase().replaceAll("_", "-"));
-    return usual === declared.class || usual === undefined ? declared : { ...declared, class: usual };
+    const states = declaredStatesOf(row);
+    let state: StateModel = (states && indexOf(states).get(name)) ?? { name, kind: "state" };
+    const entries = entriesFor(row, this.#states.get(name.toLowerCase()));
+    const given = entries?.find((one) => one.class !== undefined);
+    const usual = state.class ? undefined : USUAL_STATES.get(name.toLowerCase().replaceAll("_", "-"));
+    if (given?.class !== undefined) state = { ...state, class: given.class, isInverted: !!given.isInverted };
+    else if (usual !== undefined) state = { ...state, class: usual };
+    if (entries?.find((one) => one.isReadOnly !== undefined)?.isReadOnly)
+      state = { ...state, isReadOnly: true };
+    return labelled(state, row, name, entries);
+  }
+
+  /** Returns the names of the reported states that nobody may set. */
+  readOnlyOf(row: Described | undefined): readonly string[] {
+    if (row?.reported === undefined) return [];
+    return Object.keys(row.reported.entries).filter((name) => this.ofState(row, name).isReadOnly);
   }
 }
 
-function firstFor(row: Described, entries: readonly GivenMeaning[] | undefined): GivenMeaning | undefined {
-  return entries?.find(
+export function declaredStatesOf({ model, reported }: Described): readonly StateModel[] | undefined {
+  return model?.states ?? reported?.states;
+}
+
+/** Returns the meaning with the label that a user has given, if there is one. */
+export function labelled<Meaning extends { readonly label?: string }>(
+  meaning: Meaning,
+  { valueLabels }: Described,
+  name: string,
+  entries?: readonly GivenMeaning[],
+): Meaning {
+  const own = valueLabels !== undefined && Object.hasOwn(valueLabels, name) ? valueLabels[name] : undefined;
+  const label = own ?? entries?.find((one) => one.label !== undefined)?.label;
+  return label === undefined ? meaning : { ...meaning, label };
+}
+
+function entriesFor(
+  row: Described,
+  entries: readonly GivenMeaning[] | undefined,
+): GivenMeaning[] | undefined {
+  return entries?.filter(
     ({ device = row.id, app = row.app, tag }) =>
       device === row.id && app === row.app && (tag === undefined || row.tags?.includes(tag) === true),
   );

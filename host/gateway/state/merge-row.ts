@@ -5,6 +5,7 @@
 
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { originBy } from "./boot-clocks.ts";
+import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
 import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
@@ -36,6 +37,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   edit: ["givenLabel", "isRemoved"],
   tags: ["tags"],
   place: ["place"],
+  valueLabels: ["valueLabels"],
 };
 
 /** Prepares the row for the device's first record after a gap in the run `source`. */
@@ -91,6 +93,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }
   takeReplica(row, told.replica);
+  addCorrections(row, told.corrections);
   if (told.stateWords !== undefined) row.stateWords = mergeWords(row.stateWords, told.stateWords);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
   addForwarded(ensureLife(row, lifeOf(told)), told.forwarded);

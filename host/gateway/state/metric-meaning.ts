@@ -30,8 +30,10 @@ export function overridden(meaning: MetricMeaning, said: MetricMeaning): MetricM
   const kind = said.kind ?? (kinds === undefined || kinds.includes(former) ? former : (kinds[0] ?? former));
   const named = said.class ?? (kindsOf(meaning.class)?.includes(kind) === false ? undefined : meaning.class);
   const wrapsAt = said.wrapsAt ?? (kind === "counter" ? meaning.wrapsAt : undefined);
+  const label = said.label ?? meaning.label;
   return {
     kind,
+    ...(label === undefined ? {} : { label }),
     ...(named === undefined ? {} : { class: named }),
     ...(wrapsAt === undefined ? {} : { wrapsAt }),
   };

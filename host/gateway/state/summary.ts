@@ -6,7 +6,7 @@ import type { DeviceState, DeviceSummary, MetricSummary } from "../features/devi
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
-import type { Meanings } from "./meanings.ts";
+import { declaredStatesOf, labelled, type Meanings } from "./meanings.ts";
 
 export function summaryOf(
   row: DeviceRow,
@@ -26,6 +26,7 @@ export function summaryOf(
     metrics: live.withoutMetrics ? [] : metricsOf(row, meanings),
     ...modelOf(row),
     ...statesOf(row, meanings),
+    ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
     commands: row.commands,
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
     ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
@@ -40,26 +41,26 @@ export function summaryOf(
   };
 }
 
-/**
- * What people gave it, or its own where that says more than the id: `Кухня` of kukhnya, not `lamp 1` of
- * lamp-1.
- */
+/** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
 function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
-  return label && !id.endsWith(label.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, "-")) ? { label } : {};
+  return label && !id.endsWith(label) ? { label } : {};
 }
 
-function modelOf({ model }: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "metrics"> {
-  const { metrics: _, ...rest } = model ?? {};
-  return rest;
+function modelOf(row: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "metrics"> {
+  const { metrics: _, ...rest } = row.model ?? {};
+  const events = row.valueLabels && row.model?.events?.map((event) => labelled(event, row, event.name));
+  return events === undefined ? rest : { ...rest, events };
 }
 
-/** Returns the declared states, and those others that have a class. */
+/** Returns the declared states, and those others that have been given a meaning. */
 function statesOf(row: DeviceRow, meanings: Meanings): Pick<DeviceSummary, "states"> {
-  const declared = new Set(row.model?.states?.map(({ name }) => name));
+  const declared = new Set(declaredStatesOf(row)?.map(({ name }) => name));
   const states = [...new Set([...declared, ...Object.keys(row.reported.entries)])]
     .map((name) => meanings.ofState(row, name))
-    .filter((state) => declared.has(state.name) || state.class !== undefined);
+    .filter(
+      (state) => declared.has(state.name) || (state.class ?? state.label ?? state.isReadOnly) !== undefined,
+    );
   return states.length === 0 ? {} : { states };
 }
 
@@ -86,7 +87,11 @@ function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
 
 /** A board's plain measurement is listed without a kind, exactly as in earlier versions. */
 function shownMeaning(meaning: MetricMeaning, { model }: DeviceRow): MetricMeaning {
-  return model === undefined && meaning.kind === "measurement" && meaning.class === undefined ? {} : meaning;
+  return model === undefined &&
+    meaning.kind === "measurement" &&
+    (meaning.class ?? meaning.label) === undefined
+    ? {}
+    : meaning;
 }
 
 function newest(row: DeviceRow, name: string): { readonly value?: number; readonly timeMs?: number } {

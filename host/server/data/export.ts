@@ -15,6 +15,7 @@ import { EXPORT_THREADS_MAX } from "./export-limits.ts";
 import type * as tasks from "./export-tasks.ts";
 import { chooseSeries, pagesOf } from "./history-pages.ts";
 import { guardReading } from "./state-database.ts";
+import { allStates, statePages } from "./state-export.ts";
 import { readUnsavedHistory } from "./unsaved-history.ts";
 import { withUnsaved } from "./with-unsaved.ts";
 
@@ -24,6 +25,8 @@ export interface HistoryExport extends Omit<tasks.ExportJob, "path" | "unsaved">
   readonly site?: string;
   /** Adds the column or field time_estimated to raw readings. */
   readonly markEstimates?: boolean;
+  /** Exports the changes of all states, or of the named ones, instead of readings. */
+  readonly states?: true | readonly string[];
   readonly device?: readonly string[];
   readonly metric?: readonly string[];
   /** The default is one for each CPU core. */
@@ -39,7 +42,7 @@ export async function exportHistory(
   const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
   const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
   if (range.toMs <= range.fromMs) throw new TardigradeError("REQUEST_INVALID", "--to must be after --from.");
-  const { site, markEstimates } = options;
+  const { site, markEstimates, states } = options;
   if (markEstimates && resolution !== "raw")
     throw new TardigradeError("REQUEST_INVALID", "--mark-estimates needs --resolution raw.");
   if (site !== undefined && format !== "influx")
@@ -54,7 +57,16 @@ export async function exportHistory(
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
   const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
-  const queries = chooseSeries(allSeries(withUnsaved(state, unsaved)()), options).map((series) => {
+  const reader = withUnsaved(state, unsaved);
+  const chosen =
+    states === undefined
+      ? chooseSeries(allSeries(reader()), options, { states: allStates(devices) })
+      : chooseSeries(
+          allStates(devices),
+          { ...options, ...(states !== true && { metric: states }) },
+          { noun: "state" },
+        );
+  const queries = chosen.map((series) => {
     const row = site === undefined ? undefined : devices.get(series.device);
     const estimated = markEstimates ? (devices.get(series.device)?.estimated ?? []) : undefined;
     return { ...series, ...range, site, estimated, unit: row?.values[series.metric]?.unit };
@@ -62,8 +74,12 @@ export async function exportHistory(
   const line = progress?.(`Exporting ${queries.length} series`);
   let rows = 0;
   async function* text(): AsyncGenerator<string | Uint8Array> {
-    yield TEXT_FORMATS[format].header(resolution, markEstimates);
-    for await (const page of pagesOf(queries, { path, unsaved, resolution, format }, threads)) {
+    if (states === undefined) yield TEXT_FORMATS[format].header(resolution, markEstimates);
+    const pages =
+      states === undefined
+        ? pagesOf(queries, { path, unsaved, resolution, format }, threads)
+        : statePages(queries, { devices, reader }, format);
+    for await (const page of pages) {
       rows += page.rows;
       line?.update(counted(rows, "row"));
       yield page.text;

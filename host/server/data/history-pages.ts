@@ -6,9 +6,11 @@ import type { HistoryQuery } from "../../store/history/history.ts";
 import type { Series } from "../../store/history/series.ts";
 import type * as tasks from "./export-tasks.ts";
 
+/** `noun` is what the series are called. `states` are those that a user may have taken for metrics. */
 export function chooseSeries(
   all: readonly Series[],
   options: { readonly device?: readonly string[]; readonly metric?: readonly string[] },
+  { noun = "metric", states = [] }: { readonly noun?: string; readonly states?: readonly Series[] } = {},
 ): readonly Series[] {
   let series = all;
   for (const part of ["device", "metric"] as const) {
@@ -16,10 +18,17 @@ export function chooseSeries(
     if (wanted === undefined) continue;
     const known = new Set(series.map((one) => one[part]));
     const unknown = wanted.find((name) => !known.has(name));
+    if (states.some((one) => one[part] === unknown)) {
+      const advice =
+        part === "metric"
+          ? `is a state. Export it with --states ${unknown}`
+          : "has only states. Add --states";
+      throw new TardigradeError("REQUEST_INVALID", `"${unknown}" ${advice}.`);
+    }
     if (unknown !== undefined)
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `There is no history for the ${part} "${unknown}". Some that have history: ${[...known].slice(0, 8).join(", ")}.`,
+        `There is no history for the ${part === "metric" ? noun : part} "${unknown}". Some that have history: ${[...known].slice(0, 8).join(", ")}.`,
       );
     series = series.filter((one) => wanted.includes(one[part]));
   }

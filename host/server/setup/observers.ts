@@ -22,7 +22,7 @@ export async function openObservers(
   { gateway, metrics, broker, clock, closers, certificatesEnd }: Parts,
 ): Promise<void> {
   closers.unshift(observeService(metrics, gateway));
-  closers.unshift(observeFleet(metrics, gateway, config.prometheus));
+  closers.unshift(observeFleet(metrics, gateway, { ...config.prometheus, site: config.site }));
   closers.unshift(observeMachine(metrics, { version: packageVersion(), data: config.data, certificatesEnd }));
   if (config.homeAssistant !== undefined) {
     const { openHomeAssistant } = await import("../../observe/home-assistant.ts");

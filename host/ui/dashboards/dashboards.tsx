@@ -207,7 +207,7 @@ function suggest(field: string, { kind, device }: Values): readonly string[] {
   const { metrics = [], states = [] } = devices.get(String(device)) ?? {};
   const fitting = {
     value: [...metrics, ...states],
-    chart: metrics,
+    chart: [...metrics, ...states],
     consumption: metrics.filter(isMeter),
     control: states.filter(({ isReadOnly }) => !isReadOnly),
   };

@@ -3,23 +3,33 @@
 import type { ComponentChildren } from "preact";
 import { isMeter } from "../../gateway/features/consumption/types.ts";
 import type { Tile } from "../../gateway/features/dashboards/schemas.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { Periods } from "../consumption.tsx";
-import { Control, stateText } from "../control.tsx";
+import { Control } from "../control.tsx";
 import { valueText } from "../format.ts";
 import { SmallGraph } from "../graph.tsx";
 import { StateMark } from "../parts.tsx";
 import { ReadingAge } from "../reading-age.tsx";
 import { withQuery } from "../route.ts";
 import { useShadow } from "../shadow.tsx";
-import { useStore } from "../store.ts";
+import { store, useStore } from "../store.ts";
+import { Timeline } from "../timeline.tsx";
+import { moodOf, titleOf as titleOfAlert } from "../triage.ts";
+import { alertOfValue, stateText } from "../values.ts";
 
-export const titleOf = ({ title, name }: Tile): string => title || name;
+export const titleOf = ({ title, device, name }: Tile): string =>
+  title || labelOfValue(store.model.devices.get(device), name);
 
 export function TileView({ tile, children }: { readonly tile: Tile; readonly children: ComponentChildren }) {
   const device = useStore().model.devices.get(tile.device);
+  const alert = device && alertOfValue(store.model.alerts, device, tile.name);
+  const mood = alert && moodOf(alert.severity);
   return (
-    <li class={`panel tile ${tile.kind === "chart" || tile.kind === "consumption" ? "double" : ""}`}>
+    <li
+      class={`panel tile ${tile.kind === "chart" || tile.kind === "consumption" ? "double" : ""}`}
+      data-alert={mood}
+    >
       <h2>{titleOf(tile)}</h2>
       {device === undefined ? (
         <p class="warned">The site has no device {tile.device}.</p>
@@ -30,6 +40,7 @@ export function TileView({ tile, children }: { readonly tile: Tile; readonly chi
             {device.state !== "online" && <StateMark state={device.state} servedBy={device.servedBy} />}
           </small>
           <Content tile={tile} device={device} />
+          {alert && <p class={`said ${mood}`}>Alert: {titleOfAlert(alert)}</p>}
         </>
       )}
       {children}
@@ -45,7 +56,7 @@ interface ContentProps {
 function Content({ tile, device }: ContentProps) {
   const { kind, name } = tile;
   const metric = device.metrics.find((one) => one.name === name);
-  if (kind === "control" || (kind === "value" && metric === undefined))
+  if (kind === "control" || (kind !== "consumption" && metric === undefined))
     return <State tile={tile} device={device} />;
   if (metric === undefined) return <p class="warned">The device has no metric {name}.</p>;
   if (kind === "consumption")
@@ -72,11 +83,14 @@ function State({ tile, device }: ContentProps) {
   const { kind, name } = tile;
   if (shadow === undefined) return <p class="quiet">Waiting for the gateway …</p>;
   if (!Object.hasOwn(shadow.reported, name)) return <p class="warned">The device has not reported {name}.</p>;
-  if (kind === "control")
+  if (kind === "control" && !shadow.readOnly?.includes(name))
     return <Control device={device} shadow={shadow} name={name} label={titleOf(tile)} range={tile} />;
   return (
-    <p class="reading">
-      <strong>{stateText(device, name, shadow.reported[name])}</strong>
-    </p>
+    <>
+      <p class="reading">
+        <strong>{stateText(device, name, shadow.reported[name])}</strong>
+      </p>
+      {kind === "chart" && <Timeline device={device} name={name} range={{ from: "24h", to: "" }} />}
+    </>
   );
 }

@@ -1,4 +1,5 @@
-/** The page of `tardi dev --web`: a simulated board's parts, pins and log. */
+/** The page of `tardi dev --web`: a simulated board's parts, pins, settings, commands and log. */
+
 import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import {
@@ -9,6 +10,7 @@ import {
   TRACE_SECONDS,
 } from "../../develop/web/types.ts";
 import { after } from "../clock.ts";
+import { AppPanels } from "./app-panels.tsx";
 import { PartCard, Switch } from "./part-card.tsx";
 
 const POLL_MS = 150;
@@ -62,6 +64,7 @@ function App() {
         </pre>
       )}
       {state?.board && <Board {...state.board} act={act} />}
+      {state?.app && <AppPanels {...state.app} act={act} />}
       <section class="panel" aria-labelledby="log">
         <h2 id="log">Log, newest first</h2>
         <pre>{state?.log.toReversed().join("\n")}</pre>

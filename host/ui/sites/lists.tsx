@@ -122,7 +122,7 @@ export function Devices() {
           {devices?.map(({ id, site, label, state, app, version, place }) => (
             <tr key={`${site} ${id}`}>
               <th scope="row">
-                <a href={`${ROOT}sites/${site}/#/device/${id}`}>{id}</a> <small>{label}</small>
+                <a href={`${ROOT}sites/${site}/#/device/${id}`}>{label || id}</a> <small>{label && id}</small>
               </th>
               <td>
                 <SiteLink site={site} />

@@ -38,7 +38,7 @@ export function SiteDevice({ id }: { readonly id: string }) {
   return (
     <>
       <h1>
-        {id} <StateMark state={device.state} />
+        {label ?? id} <StateMark state={device.state} />
       </h1>
       {openAlerts(model.alerts)
         .filter(({ devices }) => devices?.includes(id))
@@ -47,7 +47,7 @@ export function SiteDevice({ id }: { readonly id: string }) {
         ))}
       <dl class="summary">
         {Object.entries({
-          Name: label,
+          Id: label && id,
           Place: place,
           Tags: tags?.join(", "),
           Firmware: `${app} ${version}`,

@@ -47,6 +47,10 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
 /** The required and the numeric fields of later verbs. */
 const LATER: typeof RELEASED = {
   consumption: { device, metric: "m" },
+  corrections: { device },
+  "correction/add": { device, metric: "m", kind: "value", value: 1, at: "2026-01-01 00:00" },
+  "correction/undo": { device, correction: "a" },
+  "state/history": { device, state: "s", fromMs: 0, toMs: 1, limit: 1 },
   "device/messages": { device },
   "dashboard/save": { id: "a", title: "A", tiles: [], version: 0 },
   "dashboard/remove": { id: "a" },

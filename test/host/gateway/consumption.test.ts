@@ -89,6 +89,10 @@ describe("a meter that is read every ten minutes", () => {
     ["counts from 0 until it has restored its total", [5000, 0, 1, 2, 5003], 3, "1 glitch left out"],
     ["sends a huge value once", [100, 101, 4_294_967_295, 102, 103], 3, "1 glitch left out"],
     ["sends 0 before its first reading", [0, 0, 50_000, 50_001, 50_002], 2, "1 glitch left out"],
+    ["is misread twice", [425, 426, 427, 1428, 1429, 430, 431], 6, "1 glitch left out"],
+    ["is misread in two ways", [425, 426, 427, 1428, 9429, 30, 431, 432], 7, "1 glitch left out"],
+    ["is replaced by one that shows more", [100, 101, 102, 50_000, 50_001], 3, "uncertain"],
+    ["counts a burst pipe", [100, 101, 102, 103, 104, 1104, 2104, 2105], 2005, "uncertain"],
     ["sends -1", [100, -1, 101], 1, ""],
     ["is set back a little", [5000, 5001, 4900, 4901, 4902, 4903, 4904, 4905, 4906, 4907], 8, "1 reset"],
     ["is replaced by a used one", [50_000, 50_001, 12_000, 12_001], 2, "1 reset"],
@@ -100,6 +104,29 @@ describe("a meter that is read every ten minutes", () => {
     expect(day && remarksOf({ ...day, isIncomplete: false })).toBe(remark);
   });
 });
+
+test("an inverter whose lifetime counter is 0 at night has the same day in every range", async () => {
+  const values = Array.from({ length: 10 * 96 }, (_, at) => {
+    const sunHours = (at % 96) / 4 - 6;
+    return sunHours < 0 || sunHours > 12 ? 0 : 9000 + 12 * Math.floor(at / 96) + sunHours;
+  });
+  const ask = await meter(spaced(15 * MINUTE, values));
+  expect(ask({ from: "2026-01-10" }).periods.map(({ amount }) => amount)).toEqual(new Array(10).fill(12));
+  expect(ask({ from: "2026-01-17", to: "2026-01-17" }).total).toBe(12);
+});
+
+test.each([0, 200])(
+  "a washing machine's runs are no jumps beside its standby, after %i days",
+  async (days) => {
+    let kWh = 50;
+    const values = Array.from({ length: 30 * 288 }, (_, at) => (kWh += at % 1000 > 980 ? 0.15 : 0.0001));
+    const { periods, total } = (await meter(spaced(5 * MINUTE, values), {}, "UTC", days * DAY))({
+      from: "2026",
+    });
+    expect(total).toBeCloseTo(kWh - 50, 3);
+    expect(periods.filter(({ isUncertain }) => isUncertain)).toEqual([]);
+  },
+);
 
 test("a rain gauge that reaches yesterday's value in one step has not had a glitch", async () => {
   const day = [0, 0, 0.3, 0.3];

@@ -342,10 +342,10 @@ describe("names", () => {
   test("of any script, with slashes, long or alike, are devices of their own that can be read", async () => {
     expect(await named("Кухня", "客厅灯", "Küche", "kitchen/floor light", "lamp 1", "Lamp-1")).toEqual(
       [
-        ["zigbee2mqtt-kitchen-floor-light", undefined],
+        ["zigbee2mqtt-kitchen-floor-light", "kitchen/floor light"],
         ["zigbee2mqtt-kuche", "Küche"],
         ["zigbee2mqtt-kukhnya", "Кухня"],
-        ["zigbee2mqtt-lamp-1", undefined],
+        ["zigbee2mqtt-lamp-1", "lamp 1"],
         ["zigbee2mqtt-lamp-1-814328", "Lamp-1"],
         ["zigbee2mqtt-ketingdeng", "客厅灯"],
       ].toSorted(([a = ""], [b = ""]) => (a < b ? -1 : 1)),

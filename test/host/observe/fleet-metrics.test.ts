@@ -49,3 +49,28 @@ test("a group's signal is that of its weakest online board, and a group without 
     'tardigrade_group_signal_min_dbm{group="near"} -50',
   ]);
 });
+
+test("states have series, except for free text, and a device's name is a series of its own", async () => {
+  const device = {
+    id: "a",
+    state: "online",
+    label: "Ice cream",
+    counts: { readings: 0, errors: 0, dropped: 0 },
+    metrics: [],
+    states: [
+      { name: "mode", accepts: { choices: ["cool", "off"] } },
+      { name: "note", kind: "text" },
+    ],
+    reported: { door: true, limit: -18.5, mode: "off", note: "anything" },
+  };
+  const metrics = createMetrics();
+  const devices = () => [device, { ...device, id: "b" }] as never;
+  observeFleet(metrics, { devices }, { readings: ["a/*"], readingsMax: 9, site: "shop" });
+  expect((await metrics.metricsText()).match(/^tardigrade_(state|device_info)\{.*/gm)).toEqual([
+    'tardigrade_state{device="a",state="door",choice=""} 1',
+    'tardigrade_state{device="a",state="limit",choice=""} -18.5',
+    'tardigrade_state{device="a",state="mode",choice="cool"} 0',
+    'tardigrade_state{device="a",state="mode",choice="off"} 1',
+    'tardigrade_device_info{device="a",name="Ice cream",place="",site="shop"} 1',
+  ]);
+});

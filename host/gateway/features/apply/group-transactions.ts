@@ -7,6 +7,7 @@
  * A step carries only the id, and reads in the store what is to be done. So one that comes late, or from a
  * coordinator that has been replaced, cannot undo a later change.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
@@ -22,6 +23,7 @@ import { tagOf } from "../../tags.ts";
 import { numberHint } from "../commands/command-arguments.ts";
 import type { GatewayHost } from "../feature.ts";
 import { devicesWith } from "../groups/groups.ts";
+import { refusalOf } from "../shadows/refusals.ts";
 import type { ApplyReport, ApplyRequest } from "./types.ts";
 
 /** Their names fit one value of the store. */
@@ -215,8 +217,11 @@ export class GroupTransactions {
     if (presence(device) === "unknown")
       throw new TardigradeError("TIMED_OUT", "it has sent nothing since its gateway started.");
     const { desired, reported, readOnly = [] } = queries.shadow(device);
+    const row = this.#host.row(device);
     const settings = Object.keys(reported).filter((key) => !readOnly.includes(key));
     for (const [key, value] of Object.entries(wanted)) {
+      const refusal = row && refusalOf(this.#host.meanings, row, key, value);
+      if (refusal) throw no(`its ${refusal}`);
       const near = nearest(key, settings);
       if (!settings.includes(key))
         throw no(

@@ -2,9 +2,12 @@
  * Commands, as a gateway's other parts make them: who is there, what the log and the state know of earlier
  * ones.
  */
+
+import { TardigradeError } from "../../../../protocols/error.ts";
 import { codeOf } from "../../ports.ts";
 import { keptCommands } from "../../state/kept-commands.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
+import { refusalOf } from "../shadows/refusals.ts";
 import { Commands } from "./commands.ts";
 import type { CommandRequest, CommandView } from "./types.ts";
 
@@ -54,6 +57,12 @@ export function commands({
         runningCommands: (device, idempotencyKey) => open.running(device, idempotencyKey),
         command: async (device, request) => {
           ownership.mustServe(device);
+          const row = request.name === "set" && host.isProxied(device) ? host.row(device) : undefined;
+          for (const [key, value] of Object.entries(request.args ?? {})) {
+            const refusal = row && refusalOf(host.meanings, row, key, value);
+            if (refusal)
+              throw new TardigradeError("REQUEST_INVALID", `${device} was not changed: ${refusal}`);
+          }
           return traced(host, device, request, open.run(device, request));
         },
       },

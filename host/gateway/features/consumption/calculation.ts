@@ -1,11 +1,24 @@
-/** Calculates a meter's consumption: it reads the history, and divides the increases among the periods. */
+/**
+ * Calculates a meter's consumption. The increases come from its whole history, and each point in time divides
+ * them in one way. So a period has the same amount in every query, and periods add up.
+ */
 import { nameOfZone } from "../../../core/time-zone.ts";
+import { SummaryReader } from "../../../store/history/summaries.ts";
 import type { MetricSummary } from "../devices/types.ts";
 import type { GatewayHost } from "../feature.ts";
-import { type Increase, increasesOf } from "./increases.ts";
+import { increasesOf } from "./increases.ts";
+import { type MeterFacts, MeterHistory } from "./meter-history.ts";
+import { firstIndex, type Increase } from "./pace.ts";
 import { periodsOf, startOf } from "./periods.ts";
-import { readSamples } from "./samples.ts";
-import type { Consumption, ConsumptionPeriod, ConsumptionQuery, Period } from "./types.ts";
+import { samplesOf } from "./samples.ts";
+import {
+  type Consumption,
+  type ConsumptionPeriod,
+  type ConsumptionQuery,
+  DOUBTS_MAX,
+  type Doubt,
+  type Period,
+} from "./types.ts";
 
 /** Readings that are further apart than this have a gap between them. */
 const GAP_MS = 20 * 60_000;
@@ -14,54 +27,114 @@ const ESTIMATED_SHARE = 0.01;
 /** Differences of doubles have noise in their last digits. */
 const DIGITS = 9;
 
+/** The start or the end of a period. */
+interface Edge {
+  /** What the finer history moves from after this time to before it. */
+  readonly shift: number;
+  /** The amount of the gap in the readings around this time, which may belong to either side. */
+  readonly inGap: number;
+}
+
 export function consumptionOf(
   { history, state, clock, timeZone }: Pick<GatewayHost, "history" | "state" | "clock" | "timeZone">,
   query: ConsumptionQuery,
   described: MetricSummary,
+  { resetsMs = [], corrections = [] }: Partial<MeterFacts> = {},
 ): Consumption {
   const { device, metric, by = "day" } = query;
   const nowMs = clock.wallMs();
   const spans = periodsOf(timeZone, query, nowMs);
   const dayStartOf = (timeMs: number): number => startOf(timeZone, "day", timeMs);
-  const increases = increasesOf(described, dayStartOf);
-  const boundariesMs = [...spans.map(({ fromMs }) => fromMs), spans.at(-1)?.toMs ?? 0];
-  const isCounter = described.kind === "counter";
-  readSamples({ history, state, device, metric, nowMs, isCounter, boundariesMs, dayStartOf }, increases);
-  const periods = divided(increases.finish(), spans);
+  const facts = { isCounter: described.kind === "counter", resetsMs, corrections, dayStartOf };
+  const meter = new MeterHistory(new SummaryReader(history, state, { device, metric, nowMs }), facts);
+  const increases = increasesOf(samplesOf(meter.parts, facts), described, dayStartOf);
+  const [fromMs, toMs] = [spans[0]?.fromMs ?? 0, spans.at(-1)?.toMs ?? 0];
+  const edges = [fromMs, ...spans.map((span) => span.toMs)].map((ms) => edgeAt(ms, increases, meter));
+  const periods = spans.map((span, at): ConsumptionPeriod => {
+    const period = periodOf(span, increases, edges[at] as Edge, edges[at + 1] as Edge);
+    const isCorrected = corrections.some((one) => one.fromMs < span.toMs && one.toMs >= span.fromMs);
+    return isCorrected ? { ...period, isCorrected } : period;
+  });
   const total = rounded(periods.reduce((sum, { amount = 0 }) => sum + amount, 0));
-  return { device, metric, unit: described.unit, by, timeZone: nameOfZone(timeZone), total, periods };
+  const doubts = within(increases, fromMs, toMs).flatMap(doubtsOf).slice(-DOUBTS_MAX);
+  const zone = nameOfZone(timeZone);
+  return {
+    device,
+    metric,
+    unit: described.unit,
+    by,
+    timeZone: zone,
+    total,
+    periods,
+    ...(doubts.length > 0 && { doubts }),
+  };
 }
 
-function divided(increases: readonly Increase[], spans: readonly Period[]): readonly ConsumptionPeriod[] {
+function periodOf(span: Period, increases: readonly Increase[], start: Edge, end: Edge): ConsumptionPeriod {
+  const { fromMs, toMs } = span;
   const [firstMs, lastMs] = [increases[0]?.fromMs ?? 0, increases.at(-1)?.toMs ?? 0];
-  const glitchesMs = increases.flatMap(({ glitchMs }) => glitchMs ?? []);
-  let next = 0;
-  return spans.map((span) => {
-    const { fromMs, toMs } = span;
-    if (lastMs <= fromMs || firstMs >= toMs) return span;
-    let [amount, doubtful, resets, isIncomplete] = [0, 0, 0, firstMs > fromMs || lastMs < toMs];
-    while ((increases[next]?.toMs ?? fromMs) < fromMs) next += 1;
-    for (let at = next; (increases[at]?.fromMs ?? toMs) < toMs; at += 1) {
-      const one = increases[at] as Increase;
-      const lengthMs = one.toMs - one.fromMs;
-      const share = lengthMs > 0 ? (Math.min(one.toMs, toMs) - Math.max(one.fromMs, fromMs)) / lengthMs : 1;
-      amount += share * one.amount;
-      if (share > 0 && share < 1 && lengthMs > GAP_MS) doubtful += Math.abs(one.amount);
-      if (share > 0 && one.isUnknown) isIncomplete = true;
-      if (one.isReset && one.toMs < toMs) resets += 1;
-    }
-    const glitches = glitchesMs.filter((timeMs) => timeMs >= fromMs && timeMs < toMs).length;
-    return {
-      ...span,
-      amount: rounded(amount),
-      ...(doubtful > ESTIMATED_SHARE * Math.abs(amount) && { isEstimated: true }),
-      ...(isIncomplete && { isIncomplete }),
-      ...(resets > 0 && { resets }),
-      ...(glitches > 0 && { glitches }),
-    };
-  });
+  if (lastMs <= fromMs || firstMs >= toMs) return span;
+  const touching = within(increases, fromMs, toMs);
+  const own = touching.filter((one) => shareOf(one, fromMs, toMs) > 0);
+  const amount = amountOf(own, fromMs, toMs) + end.shift - start.shift;
+  const resets = touching.filter((one) => one.isReset && one.toMs < toMs).length;
+  const glitches = own.filter(
+    ({ glitch }) => glitch && glitch.timeMs >= fromMs && glitch.timeMs < toMs,
+  ).length;
+  const isIncomplete = firstMs > fromMs || lastMs < toMs || own.some(({ isUnknown }) => isUnknown);
+  return {
+    ...span,
+    amount: rounded(amount),
+    ...(start.inGap + end.inGap > ESTIMATED_SHARE * Math.abs(amount) && { isEstimated: true }),
+    ...(isIncomplete && { isIncomplete }),
+    ...(own.some(({ isUncertain }) => isUncertain) && { isUncertain: true }),
+    ...(resets > 0 && { resets }),
+    ...(glitches > 0 && { glitches }),
+  };
+}
+
+function edgeAt(timeMs: number, increases: readonly Increase[], meter: MeterHistory): Edge {
+  const gapOf = (one: Pick<Increase, "fromMs" | "toMs" | "amount">): number =>
+    one.fromMs < timeMs && one.toMs > timeMs && one.toMs - one.fromMs > GAP_MS ? Math.abs(one.amount) : 0;
+  const spanning = within(increases, timeMs, timeMs).at(-1);
+  const around = spanning && meter.readingsAround(timeMs);
+  const coarse = { shift: 0, inGap: spanning ? gapOf(spanning) : 0 };
+  if (around === undefined) return coarse;
+  const { start, before, after, end } = around;
+  const near = within(increases, start.timeMs, end.timeMs).filter(({ toMs }) => toMs > start.timeMs);
+  const counted = amountOf(near, start.timeMs, end.timeMs);
+  // The finer readings count only where nothing was left out.
+  const isPlain = near[0]?.fromMs === start.timeMs && near.at(-1)?.toMs === end.timeMs;
+  if (!isPlain || Math.abs(counted - (end.value - start.value)) > 1e-6 * Math.abs(counted)) return coarse;
+  const step = { fromMs: before.timeMs, toMs: after.timeMs, amount: after.value - before.value };
+  const sinceStart = before.value - start.value + step.amount * shareOf(step, before.timeMs, timeMs);
+  return { shift: sinceStart - amountOf(near, start.timeMs, timeMs), inGap: gapOf(step) };
+}
+
+/** Returns the increases that begin before a range's end, and do not end before its start. */
+function within(increases: readonly Increase[], fromMs: number, toMs: number): readonly Increase[] {
+  return increases.slice(
+    firstIndex(increases, (one) => one.toMs >= fromMs),
+    firstIndex(increases, (one) => one.fromMs >= toMs),
+  );
+}
+
+function amountOf(increases: readonly Increase[], fromMs: number, toMs: number): number {
+  return increases.reduce((sum, one) => sum + shareOf(one, fromMs, toMs) * one.amount, 0);
+}
+
+function shareOf(one: Pick<Increase, "fromMs" | "toMs">, fromMs: number, toMs: number): number {
+  if (one.toMs === one.fromMs) return Number(one.fromMs >= fromMs && one.fromMs < toMs);
+  return Math.max(0, Math.min(one.toMs, toMs) - Math.max(one.fromMs, fromMs)) / (one.toMs - one.fromMs);
+}
+
+function doubtsOf({ glitch, jump, end, isUncertain, isReset, isUnknown }: Increase): Doubt[] {
+  const isDoubtfulReset = isReset && (isUnknown || isUncertain) && end.restart === undefined;
+  const verdict = jump ?? (isDoubtfulReset ? "restart" : glitch && "left out");
+  const { timeMs, value } = (verdict === "left out" && glitch) || end;
+  return verdict ? [{ timeMs: Math.round(timeMs), value, verdict }] : [];
 }
 
 function rounded(amount: number): number {
-  return Number(amount.toPrecision(DIGITS));
+  return Number(Number(amount.toFixed(DIGITS)).toPrecision(DIGITS)) || 0;
 }

@@ -1,27 +1,91 @@
-/** Checks a request for a meter's consumption. The calculation is loaded when it is first needed. */
+/** Answers for meters' consumption and corrections. The calculation is loaded when it is first needed. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { TIME_MS_MAX } from "../../../store/history/history.ts";
+import { LAST_RESET_PART } from "../../device-model.ts";
+import { stateChanges } from "../../state/state-history.ts";
 import { knownDevice } from "../devices/known-device.ts";
-import type { Feature } from "../feature.ts";
-import { type ConsumptionService, isMeter } from "./types.ts";
+import type { MetricSummary } from "../devices/types.ts";
+import type { Feature, GatewayHost } from "../feature.ts";
+import { correctionOf } from "./correcting.ts";
+import {
+  CORRECTIONS_MAX,
+  type ConsumptionQuery,
+  type ConsumptionService,
+  type Correction,
+  isMeter,
+} from "./types.ts";
 
 const NAMED_MAX = 20;
 
-export const consumption: Feature<keyof ConsumptionService> = (host) => ({
-  name: "consumption",
-  answers: {
-    consumption: async (query) => {
-      const { id, metrics } = knownDevice(host.queries, query.device);
-      const metric = metrics.find(({ name }) => name === query.metric);
-      if (metric !== undefined && isMeter(metric))
-        return (await import("./calculation.ts")).consumptionOf(host, query, metric);
-      const meters = metrics.filter(isMeter).map(({ name }) => name);
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        metric === undefined
-          ? `${id} has no metric "${query.metric.slice(0, 40)}". Its counters are: ${meters.slice(0, NAMED_MAX).join(", ") || "none"}.`
-          : `${metric.name} of ${id} is not a counter, so it has no consumption. If it is one, add ` +
-              `{ device: ${id}, metric: ${metric.name}, kind: counter } to the setting \`meanings\`.`,
-      );
+export const consumption: Feature<keyof ConsumptionService> = (host) => {
+  const correctionsOf = (device: string): readonly Correction[] =>
+    host.row(knownDevice(host.queries, device).id)?.corrections ?? [];
+  const store = async (device: string, correction: Correction): Promise<Correction> => {
+    await host.appender.durable(host.appender.append({ type: "edit", edit: { correction } }, { device }));
+    await host.projection.idle();
+    return correction;
+  };
+  return {
+    name: "consumption",
+    answers: {
+      consumption: async (query) => {
+        const metric = meterOf(host, query);
+        return (await import("./calculation.ts")).consumptionOf(host, query, metric, {
+          corrections: correctionsOf(query.device).filter((one) => one.metric === metric.name && !one.undone),
+          resetsMs: resetsOf(host, query.device, metric),
+        });
+      },
+      corrections: correctionsOf,
+      correct: async (request) => {
+        const { device } = request;
+        const correction = correctionOf(host, request, meterOf(host, request));
+        if (correctionsOf(device).length < CORRECTIONS_MAX) return store(device, correction);
+        const message = `${device} has the maximum of ${CORRECTIONS_MAX} corrections. Repair the meter, or connect it under a new id.`;
+        throw new TardigradeError("REQUEST_INVALID", message);
+      },
+      undoCorrection: async (device, id, { by }) => {
+        const found = correctionsOf(device).find((one) => one.id === id);
+        if (found === undefined) {
+          const message = `${device} has no correction "${id.slice(0, 40)}". \`tardi corrections list ${device}\` shows them.`;
+          throw new TardigradeError("REQUEST_INVALID", message);
+        }
+        return found.undone
+          ? found
+          : store(device, { ...found, undone: { by, timeMs: Math.floor(host.clock.wallMs()) } });
+      },
     },
-  },
-});
+  };
+};
+
+function meterOf(host: GatewayHost, query: Pick<ConsumptionQuery, "device" | "metric">): MetricSummary {
+  const { id, metrics } = knownDevice(host.queries, query.device);
+  const metric = metrics.find(({ name }) => name === query.metric);
+  if (metric !== undefined && isMeter(metric)) return metric;
+  const meters = metrics.filter(isMeter).map(({ name }) => name);
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    metric === undefined
+      ? `${id} has no metric "${query.metric.slice(0, 40)}". Its counters are: ${meters.slice(0, NAMED_MAX).join(", ") || "none"}.`
+      : `${metric.name} of ${id} is not a counter, so it has no consumption. If it is one, add ` +
+          `{ device: ${id}, metric: ${metric.name}, kind: counter } to the setting \`meanings\`.`,
+  );
+}
+
+/** Returns when the state with a total's last reset has changed. Its first value is no change. */
+function resetsOf(host: GatewayHost, device: string, { name, field = name }: MetricSummary): number[] {
+  const row = host.row(device);
+  const state = row?.model?.states?.find((one) => one.field === `${field} ${LAST_RESET_PART}`)?.name;
+  if (row === undefined || state === undefined) return [];
+  const resetsMs: number[] = [];
+  let last: unknown = null;
+  for (let fromMs: number | undefined = 0; fromMs !== undefined; ) {
+    const { changes, nextMs } = stateChanges(host, row, { state, fromMs, toMs: TIME_MS_MAX });
+    for (const { timeMs, value } of changes) {
+      if (value !== null && last !== null && value !== last) resetsMs.push(timeMs);
+      last = value ?? last;
+    }
+    fromMs = nextMs;
+  }
+  return resetsMs;
+}

@@ -1,231 +1,153 @@
-/**
- * Turns the readings of a meter into the amounts that it counted between them.
- *
- * A counter's highest accepted reading is its *mark*. Readings below the mark are held back until it is clear
- * what they were:
- *
- *   the counter jumps back to the mark              a glitch or jitter, which is left out
- *   it continues from the reading before the mark   the mark was a glitch, and is undone
- *   it falls far, and then climbs                   a reset or a wrap, after which it counts from 0
- *   it falls a little, and then climbs for an hour  it was set back, and counts from the new value
- */
+/** Turns all readings of a meter into the amounts that it counted between them. */
 import type { MetricMeaning } from "../../device-model.ts";
+import { counterIncreases, FAULT_CHANGES_MAX } from "./counter.ts";
+import {
+  DAY_MS,
+  FAR_OFF,
+  HOUR_MS,
+  type Increase,
+  increaseBetween,
+  Pace,
+  type Sample,
+  UNLIKELY,
+} from "./pace.ts";
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
-/** A counter that has fallen below this share of its mark has fallen far. Home Assistant uses the same. */
-export const FAR_SHARE = 0.9;
-/** A step that covers this share of a fall is a jump back, and not consumption. */
-const JUMP_SHARE = 0.8;
-/** A counter that was at 0 so recently is one that is reset regularly, such as that of today's energy. */
-export const REGULAR_MS = 2 * DAY_MS;
-/** A device may send 0 until it has read its meter. Its first step is then so many times the next. */
-const FIRST_STEP_FACTOR = 1000;
+/** A step is a jump if it is this many times the meter's ordinary peak. One from 0 is suspect sooner. */
+const JUMP_FACTOR = 10;
+const FROM_ZERO_FACTOR = 2;
+/** A lone step of this many times that peak is no consumption. */
+const IMPOSSIBLE = 1000;
+/** A step of this many times the usual amount is never ordinary. */
+const ORDINARY_MAX = 10_000;
+/** Fewer steps than this say little about what is ordinary. */
+const FEW_STEPS = 10;
 
-export interface Sample {
-  readonly timeMs: number;
-  readonly value: number;
+/**
+ * Returns the increases, oldest first. Together they span the time from the first reading to the last.
+ * `dayStartOf` returns the local midnight at or before a time.
+ */
+export function increasesOf(
+  samples: readonly Sample[],
+  { kind, wrapsAt }: MetricMeaning,
+  dayStartOf: (timeMs: number) => number,
+): readonly Increase[] {
+  const pace = new Pace(samples, kind === "total");
+  const parts: (readonly Increase[])[] = [];
+  for (let [from, at] = [0, 1]; at <= samples.length; at += 1) {
+    const next = samples[at];
+    if (next !== undefined && next.restart === undefined) continue;
+    const cycle = samples.slice(from, at);
+    parts.push(
+      kind === "total" ? totalIncreases(cycle, pace) : counterIncreases(cycle, { pace, wrapsAt, dayStartOf }),
+    );
+    if (next !== undefined)
+      parts.push([{ ...increaseBetween(cycle.at(-1) as Sample, next), ...next.restart, isReset: true }]);
+    from = at;
+  }
+  const increases = parts.flat();
+  markJumps(increases, pace);
+  markLastZeros(increases, pace);
+  return increases;
 }
 
-export interface Increase {
-  readonly fromMs: number;
-  readonly toMs: number;
-  readonly amount: number;
-  /** The meter may have counted more in this time. */
-  readonly isUnknown?: boolean;
-  readonly isReset?: boolean;
-  /** When a value was sent that is left out. */
-  readonly glitchMs?: number;
+/** A total may fall, so every difference counts, unless the total leaves its course and returns to it. */
+function totalIncreases(samples: readonly Sample[], pace: Pace): readonly Increase[] {
+  const all: Increase[] = [];
+  for (let at = 1; at < samples.length; at += 1) {
+    const [last, sample] = [samples[at - 1] as Sample, samples[at] as Sample];
+    const back = returnOf(samples, at, pace);
+    at = back ?? at;
+    const increase = increaseBetween(last, samples[at] as Sample);
+    const isUncertain =
+      (sample.value !== 0 && increase.toMs - sample.timeMs > DAY_MS) ||
+      pace.factorBetween(last, increase.end) >= UNLIKELY;
+    all.push(back === undefined ? increase : { ...increase, glitch: sample, isUncertain });
+  }
+  return all;
 }
 
-export interface Increases {
-  /** Takes the next reading, in the order of time. */
-  add(sample: Sample): void;
-  /** Whether the meter has fallen far, so that the next readings decide what that was. */
-  readonly isInDoubt: boolean;
-  /** Returns the increases, oldest first. Together they span the time from the first reading to the last. */
-  finish(): readonly Increase[];
+/** Returns the index of the sample with which a total is back, if the one at `from` is off its course. */
+function returnOf(samples: readonly Sample[], from: number, pace: Pace): number | undefined {
+  const [last, off] = [samples[from - 1] as Sample, samples[from] as Sample];
+  const isFarOff = pace.factorBetween(last, off) >= FAR_OFF;
+  if (last.value === 0 || !(isFarOff || off.value === 0)) return undefined;
+  for (let [at, changes] = [from + 1, 0]; at < samples.length && changes < FAULT_CHANGES_MAX; at += 1) {
+    const [before, sample] = [samples[at - 1] as Sample, samples[at] as Sample];
+    if (before.isEntered) break;
+    if (sample.value === before.value) continue;
+    const step = Math.min(Math.abs(off.value - last.value), Math.abs(sample.value - before.value));
+    if (Math.abs(sample.value - last.value) <= step / 10 && pace.factorBetween(last, sample) < FAR_OFF)
+      return at;
+    if (!isFarOff) break;
+    changes += 1;
+  }
+  return undefined;
 }
 
-/** `dayStartOf` returns the local midnight at or before a time. */
-export function increasesOf(meaning: MetricMeaning, dayStartOf: (timeMs: number) => number): Increases {
-  return meaning.kind === "total" ? new TotalIncreases() : new CounterIncreases(meaning.wrapsAt, dayStartOf);
-}
-
-class CounterIncreases implements Increases {
-  readonly #wrapsAt: number | undefined;
-  readonly #dayStartOf: (timeMs: number) => number;
-  readonly #all: Increase[] = [];
-  #mark: Sample | undefined;
-  /** The mark before the last rise, and the number of increases up to it. */
-  #former: { readonly mark: Sample; readonly count: number } | undefined;
-  #zeroMs = Number.NEGATIVE_INFINITY;
-  #hasBegunAtZero = false;
-  /** The readings below the mark. Of equal ones in a row, only the first and the last are kept. */
-  #held: Sample[] = [];
-  #lowest = 0;
-  /** The rises of the held readings since their last fall, and when that was. */
-  #climb = { rises: 0, sinceMs: 0 };
-
-  constructor(wrapsAt: number | undefined, dayStartOf: (timeMs: number) => number) {
-    this.#wrapsAt = wrapsAt;
-    this.#dayStartOf = dayStartOf;
-  }
-
-  get isInDoubt(): boolean {
-    return this.#held.length > 0 && this.#lowest < FAR_SHARE * (this.#mark?.value ?? 0);
-  }
-
-  add(sample: Sample): void {
-    const mark = this.#mark;
-    // A counter cannot be negative. Some devices send -1 when they cannot read theirs.
-    if (sample.value < 0) return;
-    if (mark === undefined) {
-      this.#hasBegunAtZero = sample.value === 0;
-      this.#accept(sample);
-    } else if (this.isInDoubt) this.#afterFarFall(mark, sample);
-    else if (sample.value >= mark.value) {
-      this.#held = [];
-      this.#rise(mark, sample);
-    } else {
-      // What came before a far fall was jitter.
-      if (sample.value < FAR_SHARE * mark.value) this.#endJitter(mark);
-      this.#hold(sample);
-      const { rises, sinceMs } = this.#climb;
-      const hasClimbed = rises >= 3 && sample.timeMs - sinceMs >= HOUR_MS;
-      const isStuckBelow =
-        sample.value > this.#lowest && sample.timeMs - (this.#held[0]?.timeMs ?? 0) > DAY_MS;
-      if (hasClimbed || isStuckBelow) this.#acceptFall();
-    }
-  }
-
-  finish(): readonly Increase[] {
-    while (this.isInDoubt) this.#acceptFall();
-    if (this.#mark !== undefined) this.#endJitter(this.#mark);
-    const [first, second] = this.#all.filter(({ amount }) => amount > 0);
-    if (this.#hasBegunAtZero && first && second && first.amount > FIRST_STEP_FACTOR * second.amount)
-      this.#all[this.#all.indexOf(first)] = { ...first, amount: 0, isUnknown: true, glitchMs: first.fromMs };
-    return this.#all;
-  }
-
-  #afterFarFall(mark: Sample, sample: Sample): void {
-    const [first, last] = [this.#held[0] as Sample, this.#held.at(-1) as Sample];
-    const isLate = sample.timeMs - first.timeMs > HOUR_MS;
-    const isNear = sample.value >= FAR_SHARE * mark.value;
-    const isJump = isNear && sample.value - last.value >= JUMP_SHARE * (mark.value - this.#lowest);
-    // A daily counter can reach yesterday's value in one step, such as that of a rain gauge.
-    if (isJump && !(isLate && this.#isRegular(mark))) {
-      this.#held = [];
-      this.#all.push({ fromMs: mark.timeMs, toMs: mark.timeMs, amount: 0, glitchMs: first.timeMs });
-      return this.add(sample);
-    }
-    this.#hold(sample);
-    if (isNear || (isLate && sample.value > this.#lowest)) this.#acceptFall();
-  }
-
-  #hold(sample: Sample): void {
-    const [beforeLast, last] = [this.#held.at(-2), this.#held.at(-1)];
-    this.#lowest = last === undefined ? sample.value : Math.min(this.#lowest, sample.value);
-    if (last === undefined || sample.value < last.value) this.#climb = { rises: 0, sinceMs: sample.timeMs };
-    else if (sample.value > last.value) this.#climb.rises += 1;
-    if (last?.value === sample.value && beforeLast?.value === sample.value) this.#held.pop();
-    this.#held.push(sample);
-  }
-
-  /** The counter has stood still while the held readings came. */
-  #endJitter(mark: Sample): void {
-    const last = this.#held.splice(0).at(-1);
-    if (last !== undefined) this.#rise(mark, { timeMs: last.timeMs, value: mark.value });
-  }
-
-  /** The held readings were true. */
-  #acceptFall(): void {
-    const [mark, former, held] = [this.#mark as Sample, this.#former, this.#held.splice(0)];
-    const low = held[0] as Sample;
-    const continuesFormer = former !== undefined && former.mark.value > 0 && low.value >= former.mark.value;
-    this.#former = undefined;
-    if (continuesFormer && (!this.#isRegular(mark) || mark.value > 10 * low.value)) {
-      const { timeMs } = former.mark;
-      this.#all.length = former.count;
-      this.#all.push({ fromMs: timeMs, toMs: timeMs, amount: 0, glitchMs: mark.timeMs });
-      this.#mark = former.mark;
-    } else {
-      this.#all.push(...this.#fall(mark, low));
-      this.#accept(low);
-      held.shift();
-    }
-    for (const sample of held) this.add(sample);
-  }
-
-  #fall(mark: Sample, low: Sample): readonly Increase[] {
-    const span = { fromMs: mark.timeMs, toMs: low.timeMs, isReset: true };
-    const wrapsAt = this.#wrapsAt ?? 0;
-    const wrapped = wrapsAt - mark.value + low.value;
-    if (mark.value <= wrapsAt && wrapped <= wrapsAt / 4) return [{ ...span, amount: wrapped }];
-    const isRegular = this.#isRegular(mark);
-    if (low.value >= (isRegular ? FAR_SHARE : 0.1) * mark.value)
-      return [{ ...span, amount: 0, isUnknown: true }];
-    this.#zeroMs = low.timeMs;
-    // Nobody knows what the counter counted between its last reading and the reset.
-    const isUnknown = low.timeMs - mark.timeMs > HOUR_MS / 4;
-    const midnightMs = this.#dayStartOf(low.timeMs);
-    if (midnightMs <= mark.timeMs) return [{ ...span, amount: low.value, isUnknown }];
-    // A reset in a span that has a midnight was most likely at that midnight.
-    return [
-      { fromMs: mark.timeMs, toMs: midnightMs, amount: 0, isUnknown },
-      { ...span, fromMs: midnightMs, amount: low.value, isUnknown: isUnknown && !isRegular },
-    ];
-  }
-
-  #rise(mark: Sample, sample: Sample): void {
-    if (sample.value > mark.value) this.#former = { mark, count: this.#all.length };
-    this.#all.push({ fromMs: mark.timeMs, toMs: sample.timeMs, amount: sample.value - mark.value });
-    this.#accept(sample);
-  }
-
-  #accept(sample: Sample): void {
-    this.#mark = sample;
-    if (sample.value === 0) this.#zeroMs = sample.timeMs;
-  }
-
-  #isRegular(mark: Sample): boolean {
-    return mark.timeMs - this.#zeroMs <= REGULAR_MS;
+/**
+ * Marks the steps that the meter has never made otherwise, and never taken back. Such a step may be a burst
+ * pipe as well as another meter, so it is counted unless it is impossible.
+ */
+function markJumps(increases: Increase[], pace: Pace): void {
+  const sizes = increases.map(({ amount, fromMs, toMs }) => pace.factorOf(amount, toMs - fromMs));
+  const steps = sizes.filter((size) => size > 0).length;
+  const [peak, firstAt] = [ordinaryPeakOf(sizes), sizes.findIndex((size) => size > 0)];
+  let lastAt = -1;
+  for (const [at, size] of sizes.entries()) {
+    const jump = increases[at] as Increase;
+    const isFromZero = jump.amount === jump.end.value;
+    const least =
+      steps < FEW_STEPS ? FAR_OFF : Math.max(UNLIKELY, (isFromZero ? FROM_ZERO_FACTOR : JUMP_FACTOR) * peak);
+    if (size < least || jump.end.isEntered) continue;
+    // A device may send 0 until it has read its meter.
+    const isFirst = isFromZero && at === firstAt;
+    const isLone = size >= FAR_OFF * Math.max(sizes[at - 1] ?? 0, sizes[at + 1] ?? 0);
+    const isLeftOut =
+      (isLone || size >= ORDINARY_MAX * peak) && size >= (isFirst ? FAR_OFF : IMPOSSIBLE) * peak;
+    increases[at] =
+      isLeftOut && isFirst
+        ? { ...jump, amount: 0, isUnknown: true, glitch: { timeMs: jump.fromMs, value: 0 } }
+        : {
+            ...jump,
+            amount: isLeftOut ? 0 : jump.amount,
+            isUncertain: true,
+            jump: isLeftOut ? "jump left out" : "jump counted",
+          };
+    if (isFromZero) markZerosBefore(increases, at);
+    // The readings between two jumps may be as wrong as they are.
+    if (jump.fromMs - (increases[lastAt]?.toMs ?? Number.NEGATIVE_INFINITY) < DAY_MS)
+      for (let between = lastAt + 1; between < at; between += 1)
+        increases[between] = { ...(increases[between] as Increase), isUncertain: true };
+    lastAt = at;
   }
 }
 
-/** A total may fall, so every difference counts. Only a 0 between two values close to each other does not. */
-class TotalIncreases implements Increases {
-  readonly #all: Increase[] = [];
-  #last: Sample | undefined;
-  /** The first and the last of the zeros since then. */
-  #zeros: Sample[] = [];
+/**
+ * Returns the size that a meter's steps reach in ordinary use, such as a washing machine's beside its
+ * standby. Such steps have come several times with a like one just after them, or very often.
+ */
+function ordinaryPeakOf(sizes: readonly number[]): number {
+  const possible = sizes.map((size) => (size < ORDINARY_MAX ? size : 0));
+  const lasting = possible.map((size, at) =>
+    Math.min(size, Math.max(possible[at + 1] ?? 0, possible[at + 2] ?? 0)),
+  );
+  const largest = (all: readonly number[], skipped: number): number =>
+    Float64Array.from(all)
+      .sort()
+      .at(-1 - skipped) ?? 0;
+  const rare = Math.floor(sizes.length / 2000);
+  return Math.max(1, largest(lasting, 3 + rare), largest(possible, 2 * FEW_STEPS + 10 * rare));
+}
 
-  get isInDoubt(): boolean {
-    return this.#zeros.length > 0;
-  }
+/** A meter that has fallen to 0 from far above, and has not counted since, may only be asleep. */
+function markLastZeros(increases: Increase[], pace: Pace): void {
+  const at = increases.findLastIndex(({ end }) => end.value !== 0);
+  const isDeclared = increases[at + 1]?.end.restart !== undefined;
+  if (!isDeclared && pace.factorOf(increases[at]?.end.value ?? 0, HOUR_MS) >= FAR_OFF)
+    markZerosBefore(increases, increases.length);
+}
 
-  add(sample: Sample): void {
-    const [last, [firstZero = sample]] = [this.#last, this.#zeros];
-    if (last !== undefined && last.value !== 0 && sample.value === 0) {
-      this.#zeros = [firstZero, sample];
-      return;
-    }
-    if (last !== undefined && this.isInDoubt && Math.abs(sample.value / last.value - 1) <= 1 - FAR_SHARE) {
-      this.#zeros = [];
-      this.#all.push({ fromMs: last.timeMs, toMs: last.timeMs, amount: 0, glitchMs: firstZero.timeMs });
-    }
-    for (const one of [...this.#zeros.splice(0), sample]) this.#accept(one);
-  }
-
-  finish(): readonly Increase[] {
-    for (const zero of this.#zeros.splice(0)) this.#accept(zero);
-    return this.#all;
-  }
-
-  #accept(sample: Sample): void {
-    const last = this.#last;
-    if (last !== undefined)
-      this.#all.push({ fromMs: last.timeMs, toMs: sample.timeMs, amount: sample.value - last.value });
-    this.#last = sample;
-  }
+function markZerosBefore(increases: Increase[], end: number): void {
+  for (let at = end - 1; increases[at]?.end.value === 0; at -= 1)
+    increases[at] = { ...(increases[at] as Increase), isUnknown: true };
 }

@@ -1,8 +1,8 @@
-/** The operation that returns a meter's consumption. */
+/** The operations on a meter's consumption and its corrections. */
 import { Type } from "typebox";
 import { operation } from "../../operations/operation.ts";
-import { Count, fields, oneOf, TimeMs, Word } from "../../operations/schema-parts.ts";
-import { PERIOD_UNITS, type PeriodUnit } from "./types.ts";
+import { Count, fields, OfDevice, oneOf, TimeMs, Word } from "../../operations/schema-parts.ts";
+import { COMMENT_CHARS_MAX, CORRECTION_KINDS, PERIOD_UNITS, type PeriodUnit, VERDICTS } from "./types.ts";
 
 const date = (description: string) => Type.Optional(Type.String({ maxLength: 40, description }));
 const flag = (description: string) => Type.Optional(Type.Boolean({ description }));
@@ -14,6 +14,8 @@ const Period = Type.Object({
   amount: Type.Optional(Type.Number({ description: "Absent before the first reading and after the last" })),
   isEstimated: flag("A gap in the readings spans the period's start or end"),
   isIncomplete: flag("The consumption of a part of the period is unknown"),
+  isUncertain: flag("The readings can be understood in several ways; see `doubts`"),
+  isCorrected: flag("An operator's correction applies to the period"),
   resets: Type.Optional(Count),
   glitches: Type.Optional(Count),
 });
@@ -27,8 +29,38 @@ const Consumption = Type.Object(
     timeZone: Type.String(),
     total: Type.Number(),
     periods: Type.Array(Period),
+    doubts: Type.Optional(
+      Type.Array(
+        Type.Object({
+          timeMs: TimeMs("Time of the reading"),
+          value: Type.Number(),
+          verdict: oneOf(VERDICTS),
+        }),
+        {
+          description: "The newest readings in the range that were not simply counted",
+        },
+      ),
+    ),
   },
   { title: "Consumption" },
+);
+
+const Correction = Type.Object(
+  {
+    id: Type.String(),
+    metric: Type.String(),
+    kind: oneOf(CORRECTION_KINDS),
+    timeMs: TimeMs("Time of the reading or of the replacement"),
+    fromMs: TimeMs("Start of the affected readings"),
+    toMs: TimeMs("End of the affected readings"),
+    value: Type.Optional(Type.Number()),
+    original: Type.Optional(Type.Number({ description: "The stored value, which stays in the history" })),
+    by: Type.String(),
+    madeMs: TimeMs("When the correction was made"),
+    comment: Type.Optional(Type.String()),
+    undone: Type.Optional(Type.Object({ by: Type.String(), timeMs: TimeMs("When it was undone") })),
+  },
+  { title: "Correction" },
 );
 
 export const OPERATIONS = [
@@ -50,5 +82,46 @@ export const OPERATIONS = [
     mqtt: { verb: "consumption" },
     http: { method: "GET", path: "/api/devices/:id/consumption", id: "getConsumption" },
     handle: (query, { service }) => service.consumption(query),
+  }),
+  operation({
+    summary: "Lists the corrections of a device's meters, oldest first",
+    role: "viewer",
+    input: OfDevice,
+    output: Type.Object({ corrections: Type.Array(Correction) }),
+    mqtt: { verb: "corrections" },
+    http: { method: "GET", path: "/api/devices/:id/corrections", id: "listCorrections" },
+    handle: ({ device }, { service }) => ({ corrections: service.corrections(device) }),
+  }),
+  operation({
+    summary: "Excludes or corrects a meter's readings for its consumption, or notes that it was replaced",
+    role: "operator",
+    input: fields({
+      device: Word,
+      metric: Word,
+      kind: oneOf(CORRECTION_KINDS),
+      at: Type.String({
+        maxLength: 40,
+        description: "Time such as 2026-03-01 14:30:05, in the site's time zone unless it has an offset",
+      }),
+      until: date("Excludes all readings from `at` to this time"),
+      value: Type.Optional(Type.Number({ description: "The true value, for the kind `value`" })),
+      comment: Type.Optional(Type.String({ maxLength: COMMENT_CHARS_MAX })),
+    }),
+    output: Correction,
+    mqtt: { verb: "correction/add" },
+    http: { method: "POST", path: "/api/devices/:id/corrections", id: "addCorrection" },
+    handle: (request, { service, by }) => service.correct({ ...request, by }),
+  }),
+  operation({
+    summary: "Undoes a correction, which stays in the list",
+    role: "operator",
+    input: fields({
+      device: Word,
+      correction: Type.String({ ...Word, description: "Id of the correction" }),
+    }),
+    output: Correction,
+    mqtt: { verb: "correction/undo" },
+    http: { method: "POST", path: "/api/devices/:id/corrections/undo", id: "undoCorrection" },
+    handle: ({ device, correction }, { service, by }) => service.undoCorrection(device, correction, { by }),
   }),
 ] as const;

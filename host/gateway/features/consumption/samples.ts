@@ -1,87 +1,144 @@
 /**
- * Reads a meter's history, only as finely as is needed. The last value of an hour is enough, unless a period
- * ends there or the counter falls. Then the hour's minutes are read, and in the same way a minute's readings.
- * Where the finer history has expired, a roll-up's lowest, highest and last values stand in for it.
+ * Turns the parts of a meter's history into readings, with the device's resets and the operators'
+ * corrections. A roll-up's lowest, highest and last values stand in for its readings.
  */
-import type { History } from "../../../store/history/history.ts";
-import { type Summary, SummaryReader } from "../../../store/history/summaries.ts";
-import type { StateReader } from "../../../store/state-store.ts";
-import { FAR_SHARE, type Increases, REGULAR_MS, type Sample } from "./increases.ts";
+import type { Summary } from "../../../store/history/summaries.ts";
+import { firstMsOf, lastOf, type MeterFacts, RESET_SLACK_MS } from "./meter-history.ts";
+import { firstIndex, HOUR_MS, type Sample } from "./pace.ts";
 
-const HOUR_MS = 3_600_000;
-/** So many hours with readings before and after the range are read too, to judge a fall at its edge. */
-const MARGIN_HOURS = REGULAR_MS / HOUR_MS + 24;
-/** Falls that one request looks at closely. Beyond them, roll-ups stand in for the readings. */
-const FALLS_MAX = 2000;
+/** An hour with fewer than this share of a neighbour's readings has had an outage. */
+const SPARSE_SHARE = 0.8;
 
-export interface SampleSource {
-  readonly history: History;
-  readonly state: StateReader;
-  readonly device: string;
-  readonly metric: string;
-  readonly nowMs: number;
-  readonly isCounter: boolean;
-  /** The start of each period, and the end of the last. */
-  readonly boundariesMs: readonly number[];
+interface Facts extends MeterFacts {
   readonly dayStartOf: (timeMs: number) => number;
 }
 
-export function readSamples(source: SampleSource, into: Increases): void {
-  const { history, state, boundariesMs, isCounter } = source;
-  const reader = new SummaryReader(history, state, source);
-  let [last, next, falls]: [Sample | undefined, number, number] = [undefined, 0, 0];
-
-  const needsDetail = ({ min, max, last: newest, lastMs }: Summary): boolean => {
-    if (last === undefined || (boundariesMs[next] ?? Number.POSITIVE_INFINITY) <= lastMs) return true;
-    const hasFallen = isCounter && (min < FAR_SHARE * last.value || newest < FAR_SHARE * max);
-    return min !== max && (hasFallen || into.isInDoubt) && falls++ < FALLS_MAX;
-  };
-
-  const read = (summary: Summary): void => {
-    const parts = summary.count > 1 && needsDetail(summary) ? reader.partsOf(summary) : undefined;
-    if (parts !== undefined) for (const part of parts) read(part);
-    else
-      for (const sample of standInsFor(summary, last?.value, source)) {
-        into.add(sample);
-        last = sample;
-      }
-    while ((boundariesMs[next] ?? Number.POSITIVE_INFINITY) < summary.lastMs) next += 1;
-  };
-
-  const [fromMs, toMs] = [Math.max(boundariesMs[0] ?? 0, 0), boundariesMs.at(-1) ?? 0];
-  const { device, metric } = source;
-  const before = {
-    device,
-    metric,
-    fromMs: 0,
-    toMs: fromMs,
-    resolution: "hour",
-    limit: MARGIN_HOURS,
-  } as const;
-  let hoursAfter = 0;
-  for (const hour of reader.hoursFrom(history.newest(state, before).points[0]?.timeMs ?? fromMs)) {
-    if (hour.fromMs >= toMs && ++hoursAfter > MARGIN_HOURS) break;
-    read(hour);
+export function samplesOf(parts: readonly Summary[], facts: Facts): readonly Sample[] {
+  const { isCounter, resetsMs, corrections } = facts;
+  const spans = corrections.filter(({ kind }) => kind !== "replaced");
+  const excluding = (fromMs: number, toMs: number) =>
+    spans.filter((one) => one.fromMs <= toMs && one.toMs >= fromMs);
+  const samples: Sample[] = [];
+  let nextReset = 0;
+  for (const [at, whole] of parts.entries()) {
+    const { fromMs, lastMs, last } = whole;
+    const wrong = excluding(fromMs, lastMs).map(({ original }) => original);
+    // Without the excluded values, nobody knows whether the lowest and the highest are among them.
+    const part = wrong.includes(undefined) ? { ...whole, count: 1, min: last, max: last, sum: last } : whole;
+    if (part.count === 1 && excluding(lastMs, lastMs).length > 0) continue;
+    const next = parts[at + 1];
+    const untilMs = lastMs + Math.min(RESET_SLACK_MS, next ? (firstMsOf(next) - lastMs) / 2 : RESET_SLACK_MS);
+    const resets = resetsMs.slice(
+      nextReset,
+      firstIndex(resetsMs, (ms) => ms > untilMs),
+    );
+    nextReset += resets.length;
+    const own =
+      resets.length > 0
+        ? standInsAtResets(part, resets, followsOutage(parts, at))
+        : standInsFor(part, samples.at(-1), facts);
+    // An hour with an outage may have had its first reading at any time.
+    const isSparse =
+      part.resolution === "hour" &&
+      part.count < SPARSE_SHARE * Math.max(parts[at - 1]?.count ?? 0, next?.count ?? 0);
+    const isRising =
+      resets.length === 0 && own.length === 2 && part.min >= (samples.at(-1)?.value ?? Number.NaN);
+    for (const sample of own.slice(isSparse && isRising ? 1 : 0)) {
+      const isExcluded = wrong.includes(sample.value) && sample.restart === undefined;
+      // A counter cannot be negative. Some devices send -1 when they cannot read theirs.
+      if (!isExcluded && !(isCounter && sample.value < 0)) samples.push(sample);
+    }
   }
+  for (const [at, { timeMs, value }] of spans.entries()) {
+    const isOverruled = spans.slice(at + 1).some((one) => one.fromMs <= timeMs && one.toMs >= timeMs);
+    if (value !== undefined && !isOverruled) enter(samples, { timeMs, value, isEntered: true }, resetsMs);
+  }
+  for (const { kind, timeMs } of corrections) if (kind === "replaced") markReplacement(samples, timeMs);
+  return samples;
 }
 
 /** Returns the readings that a roll-up is known to have had, at the times when it most likely had them. */
 function standInsFor(
   summary: Summary,
-  before: number | undefined,
-  { isCounter, dayStartOf }: SampleSource,
+  previous: Sample | undefined,
+  { isCounter, dayStartOf }: Facts,
 ): readonly Sample[] {
-  const { fromMs, toMs, lastMs, count, min, max, last } = summary;
-  const newest = { timeMs: lastMs, value: last };
+  const { fromMs, lastMs, count, min, max, last } = summary;
+  const [newest, before, firstMs] = [lastOf(summary), previous?.value, firstMsOf(summary)];
   if (count === 1) return [newest];
-  // This is exact for a meter that reports at regular intervals.
-  const firstMs = Math.max(fromMs, lastMs - ((count - 1) * (toMs - fromMs)) / count);
   const at = (timeMs: number, value: number): Sample => ({ timeMs, value });
-  if (max === last && min >= (before ?? min)) return [at(firstMs, min), newest];
+  if (max === last && (isCounter || min >= (before ?? min))) return [at(firstMs, min), newest];
   if (!isCounter) return min === last && max <= (before ?? max) ? [at(firstMs, max), newest] : [newest];
-  if (last >= (before ?? max)) return [at(firstMs, min), at((firstMs + lastMs) / 2, max), newest];
-  if (max === last) return [at(firstMs, min), newest];
+  const middleMs = (firstMs + lastMs) / 2;
+  // If the highest value is a spike, the roll-up may have begun with it.
+  const lowestMs = max - last > last - min ? middleMs : firstMs;
+  if (last >= (before ?? max)) return [at(lowestMs, min), at(middleMs, max), newest];
   const midnightMs = dayStartOf(lastMs);
-  const fallMs = midnightMs >= fromMs ? midnightMs : (firstMs + lastMs) / 2;
-  return [at(fallMs - 1, max), at(fallMs, min), newest];
+  const mayBeDaily =
+    midnightMs >= fromMs &&
+    min <= last - min &&
+    (midnightMs > fromMs || max - (before ?? max) <= (last - min) / 2);
+  const fallMs = mayBeDaily ? midnightMs : middleMs;
+  return [at(Math.max(fallMs - 1, previous?.timeMs ?? 0), max), at(fallMs, min), newest];
+}
+
+/** Nobody knows what a total has counted between the start of an outage and a reset during it. */
+function followsOutage(parts: readonly Summary[], at: number): boolean {
+  const [earlier, previous, part] = [parts[at - 2], parts[at - 1], parts[at] as Summary];
+  if (earlier === undefined || previous === undefined) return false;
+  const usualMs = (previous.lastMs - earlier.lastMs) / previous.count;
+  return part.lastMs - previous.lastMs - part.count * usualMs > Math.max(HOUR_MS / 4, usualMs);
+}
+
+function standInsAtResets(
+  summary: Summary,
+  resetsMs: readonly number[],
+  isAfterOutage: boolean,
+): readonly Sample[] {
+  const { lastMs, count, min, max, sum, last } = summary;
+  // Some meters begin again with every reading.
+  if (resetsMs.length >= count)
+    return [
+      { ...lastOf(summary), restart: { amount: sum, isUnknown: isAfterOutage || resetsMs.length > count } },
+    ];
+  const firstMs = firstMsOf(summary);
+  const timeMs = Math.min(Math.max(resetsMs[0] as number, firstMs), lastMs);
+  const hasEarlier = timeMs - firstMs > (lastMs - firstMs) / count / 2;
+  const isUnknown = isAfterOutage || resetsMs.length > 1 || (hasEarlier && (max === last || min < 0));
+  // Unless the total has only risen, its first value after the reset is unknown.
+  if (!hasEarlier && max > last) return [{ ...lastOf(summary), restart: { amount: last, isUnknown } }];
+  const earlier = hasEarlier && max > last ? [{ timeMs: timeMs - 1, value: max }] : [];
+  return [...earlier, { timeMs, value: min, restart: { amount: min, isUnknown } }, lastOf(summary)];
+}
+
+/** Inserts an operator's reading. It takes over the resets before it from the next reading. */
+function enter(samples: Sample[], entered: Sample, resetsMs: readonly number[]): void {
+  const at = firstIndex(samples, ({ timeMs }) => timeMs > entered.timeMs);
+  const [previous, next] = [samples[at - 1], samples[at]];
+  const hasReset = (from: Sample | undefined, to: Sample): boolean =>
+    resetsMs.some((ms) => ms - RESET_SLACK_MS > (from?.timeMs ?? ms) && ms - RESET_SLACK_MS <= to.timeMs);
+  if (next?.restart !== undefined && !hasReset(entered, next))
+    samples[at] = { timeMs: next.timeMs, value: next.value };
+  samples.splice(
+    at,
+    0,
+    hasReset(previous, entered) ? { ...entered, restart: { amount: entered.value } } : entered,
+  );
+}
+
+/** Nobody notes the exact time of a replacement, so it is the largest step within an hour of it. */
+function markReplacement(samples: Sample[], timeMs: number): void {
+  const stepTo = (at: number): number => Math.abs((samples[at]?.value ?? 0) - (samples[at - 1]?.value ?? 0));
+  let largest = Math.max(
+    1,
+    firstIndex(samples, (one) => one.timeMs >= timeMs - HOUR_MS),
+  );
+  for (
+    let at = largest;
+    at < samples.length && (samples[at - 1] as Sample).timeMs <= timeMs + HOUR_MS;
+    at += 1
+  )
+    if (stepTo(at) > stepTo(largest)) largest = at;
+  const first = samples[largest];
+  if (first !== undefined) samples[largest] = { ...first, restart: { amount: 0, isUnknown: true } };
 }

@@ -3,7 +3,7 @@ import { type Static, Type } from "typebox";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { dotted, type Path, shown } from "../../../io/yaml/path.ts";
 import { closed, oneOf, text } from "../../../io/yaml/schema-parts.ts";
-import { METRIC_KINDS } from "../../device-model.ts";
+import { METRIC_KINDS, VALUE_LABEL_CHARS_MAX } from "../../device-model.ts";
 import { METRIC_CLASSES, STATE_CLASSES } from "../../value-classes.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
@@ -32,6 +32,10 @@ const Meaning = Type.Object(
       }),
     ),
     isInverted: Type.Optional(Type.Boolean({ description: "The state's class applies while it is false" })),
+    isReadOnly: Type.Optional(Type.Boolean({ description: "Nobody may set the state" })),
+    label: Type.Optional(
+      Type.String({ description: "Name that people see", minLength: 1, maxLength: VALUE_LABEL_CHARS_MAX }),
+    ),
   },
   closed,
 );
@@ -53,12 +57,17 @@ export function checkMeanings(
 }
 
 function problemOf(entry: Static<typeof Meaning>): string | undefined {
-  const { metric, state, kind, class: named, wrapsAt, isInverted } = entry;
+  const { metric, state, kind, class: named, wrapsAt, isInverted, isReadOnly, label } = entry;
   if ((metric === undefined) === (state === undefined)) return "needs either a metric or a state";
   if (state !== undefined && (kind ?? wrapsAt) !== undefined)
     return "is about a state, which has no kind or wrapsAt";
   if (metric !== undefined && isInverted !== undefined) return "is about a metric, which cannot be inverted";
-  if ((kind ?? named) === undefined) return state === undefined ? "needs a kind or a class" : "needs a class";
+  if (metric !== undefined && isReadOnly !== undefined) return "is about a metric, which is always read-only";
+  if (isInverted !== undefined && named === undefined) return "needs a class, because it has isInverted";
+  if ((kind ?? named ?? label ?? isReadOnly) === undefined)
+    return state === undefined
+      ? "needs a kind or a class, or a label"
+      : "needs a class, a label or isReadOnly";
   if (wrapsAt !== undefined && kind !== "counter") return "has wrapsAt, which needs kind: counter";
   const classes = state === undefined ? [...METRIC_CLASSES.keys()] : STATE_CLASSES;
   if (named === undefined || classes.includes(named)) return undefined;

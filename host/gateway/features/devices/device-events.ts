@@ -10,6 +10,8 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
     const device = queries.device(id);
     if (device !== undefined) events.emit({ type: "device", offset, device });
   };
+  /** A board describes its states in its reports, and not in its hello. */
+  const described = new WeakMap<object, unknown>();
   const tell = (applied: readonly Applied[]): void => {
     if (!events.isWatched) return;
     for (const one of applied) {
@@ -32,6 +34,10 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
         case "edited":
           if (row.isRemoved) events.emit({ type: "removed", offset, device: row.id });
           else emit(row.id, offset);
+          break;
+        case "reported":
+          if (described.get(row) !== row.reported.states) emit(row.id, offset);
+          described.set(row, row.reported.states);
           break;
         case "hello":
         case "model":

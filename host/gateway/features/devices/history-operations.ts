@@ -1,4 +1,4 @@
-/** The operations that read what devices have sent: readings, histograms and logs. */
+/** The operations that read what devices have sent: readings, states, histograms and logs. */
 import { Type } from "typebox";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
@@ -18,7 +18,7 @@ import {
 } from "../../operations/schema-parts.ts";
 import { TIME_PATTERN, timeMsOf } from "../../operations/time.ts";
 import { knownDevice } from "./known-device.ts";
-import { DeviceHistograms, FirmwareHistogram, Logs, Telemetry } from "./schemas.ts";
+import { DeviceHistograms, FirmwareHistogram, Logs, StateTimeline, Telemetry } from "./schemas.ts";
 import type { HistoryPage } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
@@ -100,6 +100,44 @@ export const HISTORY_OPERATIONS = [
       }),
   }),
   operation({
+    summary: "Returns the changes of a state, oldest first",
+    role: "viewer",
+    input: fields({
+      device: Word,
+      state: Type.String({ ...Word, description: "Name of the state" }),
+      fromMs: OptionalAmount,
+      toMs: OptionalAmount,
+      limit: OptionalAmount,
+    }),
+    output: StateTimeline,
+    mqtt: { verb: "state/history" },
+    http: {
+      method: "GET",
+      path: "/api/devices/:id/states",
+      id: "getStateHistory",
+      without: ["fromMs", "toMs"],
+      fields: {
+        from: time("Start time, as ISO 8601 or ms since 1970 (default: the first change)"),
+        to: time("End time, as ISO 8601 or ms since 1970 (default: none)"),
+        limit: Type.Integer({
+          minimum: 1,
+          maximum: POINTS_MAX,
+          default: POINTS_DEFAULT,
+          description: "Maximum number of changes; the newest are returned",
+        }),
+      },
+      toInput: ({ from, to, ...rest }) => ({ ...rest, ...openRange(from, to) }),
+    },
+    handle: ({ device, state, fromMs, toMs, limit }, { service }) =>
+      service.stateHistory({
+        device,
+        state,
+        fromMs: fromMs ?? 0,
+        toMs: toMs ?? Number.MAX_SAFE_INTEGER,
+        limit: limit ?? POINTS_DEFAULT,
+      }),
+  }),
+  operation({
     summary: "Returns the histograms that a device reported, as quantiles",
     role: "viewer",
     input: OfDevice,
@@ -165,13 +203,7 @@ export const HISTORY_OPERATIONS = [
           description: "Maximum number of entries per page",
         }),
       },
-      toInput: ({ from, to, ...rest }) => ({
-        ...rest,
-        ...range(
-          from === undefined ? 0 : timeMsOf("from", from),
-          to === undefined ? Number.MAX_SAFE_INTEGER : timeMsOf("to", to),
-        ),
-      }),
+      toInput: ({ from, to, ...rest }) => ({ ...rest, ...openRange(from, to) }),
     },
     handle: ({ device, level, limit, fromMs, toMs, ...rest }, { service }) =>
       service.logs({
@@ -184,6 +216,13 @@ export const HISTORY_OPERATIONS = [
       }),
   }),
 ] as const;
+
+function openRange(from: string | undefined, to: string | undefined): ReturnType<typeof range> {
+  return range(
+    from === undefined ? 0 : timeMsOf("from", from),
+    to === undefined ? Number.MAX_SAFE_INTEGER : timeMsOf("to", to),
+  );
+}
 
 function range(fromMs: number, toMs: number): { readonly fromMs: number; readonly toMs: number } {
   if (fromMs > toMs) throw new TardigradeError("REQUEST_INVALID", "querystring/from: is later than `to`");

@@ -3,7 +3,7 @@
 import type { Static } from "typebox";
 import { Type } from "typebox";
 import { LIMITS } from "../../../../protocols/table.ts";
-import { METRIC_KINDS } from "../../device-model.ts";
+import { METRIC_KINDS, VALUE_LABEL_CHARS_MAX } from "../../device-model.ts";
 import { ENTRY_TYPES, LEVELS } from "../../log-search.ts";
 import { Count, closed, oneOf, ShadowValue, TAG_CHARS_MAX, TimeMs } from "../../operations/schema-parts.ts";
 import { TAGS_MAX } from "../../tags.ts";
@@ -23,6 +23,12 @@ export const DevicePatch = Type.Object(
     tags: Type.Optional(tags("Replaces all tags of the device, such as greenhouse-2")),
     addTags: Type.Optional(tags("Tags to add")),
     removeTags: Type.Optional(tags("Tags to remove")),
+    valueLabels: Type.Optional(
+      Type.Record(Type.String(), Type.String({ maxLength: VALUE_LABEL_CHARS_MAX }), {
+        description:
+          "Labels for metrics, states and events, by their names; an empty one restores the declared label",
+      }),
+    ),
     place: Type.Optional(
       Type.String({ maxLength: LIMITS.LABEL_BYTES_MAX, description: "Where the device is installed" }),
     ),
@@ -33,12 +39,14 @@ export const DevicePatch = Type.Object(
 const ValueClass = Type.Optional(
   Type.String({ description: "What the value is about, named like a device class of Home Assistant" }),
 );
+const ValueLabel = Type.Optional(Type.String({ description: "Display name of the value" }));
 const SourceField = Type.Optional(
   Type.String({ description: "The field of the device's messages, if it has another name there" }),
 );
 
 const State = Type.Object({
   name: Type.String(),
+  label: ValueLabel,
   kind: oneOf(["state", "text"]),
   class: ValueClass,
   unit: Type.Optional(Type.String()),
@@ -65,6 +73,7 @@ const State = Type.Object({
 
 const Metric = Type.Object({
   name: Type.String(),
+  label: ValueLabel,
   unit: Type.String(),
   kind: Type.Optional(oneOf(METRIC_KINDS)),
   class: ValueClass,
@@ -109,11 +118,17 @@ export const Device = Type.Object(
     seq: Count,
     lastSeenMs: TimeMs("Time of the device's last message"),
     metrics: Type.Array(Metric),
-    states: Type.Optional(Type.Array(State, { description: "What a third-party device's states mean" })),
+    states: Type.Optional(Type.Array(State, { description: "What the device's states mean" })),
+    reported: Type.Optional(
+      Type.Record(Type.String(), ShadowValue, { description: "The present value of each state" }),
+    ),
     events: Type.Optional(
-      Type.Array(Type.Object({ name: Type.String(), class: ValueClass, field: SourceField }), {
-        description: "The events that a third-party device has sent",
-      }),
+      Type.Array(
+        Type.Object({ name: Type.String(), label: ValueLabel, class: ValueClass, field: SourceField }),
+        {
+          description: "The events that a third-party device has sent",
+        },
+      ),
     ),
     address: Type.Optional(Type.String({ description: "Hardware address of a third-party device" })),
     via: Type.Optional(Type.String({ description: "Id of the bridge that connects the device" })),
@@ -257,3 +272,23 @@ export const Logs = Type.Object({
     }),
   ),
 });
+
+export const StateTimeline = Type.Object(
+  {
+    changes: Type.Array(
+      Type.Object({
+        timeMs: TimeMs("When the gateway received the value"),
+        value: Type.Unsafe<boolean | number | string | null>({
+          type: ["boolean", "number", "string", "null"],
+        }),
+      }),
+      {
+        description: "Oldest first, beginning with the value at the range's start; null is an unknown value",
+      },
+    ),
+    olderMs: Type.Optional(
+      TimeMs("If the limit has cut off older changes, they follow with this as the end"),
+    ),
+  },
+  { title: "StateTimeline" },
+);

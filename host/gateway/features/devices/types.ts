@@ -46,6 +46,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly seq: number;
   readonly lastSeenMs: number;
   readonly metrics: readonly MetricSummary[];
+  /** The present value of each state. It is absent if the device has none. */
+  readonly reported?: Readonly<Record<string, Value>>;
   readonly commands: readonly string[];
   /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
@@ -87,6 +89,8 @@ export interface DeviceNotes {
   /** Tags to add to the existing ones. */
   readonly addTags?: readonly string[];
   readonly removeTags?: readonly string[];
+  /** Labels for metrics, states and events, by their names. An empty string restores the declared label. */
+  readonly valueLabels?: Readonly<Record<string, string>>;
   readonly place?: string;
 }
 

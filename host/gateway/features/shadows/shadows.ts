@@ -3,6 +3,7 @@
  * desired is in the log before it is sent; it is sent whole, after each hello and each change, and again
  * until the device reports its version. In a site with copies changes merge by key (desired-replica.ts).
  */
+
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Message, Shadow, Value } from "../../../../protocols/messages.generated.ts";
@@ -32,6 +33,7 @@ import type { DeviceRow, Reported } from "../../state/device-row.ts";
 import { entriesOf } from "../../state/device-row.ts";
 import { numberHint, textHint } from "../commands/command-arguments.ts";
 import type { Answering, GatewayHost } from "../feature.ts";
+import { lockedStatesOf, refusalOf } from "./refusals.ts";
 import type { ShadowService, ShadowView } from "./types.ts";
 
 /** Desired is sent again after this long without the device reporting it. */
@@ -50,6 +52,7 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
     send: (device, message) => host.send(device, message),
     isOpen: (device) => host.session(device) !== undefined,
     isProxied: (device) => host.isProxied(device),
+    readOnly: (row) => lockedStatesOf(host.meanings, row),
     applied: () => projection.applied,
     copies,
     serves: (device) => ownership.serves(device),
@@ -60,10 +63,11 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
     },
     versionFloor: () => (ownership.isShared ? sharedVersion(clock.wallMs()) : 0),
   });
-  const view = (device: string): ShadowView => {
-    const readOnly = host.readOnly(device);
-    return { ...open.view(device), ...(readOnly.length === 0 ? {} : { readOnly }) };
+  const withReadOnly = (shadow: ShadowView): ShadowView => {
+    const readOnly = host.readOnly(shadow.device);
+    return readOnly.length === 0 ? shadow : { ...shadow, readOnly };
   };
+  const view = (device: string): ShadowView => withReadOnly(open.view(device));
   const changed = (applied: readonly Applied[]): void => {
     for (const { type, offset, row } of applied) {
       if (type === "replica") open.merge(row);
@@ -86,7 +90,12 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
       shadow: view,
       setDesired: async (device, patch, options) => {
         ownership.mustServe(device);
-        return open.setDesired(device, patch, options);
+        const row = host.row(device);
+        for (const [key, value] of Object.entries(patch)) {
+          const refusal = row && value !== null && refusalOf(host.meanings, row, key, value);
+          if (refusal) throw invalid(refusal, device);
+        }
+        return withReadOnly(await open.setDesired(device, patch, options));
       },
     },
     close: () => open.close(),
@@ -102,6 +111,7 @@ export interface ShadowsOptions {
   readonly isOpen: (device: string) => boolean;
   /** False for boards, whose keys keep their types. */
   readonly isProxied: (device: string) => boolean;
+  readonly readOnly: (row: DeviceRow) => readonly string[];
   /**
    * Versions are above it: where another gateway may have set the device's state meanwhile, sharedVersion()
    * of the wall clock, which this one has in common with it. 0 for one that is alone.
@@ -258,7 +268,10 @@ export class Shadows {
     // The gateway that is not heard may know the device's version: its change is not to be undone.
     const isAhead = row.reported.version > row.desired.version;
     if (isAhead && this.#options.copies?.hearsAll !== true) return;
-    const shadow = messageOf(row.desired);
+    // A value may have been desired before its state became read-only.
+    const readOnly = this.#options.readOnly(row);
+    const whole = messageOf(row.desired);
+    const shadow = { ...whole, entries: whole.entries.filter(({ key }) => !readOnly.includes(key)) };
     // At or above the stamp of its record. A shadow of sixteen of the longest names and texts has no room for
     // it.
     const hasRoom = encodeMessage(shadow).length + STAMP_BYTES <= LIMITS.MESSAGE_BYTES_MAX;

@@ -12,6 +12,8 @@ export interface Source {
   readonly field?: string;
   /** The place in this payload, if it is not the field. Only `tardi device inspect` uses it. */
   readonly path?: string;
+  /** What the device calls the value for people, if that is not its name. */
+  readonly label?: string;
 }
 
 /** Names may have any characters and length. device-values.ts makes the stored names from them. */

@@ -15,6 +15,7 @@ import {
   type MetricModel,
   MODEL_VALUES_MAX,
   type StateModel,
+  VALUE_LABEL_CHARS_MAX,
 } from "../../device-model.ts";
 import { interned } from "../../interned.ts";
 import type { KnownDevice } from "../proxy-port.ts";
@@ -138,6 +139,22 @@ export function shortNameOf(wanted: string): string {
   return short.length <= NAME_CHARS_MAX ? short : hashed(name, { of: name, charsMax: NAME_CHARS_MAX });
 }
 
+/** A name that had to be shortened is its own label. A label stays while the description is missing. */
+function labelOf(
+  declared: string | undefined,
+  wanted: string,
+  known: string | undefined,
+): string | undefined {
+  const label = declared ?? known ?? (wanted.length > NAME_CHARS_MAX ? wanted : undefined);
+  if (label === undefined || label === known) return label;
+  return (
+    label
+      .slice(0, VALUE_LABEL_CHARS_MAX)
+      .replace(/[\p{Cc}\p{Cs}]/gu, " ")
+      .trim() || undefined
+  );
+}
+
 export interface Placed {
   readonly metric: MetricModel;
   /** The value in the metric's unit. */
@@ -207,14 +224,16 @@ export class DeviceValues {
     const value = converted(reading.value, sentUnit, unit);
     if (value === undefined) return "other quantity";
     const meant = reading.isUndeclared && known !== undefined ? known : reading;
+    const label = labelOf(reading.label, wanted, known?.label);
     const isSame =
       known?.unit === unit &&
+      known.label === label &&
       (known.sentUnit ?? unit) === sentUnit &&
       known.kind === meant.kind &&
       known.class === meant.class &&
       known.wrapsAt === meant.wrapsAt;
     if (isSame) return { metric: known, value };
-    const meaning = { unit, kind: meant.kind, class: meant.class, wrapsAt: meant.wrapsAt };
+    const meaning = { label, unit, kind: meant.kind, class: meant.class, wrapsAt: meant.wrapsAt };
     const sent = sentUnit === unit ? {} : { sentUnit };
     const metric = this.#metrics.put(field, wanted, { ...meaning, ...sent } as MetricModel);
     return metric && { metric, value };
@@ -227,8 +246,10 @@ export class DeviceValues {
     if (known !== undefined && state.isUndeclared) return known;
     const isReadOnly = control === undefined ? (isSettable === undefined ? undefined : !isSettable) : false;
     const accepts = isReadOnly ? undefined : state.accepts;
+    const label = labelOf(state.label, name, known?.label);
     const isSame =
       known?.kind === kind &&
+      known.label === label &&
       known.class === state.class &&
       known.unit === unit &&
       known.isInverted === isInverted &&
@@ -236,7 +257,7 @@ export class DeviceValues {
       known.isReadOnly === isReadOnly &&
       isSameAccepted(known.accepts, accepts);
     if (isSame) return known;
-    const meaning = { kind, class: state.class, unit, isInverted, sentAs, isReadOnly, accepts };
+    const meaning = { label, kind, class: state.class, unit, isInverted, sentAs, isReadOnly, accepts };
     return this.#states.put(field, name, meaning as StateModel, state.isNamed);
   }
 
@@ -244,7 +265,8 @@ export class DeviceValues {
   event(event: DecodedEvent): EventModel | undefined {
     const { name, field = name } = event;
     const known = this.#events.of(field);
-    if (known !== undefined && known.class === event.class) return known;
-    return this.#events.put(field, name, { class: event.class } as EventModel);
+    const label = labelOf(event.label, name, known?.label);
+    if (known !== undefined && known.class === event.class && known.label === label) return known;
+    return this.#events.put(field, name, { label, class: event.class } as EventModel);
   }
 }

@@ -27,6 +27,7 @@ interface Naming {
   /** The name to store the value under. The default is its field. */
   readonly name?: string;
   readonly path?: string;
+  readonly label?: string;
 }
 
 export interface Measuring extends Naming, MetricMeaning {
@@ -85,6 +86,7 @@ export class Said {
     // Every value of every message passes here, and spreading the options would cost more than all the rest.
     const reading: Writable<DecodedReading> = { field, metric: name, unit: code, value: scaled };
     if (path !== undefined) reading.path = path;
+    if (measuring.label !== undefined) reading.label = measuring.label;
     if (isUndeclared !== undefined) reading.isUndeclared = isUndeclared;
     if (measuring.isUnitAssumed) reading.isUnitAssumed = true;
     if (kind !== undefined) reading.kind = kind;

@@ -77,6 +77,7 @@ const WORDS = new Map(
     hi: "high",
     hum: "humidity",
     lo: "low",
+    lrst: "last_reset",
     osc: "oscillation",
     pct: "percentage",
     pos: "position",

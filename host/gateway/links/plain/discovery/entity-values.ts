@@ -5,7 +5,7 @@
  */
 
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { Accepted } from "../../../device-model.ts";
+import { type Accepted, LAST_RESET_PART } from "../../../device-model.ts";
 import { sentAsOf, type Worded } from "../../../value-words.ts";
 import type { Json } from "../payload.ts";
 import type { Measuring } from "../said.ts";
@@ -28,8 +28,9 @@ export interface EntityValue {
    * - number: a reading, where anything else is an error.
    * - sensor: a reading if it is a number, or else a text.
    * - setting: a number that is a state.
+   * - time: a state in milliseconds since 1970.
    */
-  readonly sort: "number" | "sensor" | "setting" | "boolean" | "word" | "text" | "event";
+  readonly sort: "number" | "sensor" | "setting" | "time" | "boolean" | "word" | "text" | "event";
   readonly topic?: string | undefined;
   readonly template?: string | undefined;
   /** The key of the JSON object that holds the value, after any template. */
@@ -164,7 +165,17 @@ function sensor(entity: Entity): EntityValue[] {
   const meaning = { ...entity.meaning, ...metricMeaningOf(entity.config) };
   if (/^(?:enum|date|timestamp)$/.test(meaning.class ?? ""))
     return [{ ...entity.state, sort: meaning.class === "enum" ? "word" : "text", meaning }];
-  return [{ ...entity.state, sort: Object.keys(meaning).length > 0 ? "number" : "sensor", meaning }];
+  const value: EntityValue = {
+    ...entity.state,
+    sort: Object.keys(meaning).length > 0 ? "number" : "sensor",
+    meaning,
+  };
+  const template = entity.text("last_reset_value_template");
+  if (template === undefined || meaning.kind !== "total") return [value];
+  return [
+    value,
+    { ...entity.state, part: LAST_RESET_PART, sort: "time", template, meaning: { class: "timestamp" } },
+  ];
 }
 
 function binarySensor(entity: Entity): EntityValue[] {

@@ -1,5 +1,7 @@
 /** Takes one value of a discovered entity from the text that its template has produced. */
+
 import { fieldsOf, type Json, numberOf, readPayload } from "../payload.ts";
+import { payloadTimeOf } from "../payload-time.ts";
 import type { Said } from "../said.ts";
 import { type EntityValue, wordOf } from "./entity-values.ts";
 
@@ -29,7 +31,7 @@ export function readValue(
   if (listed === undefined && NOTHING.test(text) && !(sort === "text" && text === ""))
     return said.ignore(path, `The message holds no value for "${name}".`);
   const { class: named, unit } = meaning;
-  const about = { name, path, ...(named && { class: named }) };
+  const about = { name, label: name, path, ...(named && { class: named }) };
   const stating = {
     ...about,
     isSettable: command !== undefined,
@@ -47,11 +49,15 @@ export function readValue(
       // Digits with a leading zero, or too many for a number, are a serial number or a code.
       if (sort === "sensor" && /^(?:0\d+|\d{16,})$/.test(text))
         return said.text(field, text, { ...stating, kind: "text" });
-      if (said.measure(field, text, { ...meaning, name, path })) return;
+      if (said.measure(field, text, { ...meaning, name, label: name, path })) return;
       return sort === "number" ? unusable("a number") : said.text(field, text, { ...stating, kind: "text" });
     case "setting": {
       const number = numberOf(text);
       return number === undefined ? unusable("a number") : said.exactly(field, number, stating);
+    }
+    case "time": {
+      const time = payloadTimeOf(text);
+      return time === undefined ? unusable("a time in ISO 8601") : said.exactly(field, time.ms, stating);
     }
     case "boolean":
       return listed === undefined

@@ -29,6 +29,7 @@ const STATS: ReadonlyMap<string, Measuring> = new Map(
 );
 
 interface Property {
+  label?: string;
   unit?: string;
   datatype?: string;
   format?: string;
@@ -102,6 +103,7 @@ export function homie(root: string): Decoder {
 function setAttribute(property: Property, attribute: string, payload: Uint8Array): boolean {
   if (attribute === "$unit") property.unit = String(payloadOf(payload));
   else if (attribute === "$datatype") property.datatype = String(payloadOf(payload));
+  else if (attribute === "$name") property.label = new TextDecoder().decode(payload);
   else if (attribute === "$format") property.format = new TextDecoder().decode(payload);
   else if (attribute === "$settable") property.settable = payloadOf(payload) === "true";
   else if (attribute === "$retained") property.retained = payloadOf(payload) !== "false";
@@ -111,10 +113,11 @@ function setAttribute(property: Property, attribute: string, payload: Uint8Array
 
 function describe(device: string, payload: Json, property: (topic: string) => Property): void {
   for (const [node, { properties }] of entriesOf(fieldsOf(payload).nodes)) {
-    for (const [name, { unit, datatype, format, settable, retained }] of entriesOf(properties)) {
+    for (const [name, { name: label, unit, datatype, format, settable, retained }] of entriesOf(properties)) {
       const known = property(`${device}/${node}/${name}`);
       if (typeof unit === "string") known.unit = unit;
       else delete known.unit;
+      if (typeof label === "string") known.label = label;
       if (typeof datatype === "string") known.datatype = datatype;
       known.format = typeof format === "string" ? format : "";
       known.settable = settable === true;
@@ -149,13 +152,13 @@ function readValue(
     set,
   }: { readonly field: string; readonly property: Property | undefined; readonly set: string },
 ): void {
-  const { unit, datatype, settable, retained } = property ?? {};
+  const { label, unit, datatype, settable, retained } = property ?? {};
   const control: Control = (wanted) => ({ topic: set, payload: String(wanted) });
   const isUndeclared = property === undefined;
+  const about = { isUndeclared, ...(unit && { unit }), ...(label && { label }) };
   const stating = {
-    isUndeclared,
+    ...about,
     ...(settable ? { control, accepts: acceptedBy(property) } : { isSettable: false }),
-    ...(unit ? { unit } : {}),
   };
   const isText = datatype !== undefined && !["integer", "float", "boolean"].includes(datatype);
   // A text may look like broken JSON. Homie 5 sends an empty text as one zero byte.
@@ -163,7 +166,7 @@ function readValue(
   if (retained === false && datatype !== "integer" && datatype !== "float") said.event(field, payload);
   if (isText) said.text(field, payload, { ...stating, kind: datatype === "enum" ? "state" : "text" });
   else if (datatype === "boolean" || settable) said.state(field, payload, stating);
-  else if (said.measure(field, payload, { isUndeclared, ...(unit ? { unit } : {}) })) return;
+  else if (said.measure(field, payload, about)) return;
   // Only Homie's own words for a boolean are one. `open` may belong to an enumeration.
   else if (payload === "true" || payload === "false") said.state(field, payload, stating);
   else if (!/^nan$/i.test(String(payload))) said.text(field, payload, stating);

@@ -11,6 +11,7 @@ const SET = 2;
 
 export interface Exposed {
   readonly type: string;
+  readonly label?: string;
   readonly unit?: string;
   readonly isSettable: boolean;
   readonly accepts?: Accepted;
@@ -94,7 +95,7 @@ export function exposesOf(list: Json | undefined): Exposes {
 function gather(list: Json | undefined, prefix: string, into: Map<string, Exposed>): void {
   for (const one of Array.isArray(list) ? list : []) {
     if (!isRecord(one)) continue;
-    const { type, property, features, access, unit } = one;
+    const { type, property, features, access, unit, label, endpoint } = one;
     if (Array.isArray(features)) {
       // A composite's values are in an object of their own. A light's or a lock's are beside the others.
       gather(features, type === "composite" ? `${prefix}${String(property)}.` : prefix, into);
@@ -108,6 +109,7 @@ function gather(list: Json | undefined, prefix: string, into: Map<string, Expose
     into.set(`${prefix}${property}`, {
       type: String(type),
       isSettable,
+      ...(typeof label === "string" && prefix === "" && { label: endpoint ? `${label} ${endpoint}` : label }),
       ...(accepts && { accepts }),
       ...(numbers.length > 0 && { numbers }),
       ...(typeof unit === "string" ? { unit } : {}),

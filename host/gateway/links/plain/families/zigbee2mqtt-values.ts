@@ -55,7 +55,8 @@ function readValue(
 ): void {
   const isSettable = exposed?.isSettable ?? USUALLY_SETTABLE.test(path);
   const unit = exposed?.unit ?? STANDARD_UNITS.get(path);
-  const stating = { name, isSettable, isUndeclared, accepts: exposed?.accepts };
+  const labelled = exposed?.label !== undefined && { label: exposed.label };
+  const stating = { name, isSettable, isUndeclared, accepts: exposed?.accepts, ...labelled };
   if (EVENT.test(path) && !isSettable) {
     said.event(path, value);
     return said.text(path, value, stating);
@@ -81,6 +82,7 @@ function readValue(
     path,
     isUndeclared,
     unit: unit ?? "",
+    ...labelled,
     ...metricMeaningOf(path),
   };
   if (!isSettable && exposed?.type !== "binary" && said.measure(field, value, measuring)) return;

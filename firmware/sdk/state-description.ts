@@ -1,0 +1,141 @@
+/**
+ * Describes an app's states to the gateway, and undoes a desired value that a state does not accept. The
+ * system sends the description with each report. protocols/state-descriptions.ts has its layout.
+ */
+import { STATE_DESCRIPTIONS_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import { announce, USES_STATE_BYTES, USES_WRONG_CHOICES, USES_WRONG_RANGE } from "./announce";
+import { setShadowGuard } from "./shadow";
+import * as tardi from "./tardi";
+import { textAppend, textLength, textPtr, textStart } from "./text";
+import { Text } from "./text-buffer";
+
+const READ_ONLY: u32 = 0;
+const SETTABLE: u32 = 1;
+export const CLASS: u32 = 2;
+export const LABEL: u32 = 3;
+export const UNIT: u32 = 4;
+const RANGE: u32 = 5;
+const CHOICES: u32 = 6;
+
+/** The system takes the text of this slot as the description. One from before protocol 1.17 refuses it. */
+const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
+const COMMA: u8 = 0x2c;
+/** A longer string may have been cut in the buffer of text.ts. */
+const STRING_BYTES_MAX: i32 = 156;
+
+let newest: DescribedState | null = null;
+let usedBytes: i32 = 0;
+
+export class DescribedState {
+  readonly older: DescribedState | null = newest;
+  /** The value that the app has reported or that was accepted last. A string is in `text` instead. */
+  number: f64 = 0;
+  text: Text | null = null;
+  private isSettable: bool = false;
+  /** The addresses of the contents of its first item, and of its range or choices, or 0. */
+  private firstAt: usize = 0;
+  private acceptedAt: usize = 0;
+
+  constructor(readonly slot: i32) {
+    newest = this;
+    setShadowGuard(checkStates);
+    this.firstAt = this.add(READ_ONLY, 0);
+  }
+
+  allowSetting(): void {
+    this.isSettable = true;
+    if (this.firstAt != 0) store<u8>(this.firstAt - 2, (this.slot << 4) | SETTABLE);
+  }
+
+  addString(kind: u32, value: string): usize {
+    textStart();
+    textAppend(value);
+    const at = this.add(kind, textLength() > STRING_BYTES_MAX ? STATE_DESCRIPTIONS_BYTES_MAX : textLength());
+    if (at != 0) memory.copy(at, textPtr(), textLength());
+    return at;
+  }
+
+  addRange(low: f32, high: f32, step: f32): void {
+    announce(USES_WRONG_RANGE, low <= high && step >= 0 ? 0 : 1);
+    const at = this.add(RANGE, 12);
+    if (at == 0) return;
+    storeUnaligned(at, low);
+    storeUnaligned(at + 4, high);
+    storeUnaligned(at + 8, step);
+    this.acceptedAt = at;
+  }
+
+  addChoices(list: string, now: Text): void {
+    this.acceptedAt = this.addString(CHOICES, list);
+    announce(USES_WRONG_CHOICES, this.isChoice(changetype<usize>(now.bytes), now.length) ? 0 : 1);
+  }
+
+  /** Takes the value that the system has just applied, or reports the earlier one again. */
+  check(): void {
+    const slot = <u32>this.slot;
+    const text = this.text;
+    if (text === null) {
+      const number = tardi.shadow_value(slot);
+      if (this.isSettable && this.isInRange(<f32>number)) this.number = number;
+      else tardi.shadow_report(slot, this.number);
+      return;
+    }
+    const wanted = memory.data(TEXT_VALUE_BYTES_MAX);
+    if (this.isSettable && this.isChoice(wanted, tardi.shadow_text(slot, wanted))) this.readText(text);
+    else tardi.shadow_report_text(slot, changetype<usize>(text.bytes), text.length);
+  }
+
+  readText(into: Text): void {
+    into.length = max(tardi.shadow_text(<u32>this.slot, changetype<usize>(into.bytes)), 0);
+  }
+
+  private isInRange(value: f32): bool {
+    const at = this.acceptedAt;
+    return at == 0 || (value >= loadUnaligned(at) && value <= loadUnaligned(at + 4));
+  }
+
+  private isChoice(text: usize, length: i32): bool {
+    let from = this.acceptedAt;
+    if (from == 0) return true;
+    const end = from + load<u8>(from - 1);
+    for (let at = from; at <= end; at += 1) {
+      if (at < end && load<u8>(at) != COMMA) continue;
+      if (<i32>(at - from) == length && memory.compare(from, text, length) == 0) return true;
+      from = at + 1;
+      while (from < end && load<u8>(from) == 0x20) from += 1;
+    }
+    return false;
+  }
+
+  /** Appends an item, and returns the address of its contents, or 0 if there is no room. */
+  private add(kind: u32, bytes: i32): usize {
+    const description = memory.data(STATE_DESCRIPTIONS_BYTES_MAX);
+    const end = usedBytes + 2 + bytes;
+    announce(USES_STATE_BYTES, end);
+    if (this.slot < 0 || end > STATE_DESCRIPTIONS_BYTES_MAX) return 0;
+    const at = description + <usize>usedBytes;
+    store<u8>(at, (this.slot << 4) | kind);
+    store<u8>(at, bytes, 1);
+    usedBytes = end;
+    tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
+    return at + 2;
+  }
+}
+
+function checkStates(): void {
+  let state = newest;
+  while (state !== null) {
+    state.check();
+    state = state.older;
+  }
+}
+
+function storeUnaligned(at: usize, value: f32): void {
+  for (let byte: u32 = 0; byte < 4; byte += 1) store<u8>(at + byte, reinterpret<u32>(value) >> (8 * byte));
+}
+
+function loadUnaligned(at: usize): f32 {
+  let bits: u32 = 0;
+  for (let byte: u32 = 0; byte < 4; byte += 1) bits |= (<u32>load<u8>(at + byte)) << (8 * byte);
+  return reinterpret<f32>(bits);
+}

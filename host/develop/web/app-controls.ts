@@ -1,0 +1,37 @@
+/** The settings and commands of the running app, as the page shows and uses them. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import { statesDescribedIn } from "../../../protocols/state-descriptions.ts";
+import { refusalByState } from "../../gateway/features/shadows/refusals.ts";
+import { problemOf } from "../../gateway/outside-values.ts";
+import { declaredArguments } from "../../gateway/state/device-row.ts";
+import type { BoardSession } from "../board-check/session.ts";
+import type { AppView } from "./types.ts";
+
+export function appViewOf({ hello, report }: BoardSession): AppView {
+  const described = report === undefined ? [] : statesDescribedIn(report);
+  const usageOf = (name: string): string =>
+    (hello === undefined ? [] : declaredArguments(hello))
+      .filter(({ command }) => command === name)
+      .map((one) => `${one.name}=${one.text ? "TEXT" : `${one.low}…${one.high}`}`)
+      .join(" ");
+  return {
+    settings: (report?.entries ?? []).map(({ key, value }) => ({
+      name: key,
+      ...described.find(({ name }) => name === key),
+      value,
+    })),
+    commands: (hello?.commands ?? []).map(({ name }) => ({ name, usage: usageOf(name) })),
+  };
+}
+
+/** Throws ARGUMENT for a value that the board would not take. */
+export function changeSetting(session: BoardSession, key: string, value: Value): void {
+  const setting = appViewOf(session).settings.find(({ name }) => name === key);
+  if (setting === undefined) throw new TardigradeError("ARGUMENT", `The app has no setting "${key}".`);
+  const problem =
+    typeof value === typeof setting.value ? problemOf(key, value) : `must be a ${typeof setting.value}`;
+  const refusal = problem === undefined ? refusalByState(setting, value) : `"${key}" ${problem}.`;
+  if (refusal !== undefined) throw new TardigradeError("ARGUMENT", refusal);
+  session.desire(key, value);
+}

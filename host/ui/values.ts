@@ -1,0 +1,68 @@
+/** How a device's values are shown: their words, which of them matter most, and their alerts. */
+import type { Value } from "../../protocols/messages.generated.ts";
+import type { StateModel } from "../gateway/device-model.ts";
+import type { AlertView } from "../gateway/features/alerts/types.ts";
+import type { DeviceSummary, MetricSummary } from "../gateway/features/devices/types.ts";
+import { wordOfValue } from "../gateway/value-words.ts";
+import { dateTimeText, valueText } from "./format.ts";
+import { openAlerts } from "./triage.ts";
+
+/** These values are about the device itself, and not about what it watches. */
+const DIAGNOSTIC = /battery|link-?quality|rssi|signal|uptime|heap|tamper|update/i;
+const MAIN_SWITCH = /^(power|state|switch|relay|output|light)(-?l?\d+)?(-output)?$/i;
+
+export function stateOf({ states }: DeviceSummary, name: string): StateModel | undefined {
+  return states?.find((one) => one.name === name);
+}
+
+/** Returns a state's value in words, such as "wet", "open" or "21 °C". */
+export function stateText(device: DeviceSummary, name: string, value: Value | null | undefined): string {
+  const state = stateOf(device, name);
+  if (value === undefined || value === null) return value === null ? "unknown" : "–";
+  if (typeof value !== "number") return wordOfValue(value, state);
+  return state?.class === "timestamp" ? dateTimeText(value) : valueText(value, state?.unit ?? "");
+}
+
+/** Returns the names of the reported states, with sensors and the main switch first. */
+export function rankedStates(device: DeviceSummary): string[] {
+  return Object.keys(device.reported ?? {}).sort((a, b) => rankOfState(device, a) - rankOfState(device, b));
+}
+
+/** Returns the values that say most about a device. A state is given by its name. */
+export function mainValues(device: DeviceSummary, most: number): (MetricSummary | string)[] {
+  const measured = device.metrics.filter(({ value }) => value !== undefined);
+  // States leave room for a reading.
+  const states = rankedStates(device).slice(0, measured.length > 0 ? most - 1 : most);
+  return [
+    ...states.map((name) => [rankOfState(device, name), name] as const),
+    ...measured.map((metric) => [rankOfMetric(metric), metric] as const),
+  ]
+    .sort(([a], [b]) => a - b)
+    .slice(0, most)
+    .map(([, value]) => value);
+}
+
+/** Returns the device's worst open alert, except those that are only about another of its metrics. */
+export function alertOfValue(
+  alerts: readonly AlertView[],
+  { id, metrics }: DeviceSummary,
+  name: string,
+): AlertView | undefined {
+  return openAlerts(alerts).find(({ devices, values = [] }) => {
+    const own = values.filter(({ device }) => device === id);
+    return devices?.includes(id) && (own.length !== 1 || metrics.length === 1 || own[0]?.metric === name);
+  });
+}
+
+function rankOfState(device: DeviceSummary, name: string): number {
+  const state = stateOf(device, name);
+  if (state?.kind === "text" || DIAGNOSTIC.test(`${name} ${state?.class}`)) return 7;
+  if (typeof device.reported?.[name] !== "boolean") return 6;
+  return state?.class !== undefined || MAIN_SWITCH.test(name) ? 0 : 4;
+}
+
+function rankOfMetric({ name, unit, kind, class: named }: MetricSummary): number {
+  if (DIAGNOSTIC.test(`${name} ${named}`)) return 5;
+  if (/^k?W$/.test(unit)) return 1;
+  return kind === "counter" || kind === "total" || /W\.?h$/.test(unit) ? 3 : 2;
+}
