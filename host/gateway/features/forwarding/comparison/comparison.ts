@@ -11,7 +11,7 @@
 import type { Confirmation } from "../../../../../protocols/uplink.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
 import { DAY_MS, HOUR_MS } from "../../../../store/history/streams.ts";
-import { UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
+import { LARGE_STEP_MS, UNSET_MS_MAX, WallSteps } from "../../../ingest/wall-steps.ts";
 import type { Applied } from "../../../state/apply-message.ts";
 import { keyOf } from "../../alerts/records.ts";
 import type { GatewayHost } from "../../feature.ts";
@@ -51,13 +51,14 @@ export class FleetComparison {
   #failures = 0;
   /** The forwarder's count of losses at the last look, and at the start of the last complete round. */
   #losses = { seen: 0, compared: 0 };
-  /** The last large step of the clock. A round that ran before it may have compared the wrong span. */
-  #step: unknown;
+  /** A round that ran before a large step of the clock may have compared the wrong span. */
+  readonly #steps: WallSteps;
   /** The running round compares the readings before `untilMs`. The last of them is at `offset`. */
   #compared = { untilMs: 0, offset: 0 };
 
   constructor(parts: ComparisonParts) {
     this.#parts = parts;
+    this.#steps = new WallSteps(parts.host.clock);
   }
 
   /** The position before which the server has confirmed everything, if that is known. */
@@ -91,9 +92,8 @@ export class FleetComparison {
   look(): void {
     const { host, forwarder } = this.#parts;
     const { clock, random, history } = host;
-    const { lastLarge } = host.projection.interpreter.moves;
-    if (forwarder.alerts.losses !== this.#losses.seen || lastLarge !== this.#step) this.#dueIn(SOON_MS);
-    this.#step = lastLarge;
+    const hasStepped = Math.abs(this.#steps.look()) >= LARGE_STEP_MS;
+    if (hasStepped || forwarder.alerts.losses !== this.#losses.seen) this.#dueIn(SOON_MS);
     this.#losses.seen = forwarder.alerts.losses;
     if (this.#talk !== undefined || this.#epoch === undefined || clock.monotonicMs() < this.#dueMs) return;
     const talk = new Conversation({ ...this.#parts, clock, random, wake: () => forwarder.link.wake?.() });
@@ -196,6 +196,7 @@ export class FleetComparison {
     const { clock, projection, meter, logger } = host;
     // A node that is still copying another's history does not have everything yet.
     await talk.until(() => clock.wallMs() >= UNSET_MS_MAX && projection.holes.progress === undefined);
+    await talk.until(() => host.appender.clockIsKnown(projection.applied));
     const { clockSteps } = projection;
     const untilMs = terms.isByHour ? hourOf(clock.wallMs()) : Math.floor(clock.wallMs());
     const sinceMs = Math.max(terms.sinceMs, hourOf(untilMs - SPAN_MS_MAX));
