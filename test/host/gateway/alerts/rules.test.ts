@@ -172,6 +172,14 @@ test("a rule with staleSeconds stands through a restart until the next reading",
   ]);
 });
 
+test("late readings from before a breach neither end it nor begin another", async () => {
+  const { stay, phone, deliverLate } = await freezer();
+  await stay(15, -4);
+  deliverLate();
+  await stay(7, -4);
+  expect(phone.lines()).toEqual([PAST, "firing air of chest is -4 °C, above -15 °C (warm)"]);
+});
+
 test("an alert names a long gap in the readings of its breach", async () => {
   const { stay, pass, phone } = await freezer();
   await stay(5, -5);
