@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag long
 /** Generated rules and series give the same alerts, whatever happens to the gateway meanwhile. */
 import { expect, test } from "vitest";
 import type { AlertView } from "../../../../host/gateway/features/alerts/types.ts";
