@@ -53,6 +53,8 @@ export class PlainDevice implements ControlledDevice {
   readonly #stateTimes = new Map<string, number>();
   /** The newest time that a live message had. */
   #newestMs: number;
+  /** Its value at the start, which is the time of the newest stored reading. */
+  readonly #storedMs: number;
   #clockBehind: ClockBehind | undefined;
   #version = "";
   #isReported = false;
@@ -84,6 +86,7 @@ export class PlainDevice implements ControlledDevice {
     this.downlinks = new Downlinks(decoder.publishPerDay);
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
     this.#newestMs = newestMs;
+    this.#storedMs = newestMs;
     // A device that has a topic for each state does not repeat them all when the gateway restarts.
     for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
       const value = known?.reported?.[name];
@@ -236,7 +239,9 @@ export class PlainDevice implements ControlledDevice {
   }
 
   /** Returns the time of a live message. That is its arrival if the device's clock has fallen back. */
-  timeOfLive({ states, time }: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+  timeOfLive({ states, time, readings }: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+    // Some of its readings are timed by their arrival, so the stored time says nothing about its clock.
+    if (time === undefined && readings.length > 0 && this.#newestMs === this.#storedMs) this.#newestMs = 0;
     if (time === undefined || stated.isTooOld) return stated;
     const { timeMs = arrivedMs } = stated;
     if (timeMs >= Math.min(this.#newestMs - ROUNDING_MS, arrivedMs)) {
