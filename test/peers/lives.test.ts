@@ -11,9 +11,12 @@ import { live } from "../support/lives/disasters.ts";
 import { Installation } from "../support/lives/installation.ts";
 import { byTier } from "../support/tier.ts";
 
-/** In life 415 a comparison runs by a slow clock. In life 221 the clock is set while a node stands in. */
+/**
+ * In life 221 the clock is set while a node stands in. In life 415 a comparison runs by a slow clock, and in
+ * life 1829 with a roll-up that counts too much.
+ */
 const SEEDS = byTier({
-  short: [1, 2, 3, 4, 5, 6, 221, 415],
+  short: [1, 2, 3, 4, 5, 6, 221, 415, 1829],
   deep: Array.from({ length: 2000 }, (_, at) => at + 1),
 });
 const postgres = await startPostgres(["fsync=off"]);
