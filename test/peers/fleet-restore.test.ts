@@ -41,7 +41,8 @@ test("after a restore from a dump, a site that takes no requests sends again", {
   const dump = execFileSync(join(POSTGRES_BIN, "pg_dump"), [database]);
   await site.publish("s/d0", { door: "ajar" });
   await site.feed(30);
-  const states = () => fleet.column("select message->>'id' from fleet.events where type = 'state' order by 1");
+  const states = () =>
+    fleet.column("select message->>'id' from fleet.events where type = 'state' order by 1");
   await until("50 readings", async () => (await count()) === 50);
   const before = await states();
   const messages = 50 + before.length;
