@@ -17,7 +17,12 @@ export class ModelledDevices implements ProxySource {
   port(id: string, model?: Partial<DeviceModel>): ProxyPort {
     const known = this.#ports.get(id);
     const port =
-      known ?? this.host.device(id, { onDesired: () => undefined, onCommand: async () => undefined, onReleased: () => void this.#ports.delete(id) });
+      known ??
+      this.host.device(id, {
+        onDesired: () => undefined,
+        onCommand: async () => undefined,
+        onReleased: () => void this.#ports.delete(id),
+      });
     this.#ports.set(id, port);
     if (known === undefined || model !== undefined)
       port.describe({ board: "test", app: "test", version: "1", commands: [], metrics: [], ...model });

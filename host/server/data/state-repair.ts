@@ -22,7 +22,7 @@ import { mergeAll, mergeBlocks } from "../../store/history/merge.ts";
 import { RecentReadings } from "../../store/history/recent.ts";
 import { clockOf } from "../../store/history/salvage.ts";
 import { allSeries, entriesUnder, type Series } from "../../store/history/series.ts";
-import { HOUR_MS } from "../../store/history/streams.ts";
+import { HOUR_MS, isStateSeries } from "../../store/history/streams.ts";
 import { ALL_KEYS, type PageEntry } from "../../store/lmdb-pages.ts";
 import { readLogFrom } from "../../store/read-only-log.ts";
 import { segmentNames } from "../../store/recovery.ts";
@@ -195,7 +195,9 @@ async function restoreHistory(
 
 function* slicesOf(state: StateReader, all: readonly Series[]): Generator<HistorySlice> {
   for (const series of all)
-    for (const resolution of ["raw", "minute", "hour"] as const) {
+    for (const resolution of isStateSeries(series.metric)
+      ? (["raw"] as const)
+      : (["raw", "minute", "hour"] as const)) {
       const from = (fromMs: number): HistorySlice | undefined =>
         readSlice(state, { ...series, resolution, fromMs });
       for (let slice = from(0); slice !== undefined; slice = from(slice.toMs)) yield slice;

@@ -135,7 +135,9 @@ export class Notifier {
     for (const alert of this.#parts.records.all("alerts").values()) {
       // A receiver that was unreachable during a whole breach is not told that it is firing.
       const isOver = !isOpen(alert) && alert.endedMs !== undefined;
-      const step = alert.history.find((one) => this.#isDue(one, name) && (!isOver || one.step === "resolved"));
+      const step = alert.history.find(
+        (one) => this.#isDue(one, name) && (!isOver || one.step === "resolved"),
+      );
       if (step && (step.serial ?? 0) < (next?.[1].serial ?? Number.POSITIVE_INFINITY)) next = [alert, step];
     }
     return next;
