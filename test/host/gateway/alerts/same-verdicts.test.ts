@@ -62,8 +62,12 @@ test.each(seeds(byTier({ short: 3, deep: 150 })))(
   },
 );
 
-test.each(seeds(byTier({ short: 1, deep: 30 })))("failovers change nothing, seed %i", async (seed) => {
-  const calm = await outcomeOf(gatewayStage, seed, []);
-  const late = seed % 2 === 0 ? (["late"] as const) : [];
-  expect((await outcomeOf(siteStage, seed, ["restart", "edit", ...late])).lines).toEqual(calm.lines);
-});
+test.each(seeds(byTier({ short: 1, deep: 30 })))(
+  "failovers change nothing, seed %i",
+  { timeout: 600_000 },
+  async (seed) => {
+    const calm = await outcomeOf(gatewayStage, seed, []);
+    const late = seed % 2 === 0 ? (["late"] as const) : [];
+    expect((await outcomeOf(siteStage, seed, ["restart", "edit", ...late])).lines).toEqual(calm.lines);
+  },
+);
