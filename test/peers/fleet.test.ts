@@ -53,19 +53,21 @@ test("a message counts once by its site and id, whatever its time", async () => 
 
 test("bad input is counted and set aside, and its neighbours are stored", async () => {
   await using fleet = await open();
-  const deep = `{"messages":[${JSON.stringify(telemetry("c", 5))},{"type":"log","id":"d","device":"pump","x":${"[".repeat(30_000)}${"]".repeat(30_000)}}]}`;
+  const deep = `{"messages":[{"type":"log","id":"d","device":"pump","x":${"[".repeat(30_000)}${"]".repeat(30_000)}}]}`;
   const odd = { type: "log", id: "l", device: "pump", text: "\0\ud800\\u0000" };
   await Promise.all(
     [
       "\0{",
       "null",
       deep,
+      // Only the database refuses the second message.
+      [telemetry("c", 5), { ...telemetry("h", 6), histogram: {}, timeMs: "never" }],
       [null, telemetry("x", "1"), telemetry("y", 1, 1e300), odd, telemetry("a", 1e308), telemetry("b", null)],
     ].map((one) => fleet.deliver("north", one)),
   );
   expect(await fleet.column(VALUES)).toEqual([5, 1e308, null]);
   expect(await fleet.column("select message->>'text' from fleet.events")).toEqual(["\ufffd\ufffd\\u0000"]);
-  expect((await fleet.ask("/api/fleet/sites")).sites).toMatchObject([{ site: "north", rejected: 6 }]);
+  expect((await fleet.ask("/api/fleet/sites")).sites).toMatchObject([{ site: "north", rejected: 7 }]);
   await fleet.deliver("north", Array(500).fill(1));
   expect(await fleet.column("select reason from fleet.rejected")).toHaveLength(100);
   expect(readPublish("north", Buffer.alloc(PAYLOAD_BYTES_MAX + 1)).rejected[0]?.reason).toMatch(/more than/);
