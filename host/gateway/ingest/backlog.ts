@@ -22,9 +22,10 @@ import { isAfter, type Numbered, type Session, speaksKnownProtocol } from "./ses
 const STATE_LOOK_MS = 20;
 /**
  * A board reports TIME_ESTIMATED before the messages that it concerns, unless they are the first of its
- * backlog. So a backlog that begins with an unknown boot waits this long for the report.
+ * backlog. So a backlog that begins with an unknown boot waits this long for the report. The wait must stay
+ * well below the SETTLE_MS of tardigrade/testing, which would otherwise not notice the backlog.
  */
-const REPORT_MS = 500;
+const REPORT_MS = 100;
 
 /** The backlog of one session. */
 interface Transfer {
