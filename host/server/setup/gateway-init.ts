@@ -1,0 +1,73 @@
+/** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
+import { existsSync, unlinkSync, writeFileSync } from "node:fs";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { CONFIG_FILES } from "../../config/config-file.ts";
+import { loadConfig } from "../../config/load.ts";
+import { loginName } from "../../gateway/access/password.ts";
+import { systemClock } from "../../io/clock.ts";
+import { note } from "../../terminal/output.ts";
+import { Credentials } from "../access/credentials.ts";
+import { writePrivately } from "../data/private-files.ts";
+import { authorityPath, hostsOf, prepareAuthority } from "./authority.ts";
+
+export interface GatewayInitOptions {
+  readonly site: string;
+  readonly admin: string;
+  readonly data: string;
+  readonly name?: readonly string[];
+  readonly config?: string;
+}
+
+export interface InitializedGateway {
+  /** The paths of the configuration and of the authority's certificate. */
+  readonly config: string;
+  readonly authority: string;
+  readonly names: readonly string[];
+  readonly admin: string;
+  readonly password: string | undefined;
+}
+
+function configText({ site, data, name = [] }: GatewayInitOptions, host: string): string {
+  return `site: ${JSON.stringify(site)}
+data: ${JSON.stringify(data)}
+# The gateway issues and renews its own certificate, for this machine's names and addresses and for these.
+authority:
+  names: ${JSON.stringify(name)}
+mqtt:
+  host: ${host}
+  port: 8883
+  tls: { cert: auto, key: auto }
+http:
+  host: ${host}
+  port: 8443
+  tls: { cert: auto, key: auto }
+# A password or token must be entered again when the address of its server changes.
+bindSecrets: true
+`;
+}
+
+export async function initGateway(options: GatewayInitOptions): Promise<InitializedGateway> {
+  const { data, config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = options;
+  if (existsSync(path))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${path} exists already, and was not changed. \`tardi doctor\` lists what would make it more secure.`,
+    );
+  // On loopback, the options can be checked before anybody can log in.
+  const config = loadConfig(configText(options, "127.0.0.1"), path);
+  writePrivately();
+  const admin = loginName(options.admin) ?? "";
+  const credentials = new Credentials(data, (error) =>
+    note(`The audit log cannot be written: ${error.message}`),
+  );
+  await prepareAuthority(config, systemClock().wallMs());
+  // The file holds no secret, and a service's account may have to read it.
+  process.umask(0o022);
+  writeFileSync(path, configText(options, "0.0.0.0"), { flag: "wx" });
+  writePrivately();
+  const password = await credentials.addUser(admin, "admin", undefined).catch((error: unknown) => {
+    unlinkSync(path);
+    throw error;
+  });
+  return { config: path, authority: authorityPath(data), names: hostsOf(config), admin, password };
+}
