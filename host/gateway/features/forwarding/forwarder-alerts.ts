@@ -3,7 +3,6 @@ import type { Clock, Meter } from "../../../io/seams.ts";
 import { HOUR_MS } from "../../../store/history/streams.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
-import type { Gap } from "./comparison/questions.ts";
 import type { MessageParts } from "./forwarder-message.ts";
 import { NO_READINGS, sumOf, type Tally, UnsentTally } from "./unsent-tally.ts";
 
@@ -130,7 +129,7 @@ export class ForwarderAlerts {
   }
 
   /** Reports readings that the comparison with a fleet server could not repair. */
-  unrepaired(device: string, gaps: readonly Gap[]): void {
+  unrepaired(device: string, gaps: readonly (readonly [hourMs: number, readings: number])[]): void {
     if (gaps.length === 0) return;
     const { monitor, meter } = this.#options;
     if (!monitor.isRaised(ALERT.unrepaired))
