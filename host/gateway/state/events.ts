@@ -104,7 +104,8 @@ export class EventHub {
     let next = Math.max(from, this.#log.start);
     let count = 0;
     while (next < end && count < REPLAY_MAX) {
-      const page = await this.#log.read(next, READ_BYTES);
+      // The scan of the data folder reports damage. A listener gets the events on both sides of it.
+      const page = await this.#log.read(next, READ_BYTES, () => undefined);
       if (page.records.length === 0) return;
       for (const { offset, payload } of page.records) {
         if (offset <= from || offset >= end || count >= REPLAY_MAX) continue;
