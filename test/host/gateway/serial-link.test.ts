@@ -167,6 +167,8 @@ describe("a device at a serial port", () => {
 
 describe("any life of line, board and gateway", () => {
   const lives = byTier({ short: 12, deep: 200 });
+  // This board has no backlog in flash, and its RAM holds 41 of these messages. One step adds up to two.
+  const NEARLY_FULL = 39;
   test.each(Array.from({ length: lives }, (_, index) => index + 1))(
     "seed %i loses and repeats nothing",
     async (seed) => {
@@ -189,6 +191,9 @@ describe("any life of line, board and gateway", () => {
           await world.crashGateway(random.chance(0.5) ? "power" : "kill");
         } else if (dice < 74) world.resetBoard();
         await world.clock.advance(random.below(4000));
+        // A few lives deliver almost nothing from start to end. A full board must drop readings, whatever the
+        // link does, so the app stops before that while the faults go on.
+        if (world.board.figures().messagesHeld >= NEARLY_FULL) world.board.pauseApp();
       }
       world.line.faults = { lost: 0, corrupted: 0 };
       world.line.mute = false;
