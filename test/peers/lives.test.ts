@@ -12,8 +12,8 @@ import { Installation } from "../support/lives/installation.ts";
 import { byTier } from "../support/tier.ts";
 
 /**
- * In life 221 the clock is set while a node stands in. In life 415 a comparison runs by a slow clock, and in
- * life 1829 with a roll-up that counts too much.
+ * In life 221 the clock is set while a node stands in. In life 415 a comparison runs by a slow clock. In
+ * life 1829 a node gets raw readings back that its roll-ups still count.
  */
 const SEEDS = byTier({
   short: [1, 2, 3, 4, 5, 6, 221, 415, 1829],
@@ -38,6 +38,8 @@ test.each(SEEDS)("life %i keeps every reading", async (seed) => {
       .map((problem) => `${site.nodes[at]?.name ?? "fleet"}: ${problem}`),
   );
   expect(problems, story.join("; ")).toEqual([]);
+  for (const node of site.nodes)
+    expect(site.rolledUpAt(node), `${node.name}: ${story.join("; ")}`).toBe(site.ledger.entries.length);
   const counts = await site.fleet.query(`select (select sum(count) from fleet.hourly)::int as "rolledUp",
     (select count(*) from fleet.rejected)::int as rejected, (select count(*) from fleet.gaps)::int as gaps`);
   expect(counts, story.join("; ")).toEqual([{ rolledUp: site.ledger.entries.length, rejected: 0, gaps: 0 }]);

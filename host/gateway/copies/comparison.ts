@@ -22,13 +22,14 @@ import {
   unpackPoints,
   withoutCommon,
 } from "../../store/history/difference.ts";
+import { restoreCounted } from "../../store/history/exchange.ts";
 import {
   type History,
   RAW_READINGS_PER_MINUTE_MAX,
   type RawPoint,
   TIME_MS_MAX,
 } from "../../store/history/history.ts";
-import { HOUR_MS, isStateSeries, MINUTE_MS } from "../../store/history/streams.ts";
+import { HOUR_MS, isStateSeries, MINUTE_MS, seriesKey } from "../../store/history/streams.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { Projection } from "../state/projection.ts";
@@ -263,8 +264,12 @@ export class Comparison {
       if (misplaced > 0) round.misplaced.set(device, (round.misplaced.get(device) ?? 0) + misplaced);
       if (readings.length > 0) {
         await projection.amend((transaction, rowOf) => {
-          history.appendAll(transaction, readings);
-          rowOf(device).counts.readings += readings.length;
+          const uncounted = restoreCounted(transaction, seriesKey(device, metric), readings);
+          history.appendAll(
+            transaction,
+            uncounted.map((point) => ({ device, metric, ...point })),
+          );
+          rowOf(device).counts.readings += uncounted.length;
         });
         meter.count("tardigrade_history_repaired_total", undefined, readings.length);
         round.added += readings.length;

@@ -6,18 +6,21 @@
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import { ChunkBuilder, type RawEntry, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
 import { TIME_MS_MAX } from "./history.ts";
-import { SeriesReader } from "./read.ts";
+import { type RawPoint, SeriesReader } from "./read.ts";
 import {
   fullKey,
+  HOUR_MS,
   isStateSeries,
   LONE_IN_HOUR,
   MINUTE_MS,
+  MINUTES,
+  RAW,
   type Resolution,
   type Span,
   STREAM_OF,
   seriesKey,
 } from "./streams.ts";
-import { keepFull } from "./write.ts";
+import { keepFull, rollUp } from "./write.ts";
 
 /** A slice ends with the minute or hour in which it has so many. */
 const SLICE_ENTRIES = 4_000;
@@ -73,7 +76,47 @@ export function mergeSlice(transaction: StateTransaction, slice: HistorySlice): 
   const series = seriesKey(slice.device, slice.metric);
   const own = new SeriesReader(transaction, series);
   const missing = resolution === "raw" ? missingReadings(own, slice) : missingRollups(own, resolution, slice);
-  const prefix = fullKey(stream, startOf(slice) / stream.spanMs, series);
+  keepEntries(transaction, fullKey(stream, startOf(slice) / stream.spanMs, series), missing);
+}
+
+/**
+ * Takes readings that this store lacks, restores those that its roll-ups still count, and returns the others.
+ * Raw readings expire before their roll-ups, and too early while a wrong clock makes them look old.
+ */
+export function restoreCounted(
+  transaction: StateTransaction,
+  series: string,
+  lacked: readonly RawPoint[],
+): RawPoint[] {
+  const sorted = lacked.toSorted((a, b) => a.timeMs - b.timeMs);
+  return [...Map.groupBy(sorted, ({ timeMs }) => timeMs - (timeMs % HOUR_MS))].flatMap(([fromMs, points]) => {
+    const own = new SeriesReader(transaction, series);
+    const hour = { fromMs, toMs: fromMs + HOUR_MS };
+    const values = [...own.raw(hour), ...points].map(({ value }) => value).filter(Number.isFinite);
+    if (!addUpTo(own.units("hour", hour), values)) return points;
+    if (!addUpTo(own.units("minute", hour), values))
+      rollUp({ transaction, series, clock: 0 }, points, [MINUTES]);
+    const startMs = startOf({ resolution: "raw", fromMs });
+    const entries = points.map(({ timeMs, value }) => ({ at: Math.floor(timeMs) - startMs, value }));
+    keepEntries(transaction, fullKey(RAW, startMs / RAW.spanMs, series), entries);
+    return [];
+  });
+}
+
+function addUpTo(rollups: readonly Rollup[], values: readonly number[]): boolean {
+  const total = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
+  const difference = total(rollups.map(({ sum }) => sum)) - total(values);
+  return (
+    total(rollups.map(({ count }) => count)) === values.length &&
+    Math.abs(difference) <= ROUNDING * total(values.map(Math.abs))
+  );
+}
+
+function keepEntries(
+  transaction: StateTransaction,
+  prefix: string,
+  missing: readonly (RawEntry | Rollup)[],
+): void {
   let builder = new ChunkBuilder(0);
   for (const entry of missing) {
     if ("value" in entry) builder.addRaw(entry, 0);

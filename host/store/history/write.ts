@@ -91,7 +91,7 @@ export function keepFull(transaction: StateTransaction, prefix: string, chunk: U
 }
 
 /** Adds readings to roll-ups, without NaN and infinities, which would spoil a sum for good. */
-function rollUp(writing: Writing, readings: readonly Timed[], streams: readonly Stream[]): void {
+export function rollUp(writing: Writing, readings: readonly Timed[], streams: readonly Stream[]): void {
   const finite = readings.filter(({ value }) => Number.isFinite(value));
   if (finite.length === 0) return;
   for (const stream of streams) {

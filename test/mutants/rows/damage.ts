@@ -51,4 +51,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "isJson(bytes)",
     test: "test/host/io/spare-copies.test.ts",
   },
+  {
+    name: "a node counts a repaired reading twice in its roll-ups",
+    file: "host/store/history/exchange.ts",
+    find: '!addUpTo(own.units("hour", hour), values)',
+    replace: "true",
+    test: "test/peers/lives.test.ts",
+  },
 ];

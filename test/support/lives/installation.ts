@@ -3,6 +3,7 @@
  * a third-party logger, and an uplink. Each reading has a value of its own, and the ledger notes its name and
  * time.
  */
+
 import type { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import type { Database } from "../../../host/fleet/database.ts";
@@ -15,6 +16,9 @@ import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
 import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
 import type { Broker } from "../../../host/io/seams.ts";
+import { TIME_MS_MAX } from "../../../host/store/history/history.ts";
+import { SeriesReader } from "../../../host/store/history/read.ts";
+import { seriesKey } from "../../../host/store/history/streams.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { PeerNetwork } from "../../../host/world/peer-network.ts";
 import { Office } from "../../../host/world/site/office.ts";
@@ -313,6 +317,18 @@ export class Installation {
           .points.map((point) => ({ ...point, device, metric })),
       ),
     );
+  }
+
+  /** Returns how many readings the hourly roll-ups of a node count. */
+  rolledUpAt({ running }: Node): number {
+    if (running?.host === undefined) return 0;
+    let total = 0;
+    for (const { id, values } of running.host.projection.rows.values())
+      for (const metric of Object.keys(values)) {
+        const series = new SeriesReader(running.host.state, seriesKey(id, metric));
+        for (const { count } of series.units("hour", { fromMs: 0, toMs: TIME_MS_MAX })) total += count;
+      }
+    return total;
   }
 
   /** Returns the codes and the messages of the open alerts. */
