@@ -52,7 +52,7 @@ async function said(line: string): Promise<string> {
 test.each([
   ["comand pump water", /Did you mean command/],
   ["stop", /has the commands start, init, .*build, .*gateway/],
-  ["gateway start", /tardi gateway has the commands run/],
+  ["gateway start", /tardi gateway has the commands init, run/],
   ["gateway run --port 1884", /Options: --config, --data/],
   ["shadow pump", /has the commands get, set/],
   ["user remove anna", /Did you mean revoke/],

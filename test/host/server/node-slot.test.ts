@@ -1,9 +1,10 @@
 /** Each data folder of a site gets a slot of its own, and knows it without the store. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { SLOTS } from "../../../host/gateway/ingest/adapter-boots.ts";
+import { mendText } from "../../../host/io/access-store.ts";
 import { claimSlot, type SlotParts } from "../../../host/server/site/node-slot.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
@@ -28,11 +29,18 @@ function site() {
   return { clock, state, claim };
 }
 
+/** The file is written in real time. Once it exists, getting its lock shows that the writer has finished. */
+async function untilSaved({ data }: { data: string }): Promise<void> {
+  await vi.waitFor(() => statSync(join(data, "slot")), { timeout: 30_000, interval: 2 });
+  await mendText(join(data, "slot"));
+}
+
 test("nodes that claim at the same time get different slots, and keep them without a majority", async () => {
   const { clock, state, claim } = site();
   const nodes = Array.from({ length: 40 }, (_, at) => claim(`node-${at}`));
   await clock.advance(60_000);
   expect(new Set(nodes.map(({ get }) => get())).size).toBe(40);
+  for (const node of nodes) await untilSaved(node);
   state.isReachable = false;
   expect(nodes.map(({ data }, at) => claim(`node-${at}`, data).get())).toEqual(nodes.map(({ get }) => get()));
 });
@@ -44,6 +52,7 @@ test("a new disk gets a new slot, and old slots are used again only when all are
     const node = claim(disk === 0 ? "attic" : "barn");
     await clock.advance(1);
     slots.push(node.get());
+    await untilSaved(node);
   }
   expect(new Set(slots.slice(0, SLOTS - 1)).size).toBe(SLOTS - 1);
   expect(slots.slice(1)).not.toContain(slots[0]);
