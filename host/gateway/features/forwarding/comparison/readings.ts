@@ -4,7 +4,6 @@
  * that differs. It never deletes, because the server rightly has more after a restore of the site.
  */
 import { lackedOf, withoutCommon } from "../../../../store/history/difference.ts";
-import { RAW_READINGS_PER_MINUTE_MAX } from "../../../../store/history/history.ts";
 import { type RawPoint, SeriesReader } from "../../../../store/history/read.ts";
 import type { Series } from "../../../../store/history/series.ts";
 import { HOUR_MS, type Span, seriesKey } from "../../../../store/history/streams.ts";
@@ -161,9 +160,7 @@ class SeriesComparison {
     // What the raw readings do not explain is left for the report.
     const { count, sum } = this.#hours(spanOf(hourMs)).get(hourMs) ?? NOTHING;
     const unexplained = count - here.length - (count > here.length ? only.theirs.length : 0);
-    // A roll-up from another node can count too much, so complete raw readings take precedence.
-    const isComplete = !mayHaveExpired && here.length < RAW_READINGS_PER_MINUTE_MAX;
-    this.#deficits.set(hourMs, !isComplete && Math.abs(sum) < VALUE_MAX ? unexplained : 0);
+    this.#deficits.set(hourMs, Math.abs(sum) < VALUE_MAX ? unexplained : 0);
   }
 
   async #pointsAtServer(hourMs: number): Promise<RawPoint[] | undefined> {
