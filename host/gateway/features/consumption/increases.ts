@@ -85,8 +85,8 @@ function returnOf(samples: readonly Sample[], from: number, pace: Pace): number 
 }
 
 /**
- * Marks the steps that the meter has never made otherwise, and never taken back. Such a step may be a burst
- * pipe as well as another meter, so it is counted unless it is impossible.
+ * Marks lasting increases that are far larger than the meter's usual ones. The cause may be a burst pipe or a
+ * replaced meter, so such an increase is counted unless it is impossible.
  */
 function markJumps(increases: Increase[], pace: Pace): void {
   const sizes = increases.map(({ amount, fromMs, toMs }) => pace.factorOf(amount, toMs - fromMs));
