@@ -108,12 +108,16 @@ export class Expiry {
 
   /** Visits entries until `visit` says that it is enough. */
   #each(prefix: string, look: Look, visit: (key: string, chunk: Uint8Array) => boolean): number {
-    const from = this.#from === "" ? prefix : this.#from;
     let looked = 0;
-    for (const [key, chunk] of look.transaction.range({ from, to: endOf(prefix), limit: look.keysMax })) {
-      if (!visit(key, chunk)) break;
-      looked += 1;
-      this.#from = `${key}\0`;
+    // The first entry is usually too young, and then the others need not be read.
+    for (const until of new Set([1, look.keysMax])) {
+      const span = { from: this.#from || prefix, to: endOf(prefix), limit: until - looked };
+      for (const [key, chunk] of look.transaction.range(span)) {
+        if (!visit(key, chunk)) return looked;
+        looked += 1;
+        this.#from = `${key}\0`;
+      }
+      if (looked < until) break;
     }
     return looked;
   }
