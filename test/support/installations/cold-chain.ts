@@ -100,17 +100,6 @@ function breakCompressor(freezer: Freezer): Promise<void> {
     life.minutes(70, 150),
     (isSo) => {
       freezer.isBroken = isSo;
-      if (isSo || life.ledger.wasDisturbed(site.name, [id], life.nowMs - 5 * MINUTE)) return;
-      // Whoever comes to repair it reads the alert, which must have the present temperature.
-      for (const { code, endedMs, clearedMs, values = [] } of site.gateway.alerts())
-        for (const { device, value } of code === "THRESHOLD" && !endedMs && !clearedMs ? values : [])
-          if (device === id)
-            life.ledger.expect(
-              `the value in the alert of ${id}`,
-              value,
-              Math.min(...freezer.measured),
-              Math.max(...freezer.measured),
-            );
     },
   );
 }

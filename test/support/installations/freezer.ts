@@ -62,12 +62,28 @@ export class Freezer {
           : 0;
       mayAlert(seemsWarmMinutes >= 19);
       mustAlert(warmMinutes >= 27);
+      if (warmMinutes >= 27 && warmMinutes % 5 === 0) this.#checkAlert(site, id);
     });
   }
 
   /** A restart of the board ends a defrost. */
   restarted(): void {
     this.#defrostEndsMs = 0;
+  }
+
+  /** Whoever reads the alert must see the present temperature. */
+  #checkAlert(site: Site, id: string): void {
+    const { ledger, nowMs } = site.life;
+    if (ledger.wasDisturbed(site.name, [id], nowMs)) return;
+    for (const { code, endedMs, clearedMs, values = [] } of site.gateway.alerts())
+      for (const { device, value } of code === "THRESHOLD" && !endedMs && !clearedMs ? values : [])
+        if (device === id)
+          ledger.expect(
+            `the value in the alert of ${id}`,
+            value,
+            Math.min(...this.measured),
+            Math.max(...this.measured),
+          );
   }
 
   #measure(nowMs: number): number {
