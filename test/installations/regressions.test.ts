@@ -160,6 +160,15 @@ test.each([
   expect(increases.reduce((sum, { amount }) => sum + amount, 0)).toBe(total);
 });
 
+test("a second new meter that overtakes the first within an hour loses nothing, and is marked", () => {
+  const valueAt = (hour: number) => (hour < 18 ? hour : hour < 20 ? hour - 18 : hour + 5);
+  const samples = Array.from({ length: 40 }, (_, hour) => ({ timeMs: hour * HOUR, value: valueAt(hour) }));
+  const facts = { pace: new Pace(samples, false), wrapsAt: undefined, dayStartOf: () => 0 };
+  const increases = counterIncreases(samples, facts);
+  expect(increases.reduce((sum, { amount }) => sum + amount, 0)).toBe(17 + 44);
+  expect(increases.find(({ amount }) => amount === 24)?.isUncertain).toBe(true);
+});
+
 test("the doctor warns of a step that switches off without always", () => {
   const warnings = (last: object) =>
     findUnsafeSteps({

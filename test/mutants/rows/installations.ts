@@ -132,6 +132,13 @@ export const ROWS: readonly Mutant[] = [
     test: REGRESSIONS,
   },
   {
+    name: "installations: a second new meter is taken for a glitch of the first",
+    file: "host/gateway/features/consumption/counter.ts",
+    find: "(factor >= UNLIKELY && !mayBeNew)",
+    replace: "factor >= UNLIKELY",
+    test: REGRESSIONS,
+  },
+  {
     name: "installations: the doctor overlooks a step without always",
     file: "host/server/unsafe-steps.ts",
     find: "last.always !== undefined",

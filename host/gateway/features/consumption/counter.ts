@@ -171,13 +171,14 @@ class Counter {
     // A new meter may pass the old value in a busy hour. One that returns is ahead by what it has counted.
     const hasCaughtUp =
       rises >= 3 && step < JUMP_SHARE * depth && back.value - mark.value < (highest - low.value) * JUMP_SHARE;
-    if (hasCaughtUp && pace.factorOf(low.value, 0) < UNLIKELY && factor < FAR_OFF) return undefined;
+    const mayBeNew = rises > 0 && pace.factorOf(low.value, 0) < UNLIKELY && factor < FAR_OFF;
+    if (hasCaughtUp && mayBeNew) return undefined;
     // A counter that is often reset can reach its old value in one step, such as that of a rain gauge.
     const mayBeReset =
       factor < FAR_OFF && (lengthMs > HOUR_MS || this.#isAtMidnight(low)) && this.#beganAtZero();
-    if (!mayBeReset || factor >= UNLIKELY)
+    if (!mayBeReset || (factor >= UNLIKELY && !mayBeNew))
       return { index, lengthMs, isJump: true, isUncertain: mayBeReset || (rises > 0 && lengthMs > DAY_MS) };
-    if (!this.#isAtMidnight(low)) this.#uncertainUntilMs = back.timeMs;
+    if (factor >= UNLIKELY || !this.#isAtMidnight(low)) this.#uncertainUntilMs = back.timeMs;
     return undefined;
   }
 
