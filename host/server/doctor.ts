@@ -1,13 +1,16 @@
 /**
  * `tardi doctor`: what on this machine could keep a gateway or a build from working, and what to do about it.
  */
+
 import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { hasCompiler } from "../../boards/toolchain/compile.ts";
 import { tryBroker } from "../client/broker-login.ts";
+import { FEATURE_SECTIONS } from "../config/feature-sections.ts";
 import type { Config } from "../config/load.ts";
+import { valueAt } from "../config/overrides.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeProblem } from "../io/machine/node-version.ts";
@@ -52,13 +55,7 @@ export async function examine(config: Config, source: string, warning?: string):
       "warning",
       "Run `npm install lmdb`, or set `store.state: memory` (the state is then rebuilt from the log at each start).",
     ),
-    ...(await checkSerial([
-      ...config.serial,
-      ...(config.modbus?.serial ?? []).map(({ port, devices }) => ({
-        port,
-        device: devices.map(({ device }) => device).join(", "),
-      })),
-    ])),
+    ...(await checkSerial(portsOf(config))),
     ...(await checkModbusMaps(config.modbus)),
     ...(hasCompiler()
       ? [await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript")]
@@ -183,6 +180,17 @@ async function checkData(data: string): Promise<readonly Finding[]> {
 }
 
 /** A port that is absent may be plugged in later; one without rights stays useless. */
+/** Returns the ports of all sources of devices, each with the devices on it. */
+function portsOf(config: Config): readonly { readonly port: string; readonly device: string }[] {
+  const claims = Object.entries(FEATURE_SECTIONS).flatMap(([key, section]) => {
+    const value = valueAt(config, [key]);
+    return value === undefined ? [] : (section.claims?.(value) ?? []);
+  });
+  return [...Map.groupBy([...config.serial, ...claims], ({ port }) => port)].flatMap(([port, users]) =>
+    port === undefined ? [] : { port, device: users.map(({ device }) => device).join(", ") },
+  );
+}
+
 async function checkSerial(
   links: readonly { readonly port: string; readonly device: string }[],
 ): Promise<readonly Finding[]> {

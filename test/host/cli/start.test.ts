@@ -255,12 +255,14 @@ describe("says what to do", () => {
       `mqtt: { port: ${await freePort()} }`,
       `http: { port: ${await freePort()} }`,
       "serial: [{ port: /dev/absent, device: pot }]",
+      "firmata: [{ port: /dev/unplugged, device: uno, components: [{ name: lamp, kind: led, pin: 13 }] }]",
     ];
     writeFileSync(join(folder, "serial.yaml"), config.join("\n"));
     const { code, stdout } = await tardi(["doctor", "--config", "serial.yaml"]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/serialport +ok/);
     expect(stdout).toMatch(/port of pot +warning +\/dev\/absent does not exist/);
+    expect(stdout).toMatch(/port of uno +warning +\/dev\/unplugged does not exist/);
   });
   test("doctor finds a taken port", async () => {
     const port = await freePort();
