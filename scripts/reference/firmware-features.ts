@@ -1,0 +1,157 @@
+/** The rows of docs/status.md about firmware and boards. */
+import type { Feature } from "./feature.ts";
+
+export const FIRMWARE_FEATURES: readonly Feature[] = [
+  {
+    name: "One app runs on a virtual board and, compiled to machine code, on a Pico",
+    limits: "Apps get [up to](guides/pico.md#layouts) 192 KB of memory, 256 KB of flash, 8 KB of stack.",
+    ran: "emulated",
+    tests: ["boards/compiler/thumb.test.ts", "boards/native/oracle.test.ts", "conform/board-suite.ts"],
+  },
+  {
+    name: "The Pico 2 runs the same apps, and both Picos boot through their real ROMs",
+    limits:
+      "Apps use neither the FPU nor the RISC-V cores. [Early chips have weak pull-downs](guides/pico.md#the-pico-2).",
+    ran: "emulated",
+    tests: ["conform/real-rom.test.ts", "boards/native/pico2.test.ts", "firmware/rp2-registers.test.ts"],
+  },
+  {
+    name: "Apps in TypeScript compute what Node.js computes",
+    limits:
+      "[Some parts of JavaScript](guides/firmware-language.md) are not supported. The debugger shows strings and objects as addresses.",
+    ran: "emulated",
+    tests: [
+      "boards/typescript/language.test.ts",
+      "boards/typescript/random.test.ts",
+      "boards/typescript/runtime.test.ts",
+    ],
+  },
+  {
+    name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
+    limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
+    ran: "emulated",
+    tests: ["boards/typescript/long-running.test.ts", "host/testing/soak.test.ts"],
+  },
+  {
+    name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
+    limits:
+      "The tests use a small scheduler of our own on QEMU's Cortex-M3. [What was tested](tested.md) says how far FreeRTOS and the vendors' SDKs were tried. The gateway [has run](tested.md#deployment-files) under Kubernetes, Docker and systemd in a QEMU guest, on an emulated SD card, and in AWS's and Google's function runtimes with variables that the test set. It has not run in a cloud or on a physical card. It recognises Azure Functions and a WebAssembly host from their documentation.",
+    ran: "emulated",
+    tests: [
+      "conform/board.test.ts",
+      "conform/mps2.test.ts",
+      "host/io/platform.test.ts",
+      "environments/linux.test.ts",
+      "environments/functions.test.ts",
+    ],
+  },
+  {
+    name: "An app can be exported as C sources for another program's firmware",
+    limits:
+      "The backlog and the storage need NOR flash without ECC. The tests do not build the ports for ESP-IDF and Zephyr.",
+    ran: "emulated",
+    tests: [
+      "conform/component.test.ts",
+      "boards/component/calls.test.ts",
+      "boards/component/pico-sdk.test.ts",
+      "boards/component/freertos.test.ts",
+    ],
+  },
+  {
+    name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",
+    limits: "The tests use models of the vendors' SDKs. A Pico W has never run, and takes no updates.",
+    ran: "emulated",
+    tests: ["boards/component/projects.test.ts", "boards/component/firmware.test.ts"],
+  },
+  {
+    name: "Signed app updates inside another program's firmware, on RISC-V and on Cortex-M3 and later",
+    limits: "Xtensa chips and the Cortex-M0+ have no app slots. Flash sectors have at most 4 KB.",
+    ran: "emulated",
+    tests: [
+      "boards/compiler/relocatable.test.ts",
+      "boards/component/updates.test.ts",
+      "boards/component/mixed-fleet.test.ts",
+    ],
+  },
+  {
+    name: "Boards connect by MQTT over TLS, with failover between a site's brokers",
+    limits: "The client speaks MQTT 3.1.1. Only exported components and virtual boards contain it.",
+    ran: "emulated",
+    tests: ["boards/mqtt-client.test.ts", "peers/board-mqtt.test.ts", "boards/component/mqtt.test.ts"],
+  },
+  {
+    name: "Apps publish and subscribe to their own MQTT topics, directly or through the gateway",
+    limits: "A message is delivered at most once. An app cannot ask for its device id.",
+    ran: "emulated",
+    tests: ["peers/app-topics.test.ts", "boards/native/topics.test.ts", "host/gateway/app-topics.test.ts"],
+  },
+  {
+    name: "Breaker, retry, limiters, clocks, lock-free structures and Raft are available as a library for C",
+    limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
+    ran: "emulated",
+    tests: ["boards/component/core.test.ts"],
+  },
+  {
+    name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
+    limits:
+      "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app for it.",
+    ran: "emulated",
+    tests: [
+      "boards/flashers/uf2-drive.test.ts",
+      "boards/flashers/stk500.test.ts",
+      "boards/flashers/images.test.ts",
+    ],
+  },
+  {
+    name: "Links over USB serial, and over Wi-Fi through an ESP-AT module",
+    limits: "The module was tested as a model.",
+    ran: "emulated",
+    tests: [
+      "boards/native/usb.test.ts",
+      "boards/native/wifi.test.ts",
+      "host/cli/one-cable.test.ts",
+      "peers/serial-pty.test.ts",
+    ],
+  },
+  {
+    name: "Boards keep days of readings, and values by key, in flash",
+    limits:
+      "The [table of targets](reference/targets.md) says which boards do. Without a clock chip, the times of readings between two power cuts are estimates.",
+    ran: "emulated",
+    tests: ["boards/flash/backlog.test.ts", "boards/flash/values.test.ts", "boards/flash/pico.test.ts"],
+  },
+  {
+    name: "Signed updates with two slots and automatic rollback",
+    limits: "The boards' cryptography has not been audited.",
+    ran: "emulated",
+    tests: ["boards/updates/update.test.ts", "boards/updates/pico.test.ts", "boards/updates/crypto.test.ts"],
+  },
+  {
+    name: "Automatic recovery: watchdog, app restart, rollback, isolation, re-flashing and failover",
+    limits: "The loader of a board that was flashed with 0.2.0 does not report its repairs.",
+    ran: "emulated",
+    tests: [
+      "boards/crash-loop.test.ts",
+      "boards/outputs.test.ts",
+      "boards/native/restart.test.ts",
+      "host/gateway/recovery.test.ts",
+      "boards/updates/update.test.ts",
+      "boards/updates/pico.test.ts",
+    ],
+  },
+  {
+    name: "A new project with tests and CI from one command",
+    tests: ["host/cli/develop.test.ts", "peers/pack.test.ts"],
+  },
+  {
+    name: "Static analysis of what a firmware image can access, and of its stack and cycles",
+    limits: "In larger apps it often cannot tell which pin or metric a callback uses, and then says so.",
+    ran: "emulated",
+    tests: ["boards/inspect/inspect.test.ts", "boards/inspect/against-runs.test.ts"],
+  },
+  {
+    name: "A self-test for a real Pico",
+    limits: "Nobody has run it on a real board.",
+    tests: ["boards/native/board-check.test.ts"],
+  },
+];
