@@ -108,7 +108,7 @@ export function comparisons(): readonly Comparison[] {
   return [...clocks(), ...breakers(), ...retries(), ...limits(), ...timeouts(), ...others()];
 }
 
-/** A synchronous decision, and how many a second the specification wants at least. */
+/** A synchronous decision, and how many a second it should at least make. */
 export function decisions(): readonly {
   readonly claim: string;
   readonly decide: (index: number) => number;

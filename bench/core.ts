@@ -48,7 +48,7 @@ export async function coreSuite(options: SuiteOptions): Promise<BenchRow[]> {
         unit: "1/s",
         better: "more",
         ours: median(rates),
-        peer: { name: "floor of the specification", version: "", value: floorPerSecond },
+        peer: { name: "goal", version: "", value: floorPerSecond },
         goal: 1,
         checksum,
         note: `rounds ${spread(rates)}`,

@@ -18,7 +18,7 @@ const MANY = 1000;
 const SCRAPES = 4;
 const SCRAPE_MS = 15_000;
 
-/** The specification's bounds for ten boards. */
+/** The goals for ten boards. */
 const LEVELS = [
   { name: "base", signals: [], mb: 110, percent: 5, kb: 1 },
   { name: "full monitoring", signals: ["logs", "metrics"], mb: 500, percent: 10, kb: 5 },

@@ -160,7 +160,7 @@ export const CATEGORIES = [
 ] as const;
 export type Category = (typeof CATEGORIES)[number];
 
-/** What to do by default; the names are those of row 1.2 of the specification. */
+/** What is done about an error by default. */
 export const RECOVERIES = [
   "retry",
   "fallback",
