@@ -16,7 +16,8 @@ import { byTier } from "../../support/tier.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
-const SEEDS = byTier({ short: 24, deep: 1200 });
+/** With seed 109, a counter wraps in the first hour of a day. */
+const SEEDS = new Set([...Array(byTier({ short: 24, deep: 1200 })).keys(), 109]);
 
 type Readings = readonly (readonly [timeMs: number, value: number])[];
 
@@ -163,7 +164,7 @@ const CHANGES = [
 ] as const;
 
 /** The expected amounts are sums of what was used, by the date that Intl prints, and not differences. */
-test.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
+test.each([...SEEDS])(
   "a faulty meter gives what was used on each local day, from readings or roll-ups, seed %i",
   async (seed) => {
     const random = seededRandom(seed + 1);

@@ -72,4 +72,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/host/gateway/consumption-truth.test.ts",
   },
+  {
+    name: "a wrap soon after midnight is moved to the day before",
+    file: "host/gateway/features/consumption/samples.ts",
+    find: "!hasWrapped &&",
+    replace: "",
+    test: "test/host/gateway/consumption.test.ts",
+  },
+  {
+    name: "a total that returns to a slightly wrong value is not marked",
+    file: "host/gateway/features/consumption/increases.ts",
+    find: "(hasCounted &&",
+    replace: "(false &&",
+    test: "test/host/gateway/consumption-truth.test.ts",
+  },
 ];

@@ -60,7 +60,8 @@ export function consumptionIn(
   const { device, metric, by = "day" } = query;
   const spans = periodsOf(timeZone, query, nowMs);
   const dayStartOf = (timeMs: number): number => startOf(timeZone, "day", timeMs);
-  const facts = { isCounter: described.kind === "counter", resetsMs, corrections, dayStartOf };
+  const { kind, wrapsAt } = described;
+  const facts = { isCounter: kind === "counter", wrapsAt, resetsMs, corrections, dayStartOf };
   const meter = new MeterHistory(reader, facts);
   const increases = increasesOf(samplesOf(meter.parts, facts), described, dayStartOf);
   const [fromMs, toMs] = [spans[0]?.fromMs ?? 0, spans.at(-1)?.toMs ?? 0];

@@ -58,7 +58,11 @@ function totalIncreases(samples: readonly Sample[], pace: Pace): readonly Increa
     const back = returnOf(samples, at, pace);
     at = back ?? at;
     const increase = increaseBetween(last, samples[at] as Sample);
+    // If it counted on while it was off its course, the return must agree with that count.
+    const before = samples[at - 1] as Sample;
+    const hasCounted = before.value !== sample.value && pace.factorBetween(sample, before) < UNLIKELY;
     const isUncertain =
+      (hasCounted && pace.factorOf(increase.amount - (before.value - sample.value), 0) >= UNLIKELY) ||
       (sample.value !== 0 && increase.toMs - sample.timeMs > DAY_MS) ||
       pace.factorBetween(last, increase.end) >= UNLIKELY;
     all.push(back === undefined ? increase : { ...increase, glitch: sample, isUncertain });

@@ -10,6 +10,7 @@ import { firstIndex, HOUR_MS, type Sample } from "./pace.ts";
 const SPARSE_SHARE = 0.8;
 
 interface Facts extends MeterFacts {
+  readonly wrapsAt: number | undefined;
   readonly dayStartOf: (timeMs: number) => number;
 }
 
@@ -61,7 +62,7 @@ export function samplesOf(parts: readonly Summary[], facts: Facts): readonly Sam
 function standInsFor(
   summary: Summary,
   previous: Sample | undefined,
-  { isCounter, dayStartOf }: Facts,
+  { isCounter, wrapsAt, dayStartOf }: Facts,
 ): readonly Sample[] {
   const { fromMs, lastMs, count, min, max, last } = summary;
   const [newest, before, firstMs] = [lastOf(summary), previous?.value, firstMsOf(summary)];
@@ -74,7 +75,9 @@ function standInsFor(
   const lowestMs = max - last > last - min ? middleMs : firstMs;
   if (last >= (before ?? max)) return [at(lowestMs, min), at(middleMs, max), newest];
   const midnightMs = dayStartOf(lastMs);
+  const hasWrapped = wrapsAt !== undefined && Math.abs(wrapsAt - max) <= last - min;
   const mayBeDaily =
+    !hasWrapped &&
     midnightMs >= fromMs &&
     min <= last - min &&
     (midnightMs > fromMs || max - (before ?? max) <= (last - min) / 2);
