@@ -1,5 +1,7 @@
-// A shop's devices for run.mjs: virtual boards with the real firmware, two Zigbee sensors and a Tasmota plug.
+// A shop's devices for run.mjs: virtual boards with the real firmware, two Zigbee sensors, a Tasmota plug
+// and a Modbus meter.
 import { randomInt } from "node:crypto";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import mqtt from "mqtt";
 import { Button, Ds18b20, Relay } from "tardigrade/testing";
@@ -51,6 +53,23 @@ function imitateFreezer(site, url, id) {
   };
 }
 
+/** Answers each read over Modbus TCP from four registers: a steady power, and the watt-hours since 2026. */
+export function imitateMeter(port) {
+  const watts = 1500;
+  const answer = (request) => {
+    const registers = Buffer.alloc(8);
+    registers.writeInt32BE(watts);
+    registers.writeUInt32BE(Math.round((watts * (Date.now() - Date.UTC(2026, 0))) / 3_600_000), 4);
+    const data = registers.subarray(2 * request.readUInt16BE(8)).subarray(0, 2 * request.readUInt16BE(10));
+    const response = Buffer.concat([request.subarray(0, 8), Buffer.of(data.length), data]);
+    response.writeUInt16BE(response.length - 6, 4);
+    return response;
+  };
+  createServer((socket) =>
+    socket.on("data", (request) => socket.write(answer(request))).on("error", () => {}),
+  ).listen(port, "127.0.0.1");
+}
+
 /** Returns the shop's troubles, each as a function that turns it on or off. */
 export function imitateShop(site, url) {
   const client = mqtt.connect(url, { queueQoSZero: false });
@@ -79,7 +98,7 @@ export function imitateShop(site, url) {
     if (power === "ON") kwh += 0.005;
     report();
   }, 60_000);
-  imitateFreezer(site, url, "freezer-2");
+  for (const id of ["freezer-2", "freezer-3"]) imitateFreezer(site, url, id);
   return {
     ...imitateFreezer(site, url, "freezer-1"),
     leak: (isOn) => {

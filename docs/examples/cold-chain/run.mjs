@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { delimiter, resolve } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { imitateShop } from "./imitations.mjs";
+import { imitateMeter, imitateShop } from "./imitations.mjs";
 
 const [OFFICE, PAGER] = ["http://127.0.0.1:8090", "http://127.0.0.1:8099"];
 
@@ -65,9 +65,12 @@ function setUp(url, file) {
 }
 
 async function openShop(site, at) {
-  const [mqttPort, httpPort] = [1891 + at, 8081 + at];
+  const [mqttPort, httpPort, meterPort] = [1891 + at, 8081 + at, 5021 + at];
   const url = `http://127.0.0.1:${httpPort}`;
-  const common = readFileSync("tardigrade.yaml", "utf8").replace(/^site: .*/m, `site: ${site}`);
+  const common = readFileSync("tardigrade.yaml", "utf8")
+    .replace(/^site: .*/m, `site: ${site}`)
+    .replace("port: 5021", `port: ${meterPort}`);
+  imitateMeter(meterPort);
   const open = () =>
     serve("gateway", site, `${common}\nmqtt: { port: ${mqttPort} }\nhttp: { port: ${httpPort} }\n`, url);
   let gateway = await open();

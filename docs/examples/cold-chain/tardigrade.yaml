@@ -10,6 +10,21 @@ store:
 plain:
   families: [tasmota, zigbee2mqtt]
 
+modbus:
+  tcp:
+    - host: 127.0.0.1
+      port: 5021
+      devices:
+        - { device: mains, unitId: 1, map: meter, everyMs: 900000 }
+  maps:
+    - name: meter
+      numbering: from-0
+      table: input
+      wordOrder: high-first
+      registers:
+        - { name: power, address: 0, type: int32, unit: W, class: power }
+        - { name: energy, address: 2, type: uint32, scale: 0.001, unit: kWh, kind: counter, class: energy }
+
 forward:
   preset: fleet
   url: mqtt://127.0.0.1:1884

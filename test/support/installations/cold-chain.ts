@@ -1,10 +1,12 @@
 /** The world of docs/examples/cold-chain: three shops and their head office. */
+
 import { every } from "../../../host/gateway/every.ts";
 import { type App, buildExampleApp } from "./board.ts";
 import { cutUplink, DISTURBANCES, type Events, loseDevice, replaceBoard, updateFirmware } from "./events.ts";
 import { Freezer } from "./freezer.ts";
 import { openHeadOffice } from "./head-office.ts";
 import type { Life } from "./life.ts";
+import { connectMeters, Meter } from "./meter.ts";
 import type { Installation } from "./run.ts";
 import { Site } from "./site.ts";
 import { Plug, ZigbeeSensor } from "./third-party.ts";
@@ -14,6 +16,7 @@ class Shop {
   readonly site: Site;
   readonly freezers: readonly Freezer[];
   readonly plug: Plug;
+  readonly meter: Meter;
   readonly floor: ZigbeeSensor;
   readonly room: ZigbeeSensor;
   isWet = false;
@@ -21,8 +24,10 @@ class Shop {
   constructor(site: Site, app: App) {
     const [{ life }, random] = [site, site.life.random.fork(`room of ${site.name}`)];
     this.site = site;
-    this.freezers = ["freezer-1", "freezer-2"].map((id) => new Freezer(site, id, app));
+    this.freezers = ["freezer-1", "freezer-2", "freezer-3"].map((id) => new Freezer(site, id, app));
     this.plug = new Plug(site, "ice-maker", 300);
+    this.meter = new Meter(site, "mains", () => 1200 + random.below(600));
+    connectMeters(site, [this.meter]);
     this.floor = new ZigbeeSensor(site, "floor", () => ({ water_leak: this.isWet }));
     this.room = new ZigbeeSensor(site, "store-room", () => ({
       temperature: 18 + random.below(30) / 10,
@@ -67,6 +72,7 @@ export async function coldChain(life: Life, closers: AsyncDisposableStack): Prom
     },
     "dead probe": (site) => unplugProbe(freezerAt(site)),
     "replaced board": (site) => replaceBoard(freezerAt(site).board),
+    "replaced meter": (site) => shopAt(site).meter.replace(),
     leak: (site) => leak(shopAt(site)),
     "flat battery": (site) => drainBattery(life.pick([shopAt(site).floor, shopAt(site).room])),
   };
@@ -85,9 +91,10 @@ export async function coldChain(life: Life, closers: AsyncDisposableStack): Prom
       }),
     "fleet server restart": () => office.restart(),
   };
-  const truths = shops.flatMap(({ freezers, plug }) => [
+  const truths = shops.flatMap(({ freezers, plug, meter }) => [
     ...freezers.map(({ samples }) => samples),
     plug.amounts,
+    meter.amounts,
   ]);
   return { sites, office, incidents, disturbances, truths, busyHours: [3, 0] };
 }

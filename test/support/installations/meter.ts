@@ -1,0 +1,100 @@
+/** An electricity meter or an inverter that a site polls over Modbus. */
+import assert from "node:assert/strict";
+import { every } from "../../../host/gateway/every.ts";
+import { Amounts } from "./amounts.ts";
+import { CONSEQUENCES } from "./events.ts";
+import { Samples } from "./samples.ts";
+import type { Site } from "./site.ts";
+import { hourOf, MINUTE } from "./time.ts";
+
+export class Meter {
+  readonly site: Site;
+  readonly id: string;
+  readonly amounts: Amounts;
+  readonly samples: Samples;
+  readonly unitId: number;
+  readonly #pollMs: number;
+  watts = 0;
+  totalWh = 9_000_000;
+  isSilent = false;
+  /** A tenant overloads the line, or the inverter has a fault. */
+  hasTrouble = false;
+  /** So many of the next readings have a wrong digit. */
+  misreadings = 0;
+
+  constructor(site: Site, id: string, wattsAt: (hour: number, hasTrouble: boolean) => number) {
+    const { serial = [], tcp = [] } = site.config.modbus ?? {};
+    const entry = [...serial, ...tcp].flatMap(({ devices }) => devices).find(({ device }) => device === id);
+    assert(entry?.everyMs, `The example does not poll ${id}.`);
+    this.unitId = entry.unitId;
+    this.#pollMs = entry.everyMs;
+    this.site = site;
+    this.id = id;
+    this.amounts = new Amounts(site, id, "energy");
+    this.samples = new Samples(site, id, "power");
+    every(MINUTE, site.life.clock, () => {
+      this.watts = Math.round(wattsAt(hourOf(site.life.nowMs), this.hasTrouble));
+      if (!site.hasPower) return;
+      this.totalWh += this.watts / 60;
+      this.amounts.add(this.watts / 60_000);
+    });
+  }
+
+  /** Returns its registers. Like some real ones, the inverter gives 0 for its counter all night. */
+  poll(): readonly number[] {
+    const { life } = this.site;
+    const isAsleep = this.id === "inverter" && Math.abs(hourOf(life.nowMs) - 13) > 7;
+    const wh = isAsleep ? 0 : Math.round(this.totalWh) + (this.misreadings > 0 ? 1_000_000 : 0);
+    if (!isAsleep && this.misreadings === 0) this.amounts.read();
+    this.misreadings = Math.max(this.misreadings - 1, 0);
+    this.samples.add(this.watts);
+    // A reading is on disk within a second.
+    life.clock.alarm(1000, () => this.site.isUp || this.samples.mayLose(life.nowMs - 1000));
+    return [0, this.watts, wh >>> 16, wh & 0xffff, this.hasTrouble ? 2 : Number(!isAsleep)];
+  }
+
+  trouble(what: string, code: string, ruleMs: number): Promise<void> {
+    const { life, name } = this.site;
+    const duty = { codes: [code], withinMs: ruleMs + this.#pollMs + 2 * MINUTE, to: ["site"] } as const;
+    return life.during(
+      { site: name, device: this.id, what, duty, lagMs: this.#pollMs + MINUTE },
+      life.minutes(35, 120),
+      (isSo) => {
+        this.hasTrouble = isSo;
+      },
+    );
+  }
+
+  silence(what: string): Promise<void> {
+    const { life, name } = this.site;
+    const duty = {
+      codes: ["MODBUS_SILENT", "DEVICE_SILENT"],
+      withinMs: 3 * this.#pollMs + 3 * MINUTE,
+      to: ["site"],
+    } as const;
+    return life.during(
+      { site: name, device: this.id, what, duty, allows: CONSEQUENCES, lagMs: this.#pollMs },
+      life.minutes(25, 150),
+      (isSo) => {
+        this.isSilent = isSo;
+      },
+    );
+  }
+
+  async replace(): Promise<void> {
+    await this.silence("is being replaced");
+    this.totalWh = 0;
+    this.amounts.lose();
+  }
+}
+
+export function connectMeters(site: Site, meters: readonly Meter[]): void {
+  const meterAt = (unit: number): Meter => meters.find(({ unitId }) => unitId === unit) as Meter;
+  site.bus.delayMs = ({ unit }) => (meterAt(unit).isSilent ? undefined : 20);
+  site.bus.read = ({ unit, count }) => {
+    site.bus.requests.length = 0;
+    // After a timeout, the gateway first makes a shorter request, whose values it does not use.
+    const isPoll = count === (meterAt(unit).id === "inverter" ? 5 : 4) && !meterAt(unit).isSilent;
+    return isPoll ? meterAt(unit).poll().slice(0, count) : Array(count).fill(0);
+  };
+}
