@@ -88,9 +88,13 @@ function floatBits(number: number): number {
 function formOf(numbers: readonly number[]): number {
   const isFloat = numbers.every((number) => Math.fround(number) === number || Number.isNaN(number));
   placeCounts.fill(0);
-  for (const number of numbers) (placeCounts[placesOf(number, isFloat)] as number) += 1;
   let best = NO_DECIMALS;
   let leastBits = numbers.length * (isFloat ? BITS.float : BITS.double);
+  for (const number of numbers) {
+    (placeCounts[placesOf(number, isFloat)] as number) += 1;
+    // So many numbers are no decimals that the others cannot change the choice.
+    if ((placeCounts[POWERS.length] as number) * BITS.misfit >= leastBits) break;
+  }
   for (let places = 0, misfits = numbers.length; misfits > 0 && places < POWERS.length; places += 1) {
     misfits -= placeCounts[places] as number;
     const bits = numbers.length * places * BITS.place + misfits * BITS.misfit;
