@@ -25,7 +25,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   steady: {
     about:
-      "CPU, memory and disk writes at the rates of real sites, beside mosquitto and InfluxDB (50 minutes, as root; npm run build first)",
+      "CPU, memory and disk writes at the rates of real sites, beside mosquitto and InfluxDB (an hour, as root; npm run build first)",
     rounds: 1,
     load: async () => (await import("./steady/steady.ts")).steadySuite,
   },

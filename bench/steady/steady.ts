@@ -98,7 +98,7 @@ const GROUPS: readonly (readonly Case[])[] = [
     { devices: 20_000, kind: "Zigbee devices", side: "one gateway", goals: { cpuUs: 500, memoryMb: 600 } },
   ],
   comparison(4900, 8),
-  [{ devices: 4900, kind: "Zigbee devices", side: "one gateway" }, ...sites(4900)],
+  ...sites(4900).map((site): Case[] => [{ devices: 4900, kind: site.kind, side: "one gateway" }, site]),
 ];
 
 export async function steadySuite(options: SuiteOptions): Promise<BenchRow[]> {
