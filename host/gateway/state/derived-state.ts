@@ -37,8 +37,6 @@ import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
 import { recordStates } from "./state-recording.ts";
 
 const ALERTS_KEPT = 100;
-/** A hello counts for this many unsaved records, because its device's row must then be saved in full. */
-const HELLO_RECORDS = 150;
 
 export interface DerivedStateOptions {
   readonly store: StateStore;
@@ -84,6 +82,7 @@ export class DerivedState {
   /** Counts the records that have moved stored readings in time. */
   clockSteps = 0;
   unsavedRecords = 0;
+  unsavedHellos = 0;
   /** From now on, checkpoints save rows in the form that version 0.2.0 reads. */
   savesInFull = false;
   readonly #options: DerivedStateOptions;
@@ -213,7 +212,8 @@ export class DerivedState {
       row.counts.duplicates = this.duplicates(row);
       this.#unsavedRows.add(row);
     }
-    for (const { body } of batch) this.unsavedRecords += body.type === "hello" ? HELLO_RECORDS : 1;
+    this.unsavedRecords += batch.length;
+    for (const { body } of batch) if (body.type === "hello") this.unsavedHellos += 1;
     return { applied, copied };
   }
 
@@ -227,6 +227,7 @@ export class DerivedState {
     else this.#savedRows.save(transaction, this.#unsavedRows);
     this.#unsavedRows.clear();
     this.unsavedRecords = 0;
+    this.unsavedHellos = 0;
   }
 
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {

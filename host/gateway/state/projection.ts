@@ -26,6 +26,11 @@ export const FULL_RETRY_MS = 1000;
 /** A checkpoint is made early when this many records or bytes are unsaved. */
 const UNSAVED_RECORDS_MAX = 150_000;
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
+/**
+ * Hellos take long to apply again after a crash, so many of them also bring the checkpoint forward. It waits
+ * for the rest of their wave, because each checkpoint in between would save all devices so far once more.
+ */
+const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
 /** A checkpoint that is due waits this long for the next sync. */
 const NEXT_SYNC_MS = 1000;
 /** A shutdown merges the recent readings if that takes no more than a second or two. */
@@ -60,6 +65,7 @@ export class Projection {
   /** The store has the records up to this offset at least. */
   #saved = -1;
   #isCheckpointDue = false;
+  #waveEndsMs = Number.POSITIVE_INFINITY;
   #stopCheckpoint: Dispose | undefined;
   #isClosing = false;
   #backlog: Entry[] = [];
@@ -242,6 +248,10 @@ export class Projection {
     this.#gathering.done(batch);
     const outcome = this.#derived.apply(batch);
     this.#count(outcome);
+    if (this.#derived.unsavedHellos >= HELLO_WAVE.hellos) {
+      this.#waveEndsMs = Math.min(this.#waveEndsMs, clock.monotonicMs() + HELLO_WAVE.waitMs);
+      this.#isCheckpointDue ||= clock.monotonicMs() >= this.#waveEndsMs;
+    }
     this.#stopCheckpoint ??= clock.alarm(checkpointMs, () => this.#checkpointSoon(), { background: true });
     if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
       this.#behind = false;
@@ -287,6 +297,7 @@ export class Projection {
     this.#stopCheckpoint?.();
     this.#stopCheckpoint = undefined;
     this.#isCheckpointDue = false;
+    this.#waveEndsMs = Number.POSITIVE_INFINITY;
     await this.#derived.state.checkpoint();
     this.#saved = applied;
   }

@@ -69,6 +69,20 @@ test("a start from any state that a crash can leave has each reading once", asyn
   }
 });
 
+test("a wave of hellos causes one checkpoint, when it is over", async () => {
+  const world = new GatewayWorld();
+  const gateway = await world.open();
+  const saved = () => new SavedRows().load(world.state).size;
+  const [device] = await fleet(world, 1100);
+  await world.clock.advance(10_000);
+  expect([gateway.devices().length, saved()]).toEqual([1100, 0]);
+  await world.clock.advance(25_000);
+  device?.telemetry([1]);
+  await world.clock.advance(2000);
+  expect(saved()).toBe(1100);
+  await world.settle(gateway.close());
+});
+
 test("a shutdown leaves what version 0.2.0 reads, and updates from before a downgrade are ignored", async () => {
   const world = new GatewayWorld();
   const copies: StateStore[] = [];

@@ -65,4 +65,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "true",
     test: "test/host/broker/carried-journal.test.ts",
   },
+  {
+    name: "a wave of hellos saves all devices again and again",
+    file: "host/gateway/state/projection.ts",
+    find: "waitMs: 30_000",
+    replace: "waitMs: 0",
+    test: "test/host/gateway/checkpoints.test.ts",
+  },
 ];
