@@ -36,6 +36,7 @@ export class Assignment {
   readonly #pending: Placement[] = [];
   /** What #isMine() said since the placements changed. */
   readonly #known = new Map<string, boolean>();
+  readonly #owners = new Map<string, string | undefined>();
   /** The last one adopted. */
   #membership: Membership = { members: [], revision: 0 };
 
@@ -71,12 +72,17 @@ export class Assignment {
 
   /** Owner of the device by the last membership adopted, settled or not. */
   owner(device: string): string | undefined {
-    return (this.#pending.at(-1) ?? this.#settled)?.owner(device);
+    if (!this.#owners.has(device)) {
+      if (this.#owners.size >= KNOWN_MAX) this.#owners.clear();
+      this.#owners.set(device, (this.#pending.at(-1) ?? this.#settled)?.owner(device));
+    }
+    return this.#owners.get(device);
   }
 
   /** Serves only what this membership gives, too. It names one member at least. */
   adopt(membership: Membership): void {
     this.#known.clear();
+    this.#owners.clear();
     this.#pending.push(this.#placementOf(membership));
     this.#membership = membership;
     if (this.#pending.length <= PENDING_MAX) return;
@@ -113,6 +119,7 @@ export class Assignment {
     for (const { placement } of this.#laggards) placement[Symbol.dispose]();
     this.#laggards = [];
     this.#known.clear();
+    this.#owners.clear();
     this.#settled?.[Symbol.dispose]();
     this.#settled = undefined;
     for (const placement of this.#pending.splice(0)) placement[Symbol.dispose]();

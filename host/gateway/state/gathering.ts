@@ -1,18 +1,11 @@
 /**
- * Lets records come together before they are applied: under load what comes within GATHER_MS is one
- * transaction, and a device that said ten things is written once. What comes alone waits for nothing; where
- * thousands come a second, all wait longer.
+ * Under load, the records that arrive within GATHER_MS are applied together. A single record does not wait.
+ * A longer wait costs more than it saves, because the garbage collector must then move the waiting records.
  */
 import type { Clock } from "../../io/seams.ts";
 import type { Positioned } from "./apply-message.ts";
 
 const GATHER_MS = 30;
-/** After so many at once. */
-const MANY = 50;
-const GATHER_MANY_MS = 120;
-/** A transaction costs by the devices in it, and each box of a site pays for those of all boxes. */
-const MANY_COPIES = 200;
-const GATHER_COPIES_MS = 400;
 
 export class Gathering {
   readonly #clock: Clock;
@@ -41,12 +34,10 @@ export class Gathering {
     this.#end?.();
   }
 
-  /** To be called when it is over, with what came together. */
-  done(batch: readonly Pick<Positioned, "origin">[]): void {
+  /** Call it when the gathered records are applied. */
+  done(): void {
     this.#end = undefined;
-    const copies = batch.reduce((count, { origin }) => (origin === undefined ? count : count + 1), 0);
-    const usualMs = batch.length < MANY ? GATHER_MS : GATHER_MANY_MS;
-    this.#nextMs = this.#clock.monotonicMs() + (copies < MANY_COPIES ? usualMs : GATHER_COPIES_MS);
+    this.#nextMs = this.#clock.monotonicMs() + GATHER_MS;
   }
 }
 

@@ -245,7 +245,7 @@ export class Projection {
     if (this.#backlog.length === 0) return;
     const { clock, checkpointMs, onBehind, onApplied, onCopied } = this.#options;
     const batch = this.#backlog.splice(0, BATCH_MAX);
-    this.#gathering.done(batch);
+    this.#gathering.done();
     const outcome = this.#derived.apply(batch);
     this.#count(outcome);
     if (this.#derived.unsavedHellos >= HELLO_WAVE.hellos) {
