@@ -1,9 +1,12 @@
 // @module-tag debian
-/** The random programs give what Node gives on RISC-V and Thumb-2 too, in QEMU. */
+/** The random programs give what Node gives on RISC-V, on Thumb-2 and as exported C, in QEMU. */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
+import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
+import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
@@ -62,11 +65,25 @@ async function compareInQemu(comparison: Comparison): Promise<void> {
     using qemu = await qemuProcessor(processor);
     const { call, readArena } = qemu.load(wasm, arenaBytes);
     for (const name of ["start", "setup"]) expect(call(name, []), processor).toBeInstanceOf(Array);
-    const memory = Buffer.from(readArena());
-    const at = memory.indexOf(Buffer.from(Uint16Array.from(MARK).buffer)) + 2 * MARK.length;
-    expect(
-      memory.toString("utf16le", at + 2, at + 2 + 2 * memory.readUInt16LE(at)).toWellFormed(),
-      processor,
-    ).toBe(expected);
+    expect(outputIn(Buffer.from(readArena())), processor).toBe(expected);
   }
+  if (IS_DEEP) expect(await outputOfC(join(comparison.folder, "app.ts")), "exported C").toBe(expected);
+}
+
+/** A board with Wi-Fi runs its first app in this form. */
+async function outputOfC(app: string): Promise<string> {
+  const board = await componentTarget("rv32imc", { app });
+  try {
+    const rig = new StreamRig(board);
+    await board.powerOn();
+    await rig.open();
+    return outputIn(board.readMemory(RAM_AT, FLASH_AT - RAM_AT));
+  } finally {
+    await board.close();
+  }
+}
+
+function outputIn(memory: Buffer): string {
+  const at = memory.indexOf(Buffer.from(Uint16Array.from(MARK).buffer)) + 2 * MARK.length;
+  return memory.toString("utf16le", at + 2, at + 2 + 2 * memory.readUInt16LE(at)).toWellFormed();
 }

@@ -8,7 +8,7 @@ import { type QemuBoard, qemuBoard } from "./qemu-board.ts";
 import type { TargetOptions } from "./target.ts";
 
 /** These follow machine.ld and board.c. */
-const RAM_AT = 0x10_0000;
+export const RAM_AT = 0x10_0000;
 export const FLASH_AT = 0x20_0000;
 const PINS_AT = FLASH_AT + 0x4000;
 const ADC_AT = FLASH_AT + 0x5000;
