@@ -50,6 +50,8 @@ const PAUSE_FACTOR = 3;
 const CALM_FACTOR_MAX = 32;
 /** Limits the CPU time that a round takes from the devices. */
 export const COMPARED_PER_SECOND = 100_000;
+/** While the log grows this fast, the devices need the CPU, and each page is followed by this pause. */
+const BURST = { bytesPerSecond: 250_000, pauseMs: 5000 };
 /** Newer readings are still being copied. */
 const SETTLED_MS = 15_000;
 const RANGE_POINTS = 4_000;
@@ -215,7 +217,7 @@ export class Comparison {
         if (own.nextMs !== undefined || digestOf(own.points) !== digest) await this.#fetch(round, range);
         if ((round.open?.theirs.length ?? 0) > DIFFERENCES_MAX) await this.#repair(round);
       }
-      await this.#sleep((page.cost * 1000) / COMPARED_PER_SECOND);
+      await this.#pauseAfter(page.cost);
       cursor = page.next;
     }
     await this.#repair(round);
@@ -346,6 +348,14 @@ export class Comparison {
 
   #places(): Round["places"] {
     return [...this.#parts.projection.runs.all].map(({ run, place }) => [run, place] as const);
+  }
+
+  async #pauseAfter(cost: number): Promise<void> {
+    const { projection } = this.#parts;
+    const [before, seconds] = [projection.applied, cost / COMPARED_PER_SECOND];
+    await this.#sleep(seconds * 1000);
+    if (cost >= PAGE_POINTS && projection.applied - before > seconds * BURST.bytesPerSecond)
+      await this.#sleep(BURST.pauseMs);
   }
 
   #sleep(ms: number): Promise<void> {
