@@ -49,7 +49,15 @@ export interface Target extends Label {
 export type Enclosing =
   | { readonly kind: "break" | "continue"; readonly statement: ts.Node; readonly target: Target }
   | { readonly kind: "catch"; readonly target: Target }
-  | { readonly kind: "finally"; readonly lower: () => void };
+  | { readonly kind: "finally"; readonly leave: (exit: Exit) => void };
+
+/** A way out of a construct. `proceed` lowers what follows once the construct has cleaned up. */
+export interface Exit {
+  /** Exits with the same name proceed in the same way. */
+  readonly name: string;
+  readonly value?: Value | undefined;
+  readonly proceed: (value: Value) => void;
+}
 
 /**
  * The parts of lowering that call each other. They are handed in, so that their files import one way only.

@@ -1,11 +1,13 @@
 /** Leaving constructs: `return`, `break`, `continue`, and `try` with its `catch` and `finally`. */
+
 import ts from "typescript";
-import type { Body, Enclosing } from "./body.ts";
+import type { Body, Enclosing, Exit } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
 import { caught, resultType, throwValue } from "./exceptions.ts";
+import { join, NEVER } from "./inferred.ts";
 import { bindingsOf } from "./syntax.ts";
 import { bind } from "./targets.ts";
-import type { Value } from "./values.ts";
+import { MACHINE_TYPES, NO_VALUE, simplified, type Value } from "./values.ts";
 import { enterScope } from "./variables.ts";
 
 /** Lowers something inside further constructs. */
@@ -22,10 +24,12 @@ export function within(body: Body, added: readonly Enclosing[], lower: () => voi
 export function lowerReturn(body: Body, given: Value): void {
   const { node } = body.unit;
   const value = asAnnotated(body, given, ts.isFunctionLike(node) ? node.type : undefined);
-  runFinalizers(body, 0);
-  if (body.promise !== undefined) body.library("resolvePromise", body.promise, value);
-  if (body.generator !== undefined) body.library("finishGenerator", body.generator, value);
-  emitReturn(body, body.promise ?? body.generator ?? value);
+  const proceed = (result: Value): void => {
+    if (body.promise !== undefined) body.library("resolvePromise", body.promise, result);
+    if (body.generator !== undefined) body.library("finishGenerator", body.generator, result);
+    emitReturn(body, body.promise ?? body.generator ?? result);
+  };
+  leaveUpTo(body, 0, { name: "return", value, proceed });
 }
 
 export function emitReturn(body: Body, value: Value): void {
@@ -42,8 +46,8 @@ export function lowerJump(body: Body, node: ts.BreakOrContinueStatement): void {
     return labelsOf(kind === "break" ? one.statement : one.statement.parent).includes(node.label.text);
   });
   const found = body.enclosing[index];
-  runFinalizers(body, index);
-  if (found !== undefined && found.kind !== "finally") body.jump(found.target);
+  if (found !== undefined && found.kind !== "finally")
+    leaveUpTo(body, index, { name: `jump ${found.target.id}`, proceed: () => body.jump(found.target) });
 }
 
 export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts.TryStatement): void {
@@ -57,18 +61,52 @@ export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts
         () => lowerCatch(body, catchClause),
       );
   };
-  if (finallyBlock === undefined) {
-    attempt();
-    return;
-  }
-  // The block is lowered once for each way out of the statement.
-  const onThrow = (): void => {
-    const error = caught(body);
-    body.statement(finallyBlock);
-    if (body.isReachable) throwValue(body, error, { isAgain: true });
+  if (finallyBlock === undefined) attempt();
+  else lowerFinally(body, attempt, finallyBlock);
+}
+
+/**
+ * Each way out of `attempt` notes its number and its value, and jumps to the block. A copy of the block for
+ * each way would make nested blocks grow exponentially, above all in a generator, where each `yield` is one.
+ */
+function lowerFinally(body: Body, attempt: () => void, block: ts.Block): void {
+  const chosen = body.temporary("i32");
+  const ways = new Map<string, Exit & { readonly number: number }>();
+  const note = ({ name, value, proceed }: Exit): void => {
+    if (!body.isReachable) return;
+    const key = `${name} ${value?.representation}`;
+    const { number = ways.size, value: earlier } = ways.get(key) ?? {};
+    const kept = value && {
+      type: join(value.type, earlier?.type ?? NEVER),
+      representation: value.representation,
+      code: earlier?.code ?? body.temporary(value.representation),
+    };
+    if (value && kept) body.emit(`${kept.code} = ${value.code};`);
+    body.emit(`${chosen} = ${number};`);
+    ways.set(key, { name, number, value: kept, proceed });
   };
-  guarded(body, attempt, onThrow, [{ kind: "finally", lower: () => body.statement(finallyBlock) }]);
-  body.statement(finallyBlock);
+  const rethrow = (error: Value): Value => throwValue(body, error, { isAgain: true });
+  const tried = body.apart(body.facts, () =>
+    body.enclose("block", (target) => {
+      const leave = (exit: Exit): void => {
+        note(exit);
+        body.jump(target);
+      };
+      const onThrow = (): void => leave({ name: "throw", value: caught(body), proceed: rethrow });
+      guarded(body, attempt, onThrow, [{ kind: "finally", leave }]);
+      note({ name: "end", proceed: () => undefined });
+    }),
+  );
+  // The collector sees each value during the block, also on the ways that have not set it.
+  for (const { value } of ways.values())
+    if (value) body.emit(`${value.code} = ${MACHINE_TYPES[value.representation]}(0);`);
+  for (const statement of tried.statements) body.add(statement);
+  body.facts = tried.facts;
+  body.statement(block);
+  for (const { number, value, proceed } of ways.values())
+    body.branch(body.test(number === ways.size - 1 || `(${chosen} == ${number})`), () =>
+      proceed(value ? simplified(value) : NO_VALUE),
+    );
 }
 
 /** Lowers `attempt`, and then `handle` for the exceptions that come out of it. */
@@ -97,15 +135,21 @@ function lowerCatch(body: Body, { variableDeclaration, block }: ts.CatchClause):
   body.statement(block);
 }
 
-/** Lowers the `finally` blocks between the current point and the construct with this index. */
-function runFinalizers(body: Body, index: number): void {
+/** Takes an exit through the `finally` blocks between here and the construct with this index. */
+function leaveUpTo(body: Body, index: number, exit: Exit): void {
   const all = body.enclosing;
+  const at = all.findLastIndex(({ kind }) => kind === "finally");
+  const nearest = all[at];
+  if (at < index || nearest?.kind !== "finally") {
+    exit.proceed(exit.value ?? NO_VALUE);
+    return;
+  }
+  body.enclosing = all.slice(0, at);
   try {
-    for (let at = all.length - 1; at >= index; at -= 1) {
-      const one = all[at];
-      body.enclosing = all.slice(0, at);
-      if (one?.kind === "finally") one.lower();
-    }
+    nearest.leave({
+      ...exit,
+      proceed: (value) => leaveUpTo(body, index, { ...exit, value: exit.value && value }),
+    });
   } finally {
     body.enclosing = all;
   }

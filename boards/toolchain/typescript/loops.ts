@@ -1,7 +1,8 @@
 /** Loops. */
+
 import ts from "typescript";
 import { prepareAppends } from "./appends.ts";
-import { type Body, type Condition, negated, type Target } from "./body.ts";
+import { type Body, type Condition, type Exit, negated, type Target } from "./body.ts";
 import { lowerCondition } from "./conditions.ts";
 import { truthOf } from "./conversions.ts";
 import { dispatch, split } from "./dispatch.ts";
@@ -12,7 +13,7 @@ import { declaredIn } from "./hoisting.ts";
 import { LENGTH_MAX, NULLISH, ofRange } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
 import { bind } from "./targets.ts";
-import { low32Of, typedValue, type Value } from "./values.ts";
+import { low32Of, NO_VALUE, typedValue, type Value } from "./values.ts";
 import { enterScope, forgetAssigned, renewCells } from "./variables.ts";
 
 /** Gives the elements of a `for…of` loop. */
@@ -85,9 +86,13 @@ function closingOnExit(
     close(true);
     if (body.isReachable) throwValue(body, error, { isAgain: true });
   };
+  const leave = ({ value = NO_VALUE, proceed }: Exit): void => {
+    close(false);
+    proceed(value);
+  };
   body.enclose("block", (next) => {
     body.enclose("block", (broken) => {
-      guarded(body, () => turn(broken), onThrow, [{ kind: "finally", lower: () => close(false) }]);
+      guarded(body, () => turn(broken), onThrow, [{ kind: "finally", leave }]);
       body.jump(next);
     });
     close(false);
