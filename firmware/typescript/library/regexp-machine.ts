@@ -64,8 +64,9 @@ export function search(code: string, text: string, from: number, isSticky: boole
   if (text.length > TEXT_LENGTH_MAX) giveUp();
   const machine = new Machine(code, text);
   for (let start: i32 = machine.isInPair(from) ? from - 1 : from; start <= text.length; start++) {
-    if (!machine.isInPair(start) && machine.matchesAt(start)) return machine.registers;
-    if (isSticky) break;
+    // Unlike the standard, Node also finds an empty match inside a character of two code units.
+    if (machine.matchesAt(start)) return machine.registers;
+    if (isSticky && start >= from) break;
   }
   return undefined;
 }
@@ -164,8 +165,9 @@ class Machine {
     return at >= 0 && at < this.text.length ? codeUnitAt(this.text, at) : -1;
   }
 
-  /** Passes one character and returns it. The result is -1 at the end of the text. */
+  /** Passes one character and returns it. The result is -1 at the end of the text, or inside a pair. */
   private read(): number {
+    if (this.isInPair(this.at)) return -1;
     const step = this.isBackward ? -1 : 1;
     this.at += step;
     const { at } = this;
@@ -203,7 +205,7 @@ class Machine {
   }
 
   private repeat(from: number, to: number): boolean {
-    if (from < 0 || to < 0) return true;
+    if (from < 0 || to < 0) return !this.isInPair(this.at);
     const start = this.isBackward ? this.at - (to - from) : this.at;
     for (let at = from; at < to; at++, steps++)
       if (this.unitAt(at) !== this.unitAt(start + at - from)) return false;
@@ -245,7 +247,7 @@ class Machine {
         if (first > second) this.push(address, first - 1, second);
         this.address = address;
         this.at = first;
-        if (!this.isInPair(first)) return true;
+        if (first === second || !this.isInPair(first)) return true;
       }
     }
     return false;

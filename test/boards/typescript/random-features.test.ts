@@ -33,6 +33,11 @@ test.each(SEEDS.flatMap((seed) => BUILT_IN_TOPICS.map((topic) => [topic, seed] a
   (topic, seed) => compare(builtInsModule(topic, seed)),
 );
 
+test.each([
+  ["an empty match inside an emoji", "regular expressions", 17],
+  ["a generator with deeply nested finally blocks", "generators", 18],
+] as const)("%s shows what Node shows", LONG, (_, topic, seed) => compare(builtInsModule(topic, seed)));
+
 test.each(SEEDS)("the package from seed %i shows what Node shows", LONG, (seed) => {
   const { source, files } = packageModule(seed);
   return compare(source, files);
