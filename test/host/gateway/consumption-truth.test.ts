@@ -24,9 +24,8 @@ const DAYS = 14;
 const WRAPS_AT = 65_536;
 /** The most that a meter counts in an hour. */
 const PEAK = 12;
-/** Wrong readings last until midnight or a reset, and a third meter shows nearly what the first did. */
-const RARE_SEEDS = [10_373, 10_403, 30_432];
-const SEEDS = [...Array.from({ length: byTier({ short: 9, deep: 500 }) }, (_, at) => at + 1), ...RARE_SEEDS];
+/** With the last two seeds, wrong readings last until midnight or until a reset. */
+const SEEDS = [...Array.from({ length: byTier({ short: 9, deep: 500 }) }, (_, at) => at + 1), 10_373, 10_403];
 
 type Style = (typeof STYLES)[number];
 type Shown = (value: number) => number | undefined;
@@ -154,3 +153,7 @@ test.each(STYLES)(
     expect(unmarked / days).toBeGreaterThan(0.8);
   },
 );
+
+test("a net meter that is replaced twice, by one that shows nearly the same, is marked", async () => {
+  await expect(check(30_432, "net")).resolves.toBeDefined();
+});
