@@ -187,13 +187,14 @@ test("a receiver that refuses raises an alert that ends by itself, and the gatew
     );
   };
   receiver.status = 401;
-  await expect.poll(open, POLL).toMatchObject([{ message: expect.stringContaining("401 Unauthorized") }]);
+  // The line that reports the alert is refused too. The alert must end although no further line follows.
+  await expect.poll(open, POLL).toMatchObject([{ message: expect.stringMatching(/logs.*401 Unauthorized/) }]);
   receiver.status = 200;
+  await expect.poll(open, POLL).toEqual([]);
   await subscriber.endAsync(true);
   const stranger = await connectAsync(url);
   await stranger.publishAsync("tardi/home/valve-0/up", "no message");
   await stranger.endAsync();
-  await expect.poll(open, POLL).toEqual([]);
   await expect
     .poll(
       () => receiver.logs.filter(({ resource }) => resource["service.name"] === "tardigrade-gateway"),

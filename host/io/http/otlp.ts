@@ -27,6 +27,8 @@ interface Exporter<Items> {
 export class OtlpSender {
   readonly #spans: ReadableSpan[] = [];
   readonly #logs: ReadableLogRecord[] = [];
+  /** This item is sent again while its signal has no new ones, to learn when the receiver works again. */
+  readonly #lastRefused = new Map<Signal, unknown>();
   readonly #exporters: {
     readonly traces: Exporter<ReadableSpan[]>;
     readonly logs: Exporter<ReadableLogRecord[]>;
@@ -72,8 +74,15 @@ export class OtlpSender {
 
   /** Only what waits now: a steady flow must not keep the other signals from their turn. */
   async #drain<Item>(signal: Signal, exporter: Exporter<Item[]>, waiting: Item[]): Promise<void> {
-    for (let left = waiting.length; left > 0; left -= REQUEST_ITEMS_MAX)
-      if (!(await this.#send(signal, exporter, waiting.splice(0, REQUEST_ITEMS_MAX)))) return;
+    const refused = this.#lastRefused.get(signal) as Item | undefined;
+    this.#lastRefused.delete(signal);
+    if (waiting.length === 0 && refused !== undefined) waiting.push(refused);
+    for (let left = waiting.length; left > 0; left -= REQUEST_ITEMS_MAX) {
+      const items = waiting.splice(0, REQUEST_ITEMS_MAX);
+      if (await this.#send(signal, exporter, items)) continue;
+      this.#lastRefused.set(signal, items.at(-1));
+      return;
+    }
   }
 
   #send<Items>(signal: Signal, exporter: Exporter<Items>, items: Items): Promise<boolean> {

@@ -62,4 +62,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "    if (row.stopped !== -1) {",
     test: DEVICE_ERRORS,
   },
+  {
+    name: "errors: the alert about an OTLP receiver lasts until the next log line",
+    file: "host/io/http/otlp.ts",
+    find: "this.#lastRefused.set(signal, items.at(-1));",
+    replace: "",
+    test: "test/peers/otlp.test.ts",
+  },
 ];
