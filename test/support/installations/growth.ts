@@ -1,6 +1,7 @@
 /** Judges whether memory or disks keep growing. */
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import type { SimulatedDisk } from "../../../host/world/disk.ts";
 import type { Life } from "./life.ts";
 import type { Installation } from "./run.ts";
 import { DAY } from "./time.ts";
@@ -9,6 +10,8 @@ import { DAY } from "./time.ts";
 const SUMMARY_BYTES = 24 * 40;
 /** The simulated state database is on the heap, with this much for each key. */
 const KEY_BYTES = 400;
+/** A feature's store is compacted at about five segments of 1 MB. Two more are partly used, and one is spare. */
+const FEATURE_MB = 8;
 const MB = 2 ** 20;
 
 export async function measureSizes(life: Life, { sites, office }: Installation) {
@@ -31,8 +34,11 @@ export async function measureSizes(life: Life, { sites, office }: Installation) 
       sizes.metrics += site.gateway.devices().flatMap(({ metrics }) => metrics).length;
       sizes.fileBytes += disk.usedBytes;
       const { retentionMb, segmentMb } = site.config.store;
-      if (disk.usedBytes > (retentionMb + 3 * segmentMb + 4) * MB)
-        life.ledger.fail(`Growth: the files of ${site.name} take ${disk.usedBytes} bytes.`);
+      for (const name of await disk.list("")) {
+        const bytes = await bytesOf(disk, name);
+        if (bytes > (name === "log" ? retentionMb + 3 * segmentMb : FEATURE_MB) * MB)
+          life.ledger.fail(`Growth: "${name}" of ${site.name} takes ${bytes} bytes.`);
+      }
     }
   await life.pass(1);
   setFlagsFromString("--expose-gc");
@@ -41,6 +47,15 @@ export async function measureSizes(life: Life, { sites, office }: Installation) 
     if (!/code|trusted/.test(space_name)) sizes.heapBytes += space_used_size;
   life.log(`sizes: ${JSON.stringify(sizes)}`);
   return sizes;
+}
+
+/** Returns the size of a file or a folder. */
+async function bytesOf(disk: SimulatedDisk, path: string): Promise<number> {
+  const file = await disk.open(path).catch(() => undefined);
+  let bytes = file?.sizeBytes() ?? 0;
+  await file?.close();
+  for (const name of await disk.list(path)) bytes += await bytesOf(disk, `${path}/${name}`);
+  return bytes;
 }
 
 export type Sizes = Awaited<ReturnType<typeof measureSizes>>;
