@@ -190,12 +190,11 @@ class Counter {
     const found = { index: from, highest: low.value, last: low, rises: 0 };
     for (let changes = 0; found.index < this.#samples.length; found.index += 1) {
       const sample = this.#samples[found.index] as Sample;
+      // A value near the mark may be a true return, so it must be much briefer than the climb before it.
+      const briefMs = (found.last.timeMs - low.timeMs) / (sample.value > 2 * mark.value ? 1 : 4);
       const isSpike =
         (sample.value > mark.value && this.#facts.pace.factorBetween(mark, sample) >= FAR_OFF) ||
-        (found.rises >= 3 &&
-          isFromZero &&
-          sample.value > 2 * mark.value &&
-          this.#isExcursion(found.last, found.index, found.last.timeMs - low.timeMs));
+        (found.rises >= 3 && isFromZero && this.#isExcursion(found.last, found.index, briefMs));
       if (sample.value >= near && found.index > from && !isSpike) break;
       if (sample.value !== found.last.value) changes += 1;
       if (sample.isEntered || changes > FAULT_CHANGES_MAX) return { ...found, index: -1 };
