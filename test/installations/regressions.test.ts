@@ -43,6 +43,32 @@ test("a sleeper without a last will is not called silent after a restart of the 
   expect(told("DEVICE_SILENT")).toEqual([]);
 });
 
+test("a dead sensor is missed although its gateway restarts more often than the sensor must report", async () => {
+  const { site, pass, restart, release, told } = await rig("cold-chain", "freezer");
+  const { device } = new ZigbeeSensor(site, "floor", () => ({ water_leak: false }));
+  device.update();
+  await pass(MINUTE);
+  release();
+  device.setFault("power", true);
+  for (let hours = 6; hours <= 30; hours += 6) {
+    await restart();
+    await pass(6 * HOUR);
+    expect(told("DEVICE_SILENT"), `after ${hours} hours`).toHaveLength(hours < 30 ? 0 : 1);
+  }
+});
+
+test("the time in which no gateway listened does not make a sleeper silent", async () => {
+  const { site, play, pass, restart, told } = await rig("irrigation", "soil");
+  await pass(3 * HOUR);
+  await play(site.setPower(false));
+  await pass(5 * HOUR + 3 * MINUTE);
+  await play(site.setPower(true));
+  await pass(3 * MINUTE);
+  await restart();
+  await pass(HOUR);
+  expect(told("DEVICE_SILENT")).toEqual([]);
+});
+
 test.each(["valve", "pump"])(
   "a %s that dies together with its gateway is missed within minutes",
   async (app) => {
@@ -95,6 +121,19 @@ test("a clock that was briefly ahead blames no board, shifts no hour, and is no 
     resolution: "hour",
   });
   expect(hours.map(({ count }) => count)).toEqual([12, 12]);
+});
+
+test("a restart does not announce a step of the clock again", async () => {
+  const { site, node, pass, restart, told } = await rig("cold-chain", "freezer");
+  await pass(HOUR / 2);
+  site.setClock(node, HOUR);
+  await pass(HOUR / 2);
+  await restart(HOUR);
+  await pass(10 * MINUTE);
+  expect(told("CLOCK_SET")).toHaveLength(1);
+  expect(site.gateway.alerts().filter(({ code }) => code === "CLOCK_SET")).toMatchObject([
+    { state: "raised" },
+  ]);
 });
 
 test("expressions know an unchanged state after a start in 1970", async () => {
@@ -158,6 +197,22 @@ test.each([
     dayStartOf: () => 0,
   });
   expect(increases.reduce((sum, { amount }) => sum + amount, 0)).toBe(total);
+});
+
+test("a new meter's misread values are left out, whatever the old meter showed", () => {
+  const wrong = [];
+  for (const oldHours of [50, 200, 600, 1500, 2200, 2500, 2700, 5000])
+    for (const afterHours of [6, 30, 100, 220, 450]) {
+      const samples = Array.from({ length: oldHours + 700 }, (_, hour) => ({
+        timeMs: hour * HOUR,
+        value:
+          0.4 * (hour < oldHours ? hour : hour - oldHours + 1) + (hour === oldHours + afterHours ? 1000 : 0),
+      }));
+      const facts = { pace: new Pace(samples, false), wrapsAt: undefined, dayStartOf: () => 0 };
+      const total = counterIncreases(samples, facts).reduce((sum, { amount }) => sum + amount, 0);
+      if (Math.abs(total - 0.4 * (samples.length - 1)) > 1e-6) wrong.push([oldHours, afterHours].join());
+    }
+  expect(wrong).toEqual([]);
 });
 
 test("a second new meter that overtakes the first within an hour loses nothing, and is marked", () => {

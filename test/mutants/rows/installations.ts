@@ -152,4 +152,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/host/fleet/alerts.test.ts",
   },
+  {
+    name: "installations: a misread value near the old meter's is its return",
+    file: "host/gateway/features/consumption/counter.ts",
+    find: "mark.value ? 1 : 4)",
+    replace: "mark.value ? 1 : 1e9)",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a restart forgets how long a sensor was missed",
+    file: "host/gateway/features/alerts/watches/waiting-times.ts",
+    find: "Math.min(silentMs, storedMs)",
+    replace: "0",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a gateway's downtime counts as a sensor's silence",
+    file: "host/gateway/features/alerts/watches/waiting-times.ts",
+    find: "Math.min(silentMs, storedMs)",
+    replace: "silentMs",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a restart announces a step of the clock again",
+    file: "host/gateway/features/alerts/watches/clock.ts",
+    find: "const beforeStart = projection.interpreter.moves.lastLarge;",
+    replace: "const beforeStart = undefined;",
+    test: REGRESSIONS,
+  },
 ];

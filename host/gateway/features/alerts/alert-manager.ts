@@ -11,7 +11,14 @@ import { WriteBehind } from "./write-behind.ts";
 
 /** Resolved alerts that are kept; five times as many while a receiver has not got them. */
 export const RESOLVED_MAX = 200;
-const UNSHOWN_TABLES: ReadonlySet<Table> = new Set(["patience", "clocks", "sent", "reported", "rules"]);
+const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
+  "patience",
+  "waited",
+  "clocks",
+  "sent",
+  "reported",
+  "rules",
+]);
 const LEADER_MS = 3_000;
 
 export interface ManagerParts extends Omit<NotifierParts, "receivers"> {

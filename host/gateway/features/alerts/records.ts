@@ -113,6 +113,8 @@ export interface Tables {
   readonly acknowledgements: Remark & { readonly timeMs: number };
   readonly silences: Silence & { readonly endedBy?: string };
   readonly patience: Patience;
+  /** For how many milliseconds the site has listened for each overdue device (waiting-times.ts). */
+  readonly waited: number;
   /** What each box's clock showed lately. */
   readonly clocks: number;
 }

@@ -11,6 +11,7 @@ import { quantity } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { type Finding, type Findings, nameOf } from "./findings.ts";
 import { Partition } from "./partition.ts";
+import { earlierWaitMs, WaitingTimes } from "./waiting-times.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
 
@@ -29,6 +30,8 @@ const NEVER = Number.MAX_SAFE_INTEGER;
 /** Times are monotonic. */
 interface Habit {
   readonly servedMs: number;
+  /** The waiting time that was stored at `servedMs`. */
+  storedWaitMs?: number;
   heardMs?: number;
   cameMs: number;
   relearnMs: number;
@@ -45,6 +48,7 @@ export function silenceWatch(parts: WatchParts): Watch {
   const { clock } = host;
   const partition = new Partition(parts);
   const kept = new WriteBehind(alerting.site.records, "patience");
+  const waits = new WaitingTimes(alerting.site.records);
   const habits = new PerDevice<Habit>(() => {
     const nowMs = clock.monotonicMs();
     return {
@@ -86,10 +90,25 @@ export function silenceWatch(parts: WatchParts): Watch {
       kept.set(id, { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS, ...known, arrivalMs });
   };
 
+  /** Returns how long the site has listened for a device in vain, and stores that if it is long. */
+  const countWait = ({ id, lastSeenMs }: DeviceRow, habit: Habit, heard: Heard | undefined): number => {
+    const limitMs = kept.get(id)?.quietMs ?? NO_RHYTHM_MS;
+    let waitedMs = clock.monotonicMs() - (heard?.atMs ?? habit.servedMs);
+    if (heard === undefined) {
+      habit.storedWaitMs ??= waits.storedMs(id);
+      waitedMs += earlierWaitMs(clock.wallMs() - waitedMs - lastSeenMs, habit.storedWaitMs, limitMs);
+    }
+    waits.update(id, waitedMs, limitMs);
+    return waitedMs;
+  };
+
   const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number, isTroubled: boolean): void => {
     const heard = host.heard(row.id);
     const isOnline = host.presence(row.id) === "online";
     const isWell = isOnline && !isTroubled;
+    const isReported = isTroubled && findings.has(`silent ${row.id}`);
+    if (isReported) waits.forget(row.id);
+    const waitedMs = isReported ? 0 : countWait(row, habit, heard);
     if (isOnline && heard && row.model === undefined) learnArrival(row, habit, heard);
     // There is nothing to learn until the device is heard again.
     if (isWell && heard?.atMs === habit.heardMs) return;
@@ -104,15 +123,14 @@ export function silenceWatch(parts: WatchParts): Watch {
     if (findings.has(id) || (heard === undefined && nowMs - habit.servedMs < ARRIVAL_MS)) return;
     const isGone = host.isGone(row.id);
     // Without readings it has nothing to say.
-    const limitMs = Math.min(
-      isGone ? goneMs : row.counts.readings === 0 ? NEVER : quietMs,
-      heard === undefined || isGone ? arrivalMs : NEVER,
-    );
+    const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? NEVER : quietMs;
+    const limitMs = Math.min(patienceMs, heard === undefined || isGone ? arrivalMs : NEVER);
     const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
     // What it said while nobody listened is not known; and one that speaks seldom may have gone just now.
     const missedMs =
       heard === undefined ? nowMs - habit.servedMs : isGone ? nowMs - (habit.dropsMs.at(-1) ?? 0) : silentMs;
-    if (missedMs < Math.max(floorMs, limitMs)) return;
+    const wasOverdue = heard === undefined && waitedMs >= Math.max(floorMs, patienceMs);
+    if (missedMs < Math.max(floorMs, limitMs) && !wasOverdue) return;
     const slackMs = Math.round(usualMs(habit.pausesMs.map(Math.abs), habit));
     const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(silentMs, slackMs);
     if (unreachable === undefined) return;
@@ -169,6 +187,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         if (isTroubled || habit.dropsMs.length >= FLAPS) lookForFlaps(row, habit);
       }
       void kept.write();
+      void waits.write();
     },
   };
 }
