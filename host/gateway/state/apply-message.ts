@@ -126,7 +126,8 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     const readings = readingsOf(clock, message);
     const isFixed = context?.clock === OTHER_CLOCK;
     const isBacklog = context?.isBacklog ?? message.originMs !== undefined;
-    applyReadings(row, readings, wallMs, isFixed, isBacklog);
+    const isOvertaken = record.origin !== undefined && (row.boot !== message.boot || row.seq !== message.seq);
+    applyReadings(row, readings, { wallMs, isFixed, isBacklog, isOvertaken });
     (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });

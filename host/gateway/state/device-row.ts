@@ -380,16 +380,24 @@ export function reportOriginOf(
   };
 }
 
+export interface Arrival {
+  /** When the readings were first stored. */
+  readonly wallMs: number;
+  /** No gateway can correct the readings' times. */
+  readonly isFixed: boolean;
+  readonly isBacklog: boolean;
+  /** The record is another node's, and a later message of the device is here already. */
+  readonly isOvertaken: boolean;
+}
+
 /**
- * Updates the newest values. `wallMs` is when the readings were stored. A known value from later than that is
- * replaced, because the clock has been set back since. `isFixed`: no gateway can correct the readings' times.
+ * Updates the newest values. A known value from after the arrival shows that the clock has been set back
+ * since, so it is replaced. That does not hold for a record that was copied late.
  */
 export function applyReadings(
   row: DeviceRow,
   readings: readonly TimedReading[],
-  wallMs: number,
-  isFixed = false,
-  isBacklog = false,
+  { wallMs, isFixed, isBacklog, isOvertaken }: Arrival,
 ): void {
   row.counts.readings += readings.length;
   for (const { metric, unit, timeMs, value } of readings) {
@@ -397,7 +405,7 @@ export function applyReadings(
     noteLateData(row, timeMs, wallMs);
     const known = row.values[metric];
     if (typeof known !== "object") row.values[metric] = { value, timeMs, unit };
-    else if (timeMs >= known.timeMs || known.timeMs > wallMs + AHEAD_MS_MAX) {
+    else if (timeMs >= known.timeMs || (known.timeMs > wallMs + AHEAD_MS_MAX && !isOvertaken)) {
       known.value = value;
       known.timeMs = timeMs;
       known.unit = unit;
