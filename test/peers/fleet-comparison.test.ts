@@ -228,6 +228,22 @@ test("devices and alerts that the site does not know are removed", async () => {
   ).toEqual([{ id: "fleet SITE_SILENT" }]);
 });
 
+test("a status that a comparison repairs has the details that reports need", async () => {
+  const site = await open(1);
+  await publishAt(site, [site.world.clock.wallMs()]);
+  await site.finish();
+  await site.fleet.query("update fleet.devices set presence = 'offline'");
+  // A step of the clock begins a comparison.
+  site.stepClocks(HOUR_MS);
+  await site.pass(5000);
+  await site.compared();
+  expect(
+    await site.fleet.query(
+      "select status ? 'meanings' as has from fleet.devices where presence <> 'offline'",
+    ),
+  ).toEqual([{ has: true }, { has: true }]);
+});
+
 test("a message that a site has stored in both formats of its log counts once", async () => {
   const site = await open(2, { version: 3 });
   site.cutOff(site.node(0));

@@ -152,7 +152,7 @@ export class FleetComparison {
     const all = [...new Set([...there.keys(), ...host.projection.rows.keys()])];
     for (const page of talk.pages(all, String, 100)) {
       const differing = page.filter((device) => there.get(device) !== host.queries.device(device)?.state);
-      await talk.send(differing.map((device) => deviceStatus(host, device)));
+      await talk.send(differing.map((device) => deviceStatus(host, device, true)));
       await talk.sleep(0);
     }
   }

@@ -7,7 +7,7 @@ import type { GatewayHost } from "../../feature.ts";
 import { limitsOf } from "../../reports/limits.ts";
 import { type UplinkMessage, uplinkMessage } from "../forwarder-message.ts";
 
-export function deviceStatus(host: GatewayHost, device: string, isForFleet = false): UplinkMessage {
+export function deviceStatus(host: GatewayHost, device: string, isForFleet: boolean): UplinkMessage {
   const head = { type: "status", device, timeMs: Math.round(host.clock.wallMs()) };
   const [summary, row] = [host.queries.device(device), host.row(device)];
   if (summary === undefined || row === undefined) return uplinkMessage({ ...head, presence: "removed" });
