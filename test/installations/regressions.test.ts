@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Short forms of the faults that the simulated years have found. */
 import { expect, test } from "vitest";
-import type { Button, PulseMeter } from "../../host/exports/testing.ts";
+import type { Button, PulseMeter, Relay } from "../../host/exports/testing.ts";
 import { counterIncreases } from "../../host/gateway/features/consumption/counter.ts";
 import { Pace } from "../../host/gateway/features/consumption/pace.ts";
 import { findUnsafeSteps } from "../../host/server/unsafe-steps.ts";
@@ -16,10 +16,15 @@ async function rig(name: string, app: string, nodes = 1) {
   const lines: string[] = [];
   const life = new Life({ name, seed: 1, days: 1, log: (line) => lines.push(line) });
   const site = new Site(life, "home", nodes);
-  const board = new Board<{ door: Button; meter: PulseMeter }>(site, app, await buildExampleApp(life, app), {
-    hasBattery: app === "soil",
-    analog: () => 0.5,
-  });
+  const board = new Board<{ door: Button; meter: PulseMeter; relay: Relay }>(
+    site,
+    app,
+    await buildExampleApp(life, app),
+    {
+      hasBattery: app === "soil",
+      analog: () => 0.5,
+    },
+  );
   const node = site.nodes[0] as Node;
   const play = <T>(story: Promise<T>) => life.play(story, 9 * DAY);
   const pass = (ms: number) => play(life.pass(ms));
@@ -163,6 +168,52 @@ test("a node whose timers were held up does not think that it has lost its major
   await pass(HOUR);
   expect(site.gateway.alerts().map(({ code }) => code)).not.toContain("NO_MAJORITY");
 });
+
+test("a new node shows the newest value, in whichever order it copies the logs", async () => {
+  const { site, play, pass } = await rig("irrigation", "pump", 3);
+  await pass(HOUR / 2);
+  for (let round = 0; round < 3; round += 1) {
+    const node = site.consensus?.ownerOf("pump") as Node;
+    site.kill(node);
+    Object.assign(node, site.newDisk());
+    await pass(HOUR / 2);
+    await play(site.start(node));
+    await pass(MINUTE);
+    const shown = site.nodes.map(({ process }) => process?.gateway?.device("pump")?.metrics);
+    expect(shown).toEqual([shown[0], shown[0], shown[0]]);
+    await pass(HOUR / 2);
+  }
+});
+
+test.each([
+  { cut: "short", minutes: 5, hasTime: true, starts: 1, alert: /^$/ },
+  { cut: "long", minutes: 30, hasTime: true, starts: 0, alert: /is late/ },
+  { cut: "of unknown length", minutes: 5, hasTime: false, starts: 0, alert: /was cut short/ },
+])(
+  "a pump starts $starts times after a power cut that was $cut",
+  async ({ minutes, hasTime, starts, alert }) => {
+    const { life, site, board, play, pass, told } = await rig("irrigation", "pump", 3);
+    const steps = [
+      { set: { running: true } },
+      { waitSeconds: 1200 },
+      { set: { running: false }, always: true },
+    ];
+    site.config = { ...site.config, automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] };
+    await play(life.untilHour([15], 1000));
+    site.pace.wake(MINUTE);
+    await pass(MINUTE);
+    expect(board.parts.relay.isOn).toBe(true);
+    await play(site.setPower(false));
+    await pass(minutes * MINUTE);
+    for (const node of hasTime ? [] : site.nodes) site.setClock(node, MINUTE - life.nowMs);
+    await play(site.setPower(true));
+    const changes: boolean[] = [];
+    board.parts.relay.onChange = (isOn) => changes.push(isOn);
+    await pass(3 * MINUTE);
+    expect(changes).toEqual(Array(starts).fill(true));
+    expect(told("AUTOMATION_FAILED").join()).toMatch(alert);
+  },
+);
 
 test("a change of one setting does not bring back a desired value that a lost node had changed", async () => {
   const { site, play, pass } = await rig("irrigation", "pump", 3);

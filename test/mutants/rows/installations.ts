@@ -180,4 +180,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "const beforeStart = undefined;",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: a record that is copied late replaces the newest value",
+    file: "host/gateway/state/device-row.ts",
+    find: " && !isOvertaken",
+    replace: "",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a comparison erases a device's limits at head office",
+    file: "host/gateway/features/forwarding/comparison/comparison.ts",
+    find: "deviceStatus(host, device, true)",
+    replace: "deviceStatus(host, device, false)",
+    test: "test/peers/fleet-comparison.test.ts",
+  },
+  {
+    name: "installations: a pump starts again after an outage of unknown length",
+    file: "host/gateway/features/automations/runs/run.ts",
+    find: "if (this.#isAgeUnknown) this.#endLastWait();",
+    replace: "",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a pump starts for a moment after a long power cut",
+    file: "host/gateway/features/shadows/shadows.ts",
+    find: "if (hasRestarted && isOld && this.#isHeld(row)) return;",
+    replace: "",
+    test: REGRESSIONS,
+  },
 ];

@@ -37,9 +37,18 @@ class Shop {
     every(3.1 * HOUR, life.clock, async () => {
       const { board } = life.pick(this.freezers);
       if (board.parts.door.isPressed) return;
+      const wasHeard = board.device.isConnected;
       this.setDoor(board, true);
       await life.pass(20_000);
       this.setDoor(board, false);
+      // No gateway can know when a door was closed during an outage.
+      if (wasHeard && !board.device.isConnected)
+        life.ledger.begin({
+          site: site.name,
+          device: board.device.id,
+          what: "was last seen open",
+          allows: ["STATE"],
+        })();
     });
   }
 

@@ -105,8 +105,9 @@ export function withoutNode(
   });
 }
 
-function wrongClock(site: Site, nodes: readonly Node[], offMs: number): Promise<void> {
+function wrongClock(site: Site, nodes: readonly Node[], offMs: number, hidesPast = false): Promise<void> {
   const fact = {
+    hidesPast,
     site: site.name,
     what: `has ${nodes.length} clocks off by ${Math.round(offMs / MINUTE)} min`,
     // The uplink says that it holds messages back while the clock is not set.
@@ -126,7 +127,7 @@ export const DISTURBANCES: Events = {
     let corrected: Promise<void> | undefined;
     await life.during(outage(site, "has no power"), forMs, (isSo) => {
       // A machine without a clock chip starts in 1970, or at the time that it last saved.
-      if (!isSo) corrected = wrongClock(site, site.nodes, life.pick([MINUTE - life.nowMs, -forMs]));
+      if (!isSo) corrected = wrongClock(site, site.nodes, life.pick([MINUTE - life.nowMs, -forMs]), true);
       return site.setPower(!isSo);
     });
     await corrected;

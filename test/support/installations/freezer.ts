@@ -44,7 +44,13 @@ export class Freezer {
     const mustAlert = life.tracker({
       ...about,
       what: "has been too warm for 27 minutes",
-      duty: { codes: ["THRESHOLD"], withinMs: MINUTE, to: site.everybody, isRecorded: true },
+      duty: {
+        codes: ["THRESHOLD"],
+        lastedMs: 27 * MINUTE,
+        withinMs: MINUTE,
+        to: site.everybody,
+        isRecorded: true,
+      },
     });
     let [seemsWarmMinutes, warmMinutes] = [0, 0];
     every(MINUTE, life.clock, () => {

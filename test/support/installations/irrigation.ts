@@ -145,7 +145,7 @@ class Garden {
     const overflows = life.tracker({
       ...about,
       what: "has measured a flow for 33 minutes",
-      duty: { codes: ["THRESHOLD"], withinMs: 6 * MINUTE, to: ["site"] },
+      duty: { codes: ["THRESHOLD"], lastedMs: 33 * MINUTE, withinMs: 6 * MINUTE, to: ["site"] },
     });
     let flowMinutes = 0;
     every(MINUTE, life.clock, () => {

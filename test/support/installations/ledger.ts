@@ -15,6 +15,8 @@ export interface Duty {
   /** So will this one, if it began at about the same time. No gateway can tell it from the real cause. */
   readonly hiddenBy?: string;
   readonly withinMs: number;
+  /** The trouble had lasted this long when the fact began. */
+  readonly lastedMs?: number;
   readonly to: readonly Audience[];
   /** The evidence is stored, so people must hear of it even if it ends during an outage. */
   readonly isRecorded?: boolean;
@@ -31,6 +33,8 @@ export interface Fact {
   readonly lagMs?: number;
   /** No news of the device or the site can reach these people meanwhile, so their deadlines wait. */
   readonly blinds?: readonly Audience[];
+  /** The site has started with its clock in the past, so it cannot tell how long an earlier trouble has lasted. */
+  readonly hidesPast?: boolean;
   readonly duty?: Duty;
 }
 
@@ -126,6 +130,12 @@ export class Ledger {
       const { fact, duty, to } = one;
       const outages = this.#outages(fact.site, fact.device, to, fact);
       let dueMs = after(fact.fromMs, duty.withinMs, outages);
+      const { lastedMs = 0 } = duty;
+      for (const { site, hidesPast, fromMs, toMs } of this.#facts) {
+        if (!hidesPast || site !== fact.site || fromMs < fact.fromMs - lastedMs || fromMs > dueMs) continue;
+        const anewMs = after(fromMs, lastedMs + duty.withinMs, outages);
+        dueMs = Math.max(dueMs, Math.min(anewMs, toMs + RECOVERY_MS));
+      }
       const isOver = fact.toMs < dueMs;
       if (isOver) dueMs = after(dueMs, 10 * MINUTE, outages);
       if (dueMs > nowMs) continue;

@@ -11,10 +11,12 @@ import { BlindSpots, COORDINATOR, missingValueOf, type Watched } from "../alerts
 import { compile } from "../alerts/expressions/expression.ts";
 import type { Sources } from "../alerts/expressions/sources.ts";
 import type { WatchParts } from "../alerts/watches/watch.ts";
+import type { Deliveries } from "../shadows/shadows.ts";
 import { ComputedValues } from "./computed/computed-values.ts";
 import { Coordinator } from "./coordinator.ts";
 import { previewTrigger } from "./preview.ts";
 import { act, ticketFor } from "./runs/device-actions.ts";
+import { CONTINUED_MS, mayBeTakenBack } from "./runs/interrupted.ts";
 import { RUNS_KEPT, readRuns } from "./runs/records.ts";
 import { viewOf } from "./runs/run.ts";
 import { PROBLEM } from "./runs/runner.ts";
@@ -55,6 +57,12 @@ export function openAutomations({
       computed.update();
     };
     coordinator.configure(settings().automations ?? [], knownMs);
+    const startedMs = knownMs;
+    (host.serviceOf("shadows") as Deliveries).holdWhile(
+      (row) =>
+        host.clock.monotonicMs() < Math.max(startedMs, host.ownership.gainedMs) + CONTINUED_MS &&
+        mayBeTakenBack(host, coordinator.automations, row),
+    );
     return {
       name: NAME,
       declaredAs: NAME,

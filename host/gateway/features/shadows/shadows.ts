@@ -41,6 +41,12 @@ export const REPEAT_MS = 5000;
 /** A stamp in a message: key, head, 64 bits. */
 const STAMP_BYTES = 10;
 
+/** What other features can ask of the shadows. */
+export interface Deliveries {
+  /** A board that has restarted gets no desired values from before this gateway's start while `isHeld`. */
+  holdWhile(isHeld: (row: DeviceRow) => boolean): void;
+}
+
 /** Shadows of a gateway's devices. */
 export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
   const { appender, clock, ownership, events, copies, projection } = host;
@@ -82,6 +88,7 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
   };
   return {
     name: "shadows",
+    service: open satisfies Deliveries,
     applied: changed,
     copied: changed,
     ownershipGained: mergeAll,
@@ -136,10 +143,17 @@ export class Shadows {
   readonly #written = new Map<string, Written>();
   /** Devices whose reported version is behind, and when desired was last sent to them. */
   readonly #behind = new Map<string, number>();
+  /** The devices whose desired values were changed here since the start. */
+  readonly #changed = new Set<string>();
+  #isHeld: (row: DeviceRow) => boolean = () => false;
   #timer: Dispose | undefined;
 
   constructor(options: ShadowsOptions) {
     this.#options = options;
+  }
+
+  holdWhile(isHeld: (row: DeviceRow) => boolean): void {
+    this.#isHeld = isHeld;
   }
 
   view(device: string): ShadowView {
@@ -180,6 +194,7 @@ export class Shadows {
     if (!this.#options.isProxied(device)) refuseOtherTypes(patch, row);
     const isOutdated = row.reported.version > before.version && !this.#options.isProxied(device);
     const written = this.#write(row, { ...(isOutdated && changedElsewhere(row)), ...patch });
+    this.#changed.add(device);
     await this.#options.appender.durable(written.offset);
     // The row may not have it yet.
     const { conflicts: _, ...view } = this.view(device);
@@ -266,6 +281,9 @@ export class Shadows {
   #send(row: DeviceRow): void {
     this.#behind.set(row.id, this.#options.clock.monotonicMs());
     if (!this.#options.isOpen(row.id)) return;
+    const hasRestarted = row.isReportStale || row.reported.version === 0;
+    const isOld = !this.#changed.has(row.id) || this.#pending(row.id) !== undefined;
+    if (hasRestarted && isOld && this.#isHeld(row)) return;
     // The gateway that is not heard may know the device's version: its change is not to be undone.
     const isAhead = row.reported.version > row.desired.version;
     if (isAhead && this.#options.copies?.hearsAll !== true) return;

@@ -136,7 +136,7 @@ function hasReported({ reported: { entries } }: DeviceRow, values: Values): bool
 }
 
 /** Spells the names as the device does, and turns words such as "off" into the booleans that are stored. */
-function inDeviceTerms({ meanings }: GatewayHost, row: DeviceRow, values: Values): Values {
+export function inDeviceTerms({ meanings }: GatewayHost, row: DeviceRow, values: Values): Values {
   const { entries } = row.reported;
   return Object.fromEntries(
     Object.entries(values).map(([given, value]) => {

@@ -9,7 +9,7 @@
  */
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { passedMs } from "../../../ingest/wall-steps.ts";
+import { passedMs, UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
 import { codeOf } from "../../../ports.ts";
 import { compile } from "../../alerts/expressions/expression.ts";
 import { Formula } from "../../alerts/expressions/formula.ts";
@@ -64,10 +64,16 @@ function isOpen({ endedMs }: StepRecord): boolean {
   return endedMs === undefined;
 }
 
+function isWait({ step }: StepRecord): boolean {
+  return step.waitSeconds !== undefined || step.waitUntil !== undefined;
+}
+
 export class Run {
   readonly record: RunRecord;
   readonly #parts: RunParts;
   readonly #originMs: number;
+  /** The node has started without the time, so the run may have been interrupted for days. */
+  readonly #isAgeUnknown: boolean;
   /** This node's failed attempts at each step, in the run's own time. */
   readonly #tries = new Map<StepRecord, { readonly firstMs: number; nextMs: number; isStuck: boolean }>();
   #awaited: Formula | undefined;
@@ -78,6 +84,7 @@ export class Run {
     this.#parts = parts;
     // The wall clock is asked only for the time since the last node stored the run.
     this.#originMs = passedMs(clock) - record.ageMs - Math.max(clock.wallMs() - record.savedMs, 0);
+    this.#isAgeUnknown = clock.wallMs() < UNSET_MS_MAX && record.savedMs >= UNSET_MS_MAX;
   }
 
   get ageMs(): number {
@@ -100,15 +107,14 @@ export class Run {
   /** Whoever cancels a run may not know that it leaves something switched on. */
   cancel(reason: string): void {
     const { outcome, hasActed, steps } = this.record;
-    const lost = steps
-      .filter(isOpen)
-      .find(({ step }) => !step.always && !step.waitSeconds && !step.waitUntil);
+    const lost = steps.filter(isOpen).find((one) => !one.step.always && !isWait(one));
     if (lost && hasActed && outcome === undefined) this.#report(lost, "was skipped", reason);
     this.#stop("cancelled", reason);
   }
 
   /** Does what is due. Returns how long nothing more will be, or undefined when the run has ended. */
   async advance(): Promise<number | undefined> {
+    if (this.#isAgeUnknown) this.#endLastWait();
     let pauseMs: number | undefined;
     for (const one of this.record.steps.filter(isOpen)) {
       one.dueMs ??= this.ageMs;
@@ -119,6 +125,16 @@ export class Run {
       if (this.record.outcome === undefined || !this.#tries.get(one)?.isStuck) break;
     }
     return pauseMs;
+  }
+
+  /** If only steps with `always` are left, it is safer to take them too early than far too late. */
+  #endLastWait(): void {
+    const [wait, ...rest] = this.record.steps.filter(isOpen);
+    if (wait === undefined || !isWait(wait) || this.record.outcome !== undefined || !this.record.hasActed)
+      return;
+    if (rest.length === 0 || !rest.every(({ step }) => step.always)) return;
+    const note = "The gateway has started without the time, so it cannot tell how long it was off.";
+    this.#stop("failed", this.#report(wait, "was cut short", note));
   }
 
   close(): void {
