@@ -6,6 +6,7 @@ import { counterIncreases } from "../../host/gateway/features/consumption/counte
 import { Pace } from "../../host/gateway/features/consumption/pace.ts";
 import { findUnsafeSteps } from "../../host/server/unsafe-steps.ts";
 import { Board, buildExampleApp } from "../support/installations/board.ts";
+import { updateFirmware } from "../support/installations/events.ts";
 import { Life } from "../support/installations/life.ts";
 import { type Node, Site } from "../support/installations/site.ts";
 import { ZigbeeSensor } from "../support/installations/third-party.ts";
@@ -139,6 +140,21 @@ test("a restart does not announce a step of the clock again", async () => {
   expect(site.gateway.alerts().filter(({ code }) => code === "CLOCK_SET")).toMatchObject([
     { state: "raised" },
   ]);
+});
+
+test("a wrong clock does not bring the alert of a stopped rollout back", async () => {
+  const { life, site, board, node, play, pass, restart, told } = await rig("energy", "water");
+  life.clock.alarm(8 * MINUTE, () => board.device.setFault("power", true));
+  await play(updateFirmware(board));
+  await pass(HOUR / 2);
+  expect(told("ROLLOUT_STOPPED")).toHaveLength(1);
+  for (const offMs of [DAY, 0]) {
+    site.setClock(node, offMs);
+    await pass(10 * MINUTE);
+  }
+  await restart(MINUTE - life.nowMs);
+  await pass(10 * MINUTE);
+  expect(told("ROLLOUT_STOPPED")).toHaveLength(1);
 });
 
 test("expressions know an unchanged state after a start in 1970", async () => {

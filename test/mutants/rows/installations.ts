@@ -208,4 +208,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: a wrong clock brings an old rollout's alert back",
+    file: "host/gateway/features/rollouts/rollouts.ts",
+    find: "if (ageMs > -ALERT_MS) return",
+    replace: "if (ageMs < ALERT_MS) return true;\n    if (ageMs > 0) return",
+    test: REGRESSIONS,
+  },
 ];

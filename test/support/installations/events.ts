@@ -67,7 +67,18 @@ export async function updateFirmware(
       onRestart();
     },
   );
-  await life.pass(20 * MINUTE);
+  // A board that is lost while its update is being watched stops the rollout.
+  const isLost = life.tracker({
+    site: site.name,
+    what: `has lost ${id} during its update`,
+    allows: ["ROLLOUT_STOPPED"],
+    lagMs: 20 * MINUTE,
+  });
+  for (let minutes = 0; minutes < 20; minutes += 1) {
+    await life.pass(MINUTE);
+    isLost(!device.isConnected);
+  }
+  isLost(false);
   const [rollout] = (await site.ask("firmware", {})).rollouts;
   if (
     (rollout?.state !== "done" || site.gateway.device(id)?.version !== manifest.version) &&

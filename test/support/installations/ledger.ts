@@ -156,8 +156,8 @@ export class Ledger {
         );
     }
     for (const told of this.#told) {
-      // The manual says that a failed automation's alert stands for a day, and others for an hour at most.
-      const standsMs = (told.code === "AUTOMATION_FAILED" ? 25 * 60 : 75) * MINUTE;
+      // The manual says that these two alerts stand for a day, and others for an hour at most.
+      const standsMs = (/AUTOMATION_FAILED|ROLLOUT_STOPPED/.test(told.code) ? 25 * 60 : 75) * MINUTE;
       if (told.toMs <= nowMs || this.#isTrue(told, undefined, standsMs)) continue;
       told.toMs = nowMs;
       this.fail(`Endless alert: ${told.code} (${told.key}) of ${timeText(told.fromMs)} was never resolved.`);

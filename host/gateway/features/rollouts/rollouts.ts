@@ -73,14 +73,26 @@ export function rollouts(
   };
 }
 
-/** For a day, or until the same devices get another rollout. On every box, so that it outlasts any. */
-function alertsOf({ monitor, clock }: GatewayHost): (list: readonly Rollout[]) => void {
+/**
+ * A stopped rollout has an alert for a day, or until the same devices get another rollout. Every node raises
+ * it, so that it outlasts any of them.
+ */
+function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
+  const { monitor, clock } = host;
   let raised: readonly string[] = [];
+  const expired = new Set<Rollout["id"]>();
+  // A clock that is set back, or that starts in 1970, must not bring an old alert back.
+  const isRecent = ({ id, sinceMs }: Rollout): boolean => {
+    const ageMs = clock.wallMs() - sinceMs;
+    if (ageMs >= ALERT_MS) expired.add(id);
+    if (ageMs > -ALERT_MS) return !expired.has(id);
+    return host.queries.alerts().some((one) => one.id === `rollout ${id}` && one.clearedMs === undefined);
+  };
   return (list) => {
     const alarming = list.filter(
       (one) =>
         one.isAlarming &&
-        (isOpen(one) || clock.wallMs() < one.sinceMs + ALERT_MS) &&
+        (isOpen(one) || isRecent(one)) &&
         list.find(({ target }) => target === one.target) === one,
     );
     const ids = alarming.map(({ id }) => `rollout ${id}`);
