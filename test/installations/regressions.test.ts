@@ -1,7 +1,8 @@
 // @module-tag slow
 /** Short forms of the faults that the simulated years have found. */
 import { expect, test } from "vitest";
-import type { Button, PulseMeter, Relay } from "../../host/exports/testing.ts";
+import type { Button, Ds18b20, PulseMeter, Relay } from "../../host/exports/testing.ts";
+import { conditionsOf } from "../../host/fleet/alerts/conditions.ts";
 import { counterIncreases } from "../../host/gateway/features/consumption/counter.ts";
 import { Pace } from "../../host/gateway/features/consumption/pace.ts";
 import { findUnsafeSteps } from "../../host/server/unsafe-steps.ts";
@@ -17,7 +18,7 @@ async function rig(name: string, app: string, nodes = 1) {
   const lines: string[] = [];
   const life = new Life({ name, seed: 1, days: 1, log: (line) => lines.push(line) });
   const site = new Site(life, "home", nodes);
-  const board = new Board<{ door: Button; meter: PulseMeter; relay: Relay }>(
+  const board = new Board<{ door: Button; meter: PulseMeter; relay: Relay; probe: Ds18b20 }>(
     site,
     app,
     await buildExampleApp(life, app),
@@ -94,6 +95,31 @@ test("a metric that returns to its slower pace is not stale", async () => {
     await pass(70 * MINUTE);
   }
   expect(told("READING_STALE")).toEqual([]);
+});
+
+test.each([0, 10, 20])(
+  "a probe that dies during a power cut is missed after three readings, with %i minutes in 1970",
+  async (minutes) => {
+    const { life, site, board, node, play, pass, told } = await rig("cold-chain", "freezer");
+    await pass(2 * HOUR);
+    await play(site.setPower(false));
+    await pass(HOUR / 2);
+    board.virtual.circuit.unplug(board.parts.probe);
+    if (minutes > 0) site.setClock(node, MINUTE - life.nowMs);
+    await play(site.setPower(true));
+    await pass(minutes * MINUTE);
+    site.setClock(node, 0);
+    await pass((20 - minutes) * MINUTE);
+    expect(told("READING_STALE")).toHaveLength(1);
+  },
+);
+
+test("head office does not hurry to announce a long breach that has ended", () => {
+  const isUrgent = (more: object) => {
+    const alert = { id: "warm", code: "THRESHOLD", severity: "critical", message: "", raisedMs: 0, ...more };
+    return conditionsOf(Object({ site: "north", group: "warm", foundMs: 0, alert }), [])[0]?.[1].isUrgent;
+  };
+  expect([{}, { endedMs: 500 }, { endedMs: HOUR }].map(isUrgent)).toEqual([true, true, false]);
 });
 
 test("a state that the log had to refuse is asked for again", async () => {

@@ -10,6 +10,8 @@ import { msOf, RANK } from "../queries.ts";
 /** Beyond it, the sites with the most alerts lose their least severe ones. */
 export const NOTIFIED_MAX = 2000;
 const TIME_MS_MAX = 1e14;
+/** A critical breach as short as this is sent at once although it has ended. A longer one is sent as past. */
+const INSTANT_MS = 60_000;
 const ALERT = Compile(Alert);
 /** It ties a row of fleet.alerts to the manager's alert. */
 export const GROUP = `site || '/' || id || ' ' || ${msOf("raised")}`;
@@ -101,7 +103,7 @@ export function conditionsOf(
       ...(suspect && { suspect }),
       message,
       values: values.filter(({ device }) => device === member.device),
-      isUrgent: severity === "critical",
+      isUrgent: severity === "critical" && (endedMs ?? sinceMs) - sinceMs < INSTANT_MS,
       breach: { sinceMs, firedMs: raisedMs, endedMs, last: { timeMs: raisedMs, value: 0 } },
     }),
   );

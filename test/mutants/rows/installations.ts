@@ -215,4 +215,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "if (ageMs < ALERT_MS) return true;\n    if (ageMs > 0) return",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: head office announces a breach that has ended as firing",
+    file: "host/fleet/alerts/conditions.ts",
+    find: " && (endedMs ?? sinceMs) - sinceMs < INSTANT_MS",
+    replace: "",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a probe that fails during a power cut is reported late",
+    file: "host/gateway/features/alerts/watches/missing-readings.ts",
+    find: "[fromMs, startMs]",
+    replace: "[fromMs]",
+    test: REGRESSIONS,
+  },
 ];

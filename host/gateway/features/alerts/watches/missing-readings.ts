@@ -119,7 +119,12 @@ function readEvidence({ host }: WatchParts, { row, metric, ageMs }: Absence): Ev
   const fromMs = Math.min(newestMs || Number.POSITIVE_INFINITY, host.clock.wallMs() - ageMs);
   // An error explains the absence only if it came when the next reading was due, or soon after the start.
   const dueMs = newestMs === 0 || cadence.isEven ? Math.max(LIMIT.ms, 3 * cadence.pauseMs) : ageMs;
-  const search = { device: row.id, type: "error", fromMs, toMs: fromMs + dueMs, limit: ERRORS_MAX } as const;
-  const entries = errors === 0 ? [] : searchLogs(host.state, search).entries;
+  const search = { device: row.id, type: "error", limit: ERRORS_MAX } as const;
+  // A part can also fail while its board is off.
+  const startMs = row.boots.find(({ boot }) => boot === row.helloBoot)?.originMs ?? fromMs;
+  const timesMs = startMs > newestMs || newestMs > host.clock.wallMs() ? [fromMs, startMs] : [fromMs];
+  const entries = (errors === 0 ? [] : timesMs).flatMap(
+    (ms) => searchLogs(host.state, { ...search, fromMs: Math.floor(ms), toMs: ms + dueMs }).entries,
+  );
   return { ...cadence, newestMs, errors, error: entries.find(({ name }) => PART_ERROR.test(name)) };
 }
