@@ -7,7 +7,7 @@ import { counterIncreases } from "../../host/gateway/features/consumption/counte
 import { Pace } from "../../host/gateway/features/consumption/pace.ts";
 import { findUnsafeSteps } from "../../host/server/unsafe-steps.ts";
 import { Board, buildExampleApp } from "../support/installations/board.ts";
-import { updateFirmware } from "../support/installations/events.ts";
+import { replaceBoard, updateFirmware } from "../support/installations/events.ts";
 import { Life } from "../support/installations/life.ts";
 import { type Node, Site } from "../support/installations/site.ts";
 import { ZigbeeSensor } from "../support/installations/third-party.ts";
@@ -212,9 +212,10 @@ test("a node whose timers were held up does not think that it has lost its major
 });
 
 test("a new node shows the newest value, in whichever order it copies the logs", async () => {
-  const { site, play, pass } = await rig("irrigation", "pump", 3);
-  await pass(HOUR / 2);
+  const { site, board, play, pass } = await rig("irrigation", "pump", 3);
   for (let round = 0; round < 3; round += 1) {
+    await (round === 0 ? pass(HOUR / 2) : play(replaceBoard(board)));
+    await pass(10 * MINUTE);
     const node = site.consensus?.ownerOf("pump") as Node;
     site.kill(node);
     Object.assign(node, site.newDisk());

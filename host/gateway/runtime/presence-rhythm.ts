@@ -18,6 +18,8 @@ const ONE_MOMENT_MS = 500;
 const PATIENCE = 3;
 /** One outage is no habit: a pause so many times the median. */
 const OUTAGE = 10;
+/** If all pauses but one differ by less than this factor, a longer one was an outage too. */
+const PUNCTUAL = 1.25;
 /** What speaks when it likes says a word a day, if only of its battery. */
 export const NO_RHYTHM_MS = 25 * 3_600_000;
 /** Longest by shortest pause of what keeps time all the same. */
@@ -48,7 +50,10 @@ export class Rhythm {
     if (PATIENCE * longestMs <= floorMs) return floorMs;
     const sorted = this.#pausesMs.toSorted((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1] as number;
-    const usualMs = sorted.findLast((pauseMs) => pauseMs <= medianMs * OUTAGE) as number;
+    const isPunctual = sorted.length === PAUSES_KEPT && Number(sorted.at(-2)) <= PUNCTUAL * Number(sorted[0]);
+    const usualMs = sorted.findLast(
+      (pauseMs) => pauseMs <= medianMs * (isPunctual ? PUNCTUAL : OUTAGE),
+    ) as number;
     return Math.max(floorMs, PATIENCE * usualMs);
   }
 }

@@ -5,6 +5,7 @@ import type { Message } from "../../../protocols/messages.generated.ts";
 import { statesDescribedIn } from "../../../protocols/state-descriptions.ts";
 import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
 import { parseTraceparent } from "../../../protocols/trace.ts";
+import { stampMs } from "../../core/hybrid-clock.ts";
 import type { DeviceReadings } from "../../store/history/recent.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
@@ -16,6 +17,7 @@ import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
 import { resourcesOf } from "./device-resources.ts";
 import {
+  AHEAD_MS_MAX,
   applyReadings,
   applySequence,
   type DeviceRow,
@@ -126,8 +128,13 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     const readings = readingsOf(clock, message);
     const isFixed = context?.clock === OTHER_CLOCK;
     const isBacklog = context?.isBacklog ?? message.originMs !== undefined;
-    const isOvertaken = record.origin !== undefined && (row.boot !== message.boot || row.seq !== message.seq);
-    applyReadings(row, readings, { wallMs, isFixed, isBacklog, isOvertaken });
+    // Copies come in any order. A node's timestamps stay as high as its clock has ever been.
+    const follows = (timeMs: number): boolean =>
+      record.origin === undefined ||
+      (row.boot === message.boot &&
+        row.seq === message.seq &&
+        timeMs <= stampMs(record.stamp) + AHEAD_MS_MAX);
+    applyReadings(row, readings, { wallMs, isFixed, isBacklog, follows });
     (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
     if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });

@@ -386,8 +386,8 @@ export interface Arrival {
   /** No gateway can correct the readings' times. */
   readonly isFixed: boolean;
   readonly isBacklog: boolean;
-  /** The record is another node's, and a later message of the device is here already. */
-  readonly isOvertaken: boolean;
+  /** Returns whether the readings were stored after a known value that has this time. */
+  readonly follows: (timeMs: number) => boolean;
 }
 
 /**
@@ -397,7 +397,7 @@ export interface Arrival {
 export function applyReadings(
   row: DeviceRow,
   readings: readonly TimedReading[],
-  { wallMs, isFixed, isBacklog, isOvertaken }: Arrival,
+  { wallMs, isFixed, isBacklog, follows }: Arrival,
 ): void {
   row.counts.readings += readings.length;
   for (const { metric, unit, timeMs, value } of readings) {
@@ -405,7 +405,7 @@ export function applyReadings(
     noteLateData(row, timeMs, wallMs);
     const known = row.values[metric];
     if (typeof known !== "object") row.values[metric] = { value, timeMs, unit };
-    else if (timeMs >= known.timeMs || (known.timeMs > wallMs + AHEAD_MS_MAX && !isOvertaken)) {
+    else if (timeMs >= known.timeMs || (known.timeMs > wallMs + AHEAD_MS_MAX && follows(known.timeMs))) {
       known.value = value;
       known.timeMs = timeMs;
       known.unit = unit;

@@ -17,6 +17,8 @@ describe("silence that is long for a device", () => {
     ["each second", [1000, 1000, 1000, 1000], MINUTE_MS],
     ["every three minutes", [180_000, 181_000, 180_000], 543_000],
     ["every three minutes, once away for a day", [180_000, 180_000, 86_400_000, 180_000], 540_000],
+    ["every three minutes, once away for 20", [...Array(7).fill(180_000), 1_200_000], 540_000],
+    ["every three minutes, and twice after 20", [...Array(6).fill(180_000), 1_200_000, 1_200_000], 3_600_000],
   ])("%s", (_, pausesMs, silenceMs) => {
     expect(rhythm(...pausesMs).silenceMs(MINUTE_MS)).toBe(silenceMs);
   });

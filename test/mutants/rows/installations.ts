@@ -183,7 +183,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a record that is copied late replaces the newest value",
     file: "host/gateway/state/device-row.ts",
-    find: " && !isOvertaken",
+    find: " && follows(known.timeMs)",
     replace: "",
     test: REGRESSIONS,
   },
@@ -228,5 +228,12 @@ export const ROWS: readonly Mutant[] = [
     find: "[fromMs, startMs]",
     replace: "[fromMs]",
     test: REGRESSIONS,
+  },
+  {
+    name: "installations: a change of batteries counts as a sensor's usual pause",
+    file: "host/gateway/runtime/presence-rhythm.ts",
+    find: "isPunctual ? PUNCTUAL : OUTAGE",
+    replace: "OUTAGE",
+    test: "test/host/gateway/presence.test.ts",
   },
 ];
