@@ -64,16 +64,21 @@ test("a dead sensor is missed although its gateway restarts more often than the 
   }
 });
 
-test("the time in which no gateway listened does not make a sleeper silent", async () => {
-  const { site, play, pass, restart, told } = await rig("irrigation", "soil");
-  await pass(3 * HOUR);
+test("the time in which no gateway listened does not make a sensor silent", async () => {
+  const { site, play, pass, restart, release, told } = await rig("cold-chain", "freezer");
+  const bridge = site.broker.connect({ clientId: "bridge" });
+  bridge.publish("zigbee2mqtt/floor", '{"water_leak":false,"battery":90}', { qos: 1 });
+  await pass(MINUTE);
+  release();
   await play(site.setPower(false));
-  await pass(5 * HOUR + 3 * MINUTE);
+  await pass(2 * DAY);
   await play(site.setPower(true));
-  await pass(3 * MINUTE);
-  await restart();
   await pass(HOUR);
+  await restart();
+  await pass(20 * HOUR);
   expect(told("DEVICE_SILENT")).toEqual([]);
+  await pass(6 * HOUR);
+  expect(told("DEVICE_SILENT")).toHaveLength(1);
 });
 
 test.each(["valve", "pump"])(
@@ -172,6 +177,8 @@ test("a wrong clock does not bring the alert of a stopped rollout back", async (
   const { life, site, board, node, play, pass, restart, told } = await rig("energy", "water");
   life.clock.alarm(8 * MINUTE, () => board.device.setFault("power", true));
   await play(updateFirmware(board));
+  await pass(HOUR / 2);
+  board.device.setFault("power", false);
   await pass(HOUR / 2);
   expect(told("ROLLOUT_STOPPED")).toHaveLength(1);
   for (const offMs of [DAY, 0]) {
