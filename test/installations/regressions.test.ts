@@ -235,6 +235,33 @@ test("a new node shows the newest value, in whichever order it copies the logs",
   }
 });
 
+/** An automation has switched the pump on a minute ago. */
+async function runningPump() {
+  const parts = await rig("irrigation", "pump", 3);
+  const { life, site, board, play, pass } = parts;
+  const steps = [
+    { set: { running: true } },
+    { waitSeconds: 1200 },
+    { set: { running: false }, always: true },
+  ];
+  site.config = { ...site.config, automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] };
+  await play(life.untilHour([15], 1000));
+  site.pace.wake(MINUTE);
+  await pass(MINUTE);
+  expect(board.parts.relay.isOn).toBe(true);
+  return parts;
+}
+
+test("people hear when a pump that could not be reached has been switched off", async () => {
+  const { board, pass, told } = await runningPump();
+  board.device.setFault("network", true);
+  await pass(25 * MINUTE);
+  expect(told("AUTOMATION_FAILED").at(-1)).toContain("has not succeeded yet");
+  board.device.setFault("network", false);
+  await pass(2 * MINUTE);
+  expect(told("AUTOMATION_FAILED").at(-1)).toContain("has succeeded late");
+});
+
 test.each([
   { cut: "short", minutes: 5, hasTime: true, starts: 1, alert: /^$/ },
   { cut: "long", minutes: 30, hasTime: true, starts: 0, alert: /is late/ },
@@ -242,17 +269,7 @@ test.each([
 ])(
   "a pump starts $starts times after a power cut that was $cut",
   async ({ minutes, hasTime, starts, alert }) => {
-    const { life, site, board, play, pass, told } = await rig("irrigation", "pump", 3);
-    const steps = [
-      { set: { running: true } },
-      { waitSeconds: 1200 },
-      { set: { running: false }, always: true },
-    ];
-    site.config = { ...site.config, automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] };
-    await play(life.untilHour([15], 1000));
-    site.pace.wake(MINUTE);
-    await pass(MINUTE);
-    expect(board.parts.relay.isOn).toBe(true);
+    const { life, site, board, play, pass, told } = await runningPump();
     await play(site.setPower(false));
     await pass(minutes * MINUTE);
     for (const node of hasTime ? [] : site.nodes) site.setClock(node, MINUTE - life.nowMs);

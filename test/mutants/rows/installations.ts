@@ -236,4 +236,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "OUTAGE",
     test: "test/host/gateway/presence.test.ts",
   },
+  {
+    name: "installations: an alert says for a day that a pump is not off yet",
+    file: "host/gateway/features/automations/runs/run.ts",
+    find: "this.#reportRecovery(one, dueForMs);",
+    replace: ";",
+    test: REGRESSIONS,
+  },
 ];

@@ -116,7 +116,10 @@ export class Ledger {
     };
     this.#told.push(told);
     // A breach that is over is announced only when its alert has closed, five minutes later.
-    const staleMs = status === "firing" ? STALE_MS : STALE_MS + 10 * MINUTE;
+    let staleMs = status === "firing" ? STALE_MS : STALE_MS + 10 * MINUTE;
+    // What became of a run stays true, and the updates of an alert are up to 15 minutes apart.
+    if (code === "AUTOMATION_FAILED" && before.length > 0 && !summary?.endsWith(" yet"))
+      staleMs += 15 * MINUTE;
     const named = devices.filter((device) => !before.some((one) => one.devices.includes(device)));
     for (const device of devices.length > 0 ? named : [undefined])
       if (!this.#isTrue(told, device, staleMs))

@@ -169,6 +169,7 @@ export class Run {
     try {
       await this.#perform(one);
       if (state !== "withdrawing") one.note = undefined;
+      if (step.always && tries?.isStuck) this.#reportRecovery(one, dueForMs);
       return this.#end(one, state === "withdrawing" ? "failed" : "done");
     } catch (error) {
       if (error === REPLACED) throw error;
@@ -288,6 +289,16 @@ export class Run {
   #fail(one: StepRecord, note: string): number {
     this.#stop("failed", this.#report(one, "has failed", note));
     return this.#end(one, "failed");
+  }
+
+  /** The alert stands until the next good run, and must not go on saying that something is still switched on. */
+  #reportRecovery(one: StepRecord, lateMs: number): void {
+    const hasTrouble = (other: StepRecord) =>
+      other !== one &&
+      other.step.always &&
+      (other.state === "failed" || (isOpen(other) && this.#tries.has(other)));
+    if (!this.record.steps.some(hasTrouble))
+      this.#report(one, "has succeeded late", `It was ${duration(lateMs)} late.`);
   }
 
   /** Raises the alert, and returns its text. */
