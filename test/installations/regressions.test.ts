@@ -235,6 +235,23 @@ test("a new node shows the newest value, in whichever order it copies the logs",
   }
 });
 
+test("the descriptions of a device do not pile up in a log that is copied from node to node", async () => {
+  const { site, play, pass } = await rig("irrigation", "pump", 3);
+  const rounds = [...site.nodes, ...site.nodes, ...site.nodes, ...site.nodes];
+  for (const node of rounds) {
+    site.kill(node);
+    Object.assign(node, site.newDisk());
+    await play(site.start(node));
+    await pass(16 * MINUTE);
+  }
+  const log = Buffer.from((rounds.at(-1) as Node).disk.peek("log/0000000000000000.segment")).toString(
+    "latin1",
+  );
+  const count = log.split('"helloBoot"').length - 1;
+  expect(count).toBeGreaterThan(0);
+  expect(count).toBeLessThanOrEqual(2 * rounds.length);
+});
+
 /** An automation has switched the pump on a minute ago. */
 async function runningPump() {
   const parts = await rig("irrigation", "pump", 3);

@@ -19,10 +19,15 @@ export interface Ran {
 export function run(
   command: string,
   args: readonly string[],
-  options: { readonly cwd?: string; readonly whenOut?: (text: string, stop: () => void) => void } = {},
+  options: {
+    readonly cwd?: string;
+    readonly signal?: AbortSignal;
+    readonly whenOut?: (text: string, stop: () => void) => void;
+  } = {},
 ): Promise<Ran> {
   const child = spawn(command, args, {
     cwd: options.cwd,
+    signal: options.signal,
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, NO_COLOR: "1" },
   });

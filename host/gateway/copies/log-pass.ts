@@ -8,7 +8,14 @@
  * Both stand just before the place of the record that they precede; no record is short enough to begin there.
  */
 import type { SegmentLog } from "../../store/segment-log.ts";
-import { copyOf, deviceOf, encodeRecord, isOwnIntroduction, type Origin } from "../ingest/record.ts";
+import {
+  copyOf,
+  deviceOf,
+  encodeRecord,
+  isCopiedIntroduction,
+  isOwnIntroduction,
+  type Origin,
+} from "../ingest/record.ts";
 import type { SiteRun, SiteRuns } from "../state/site-runs.ts";
 import { BEGINNING } from "./frames.ts";
 
@@ -119,6 +126,8 @@ export class LogPass {
     const part: RunPart = parts.get(run) ?? { run, after, last: after, records: [] };
     part.records.push(...this.#opening(origin, after));
     const introduction = this.#introductions.get(deviceOf(record));
+    // Otherwise each new node would add another introduction in front of those that it has copied.
+    if (isCopiedIntroduction(record)) introduction?.runs.add(run);
     if (introduction !== undefined && !introduction.runs.has(run)) {
       // Runs are pulled one by one, so each needs the names and times of its devices.
       introduction.runs.add(run);

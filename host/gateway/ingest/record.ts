@@ -134,6 +134,10 @@ export function isOwnIntroduction(record: Uint8Array): boolean {
   return record[0] === RECORD_VERSION && record[1] === DEVICE_TYPE;
 }
 
+export function isCopiedIntroduction(record: Uint8Array): boolean {
+  return record[0] === COPY_VERSION && record[1] === DEVICE_TYPE;
+}
+
 export function isCarried(record: Uint8Array): boolean {
   return record[0] === RECORD_VERSION && record[1] === CARRIED_TYPE;
 }

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { withBug } from "../../../host/demo/rollout-runs.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
@@ -13,7 +13,10 @@ import { appWriter } from "../../support/written-app.ts";
 
 async function start(flags: string) {
   const line = `start --port ${await freePort()} --http-port ${await freePort(3)} ${flags}`;
-  const ran = await run(process.execPath, [MAIN, ...line.split(" ")]);
+  // A demo that outlives its test would starve the tests after it.
+  const end = new AbortController();
+  onTestFinished(() => end.abort());
+  const ran = await run(process.execPath, [MAIN, ...line.split(" ")], { signal: end.signal });
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
   return ran;
 }

@@ -243,4 +243,11 @@ export const ROWS: readonly Mutant[] = [
     replace: ";",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: each replaced node makes the log longer",
+    file: "host/gateway/copies/log-pass.ts",
+    find: "if (isCopiedIntroduction(record)) introduction?.runs.add(run);",
+    replace: "",
+    test: REGRESSIONS,
+  },
 ];
