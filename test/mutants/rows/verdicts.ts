@@ -100,4 +100,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "pair",
     test: "test/host/gateway/value-words.test.ts",
   },
+  {
+    name: "verdicts: a late sample continues a breach whose start was not read",
+    file: "host/gateway/features/alerts/rules/watched-series.ts",
+    find: "this.#givenUntilMs = startMs;",
+    replace: "this.#givenUntilMs = open.size > 0 ? startMs : 0;",
+    test: "test/host/gateway/alerts/same-verdicts.test.ts",
+  },
 ];

@@ -48,7 +48,8 @@ async function expectSamePreviews(
   }
 }
 
-test.each(seeds(byTier({ short: 3, deep: 150 })))(
+// With seed 88, a backlog reaches further back than the replay after a restart.
+test.each(byTier({ short: [1, 2, 3, 88], deep: seeds(150) }))(
   "restarts, edits and late data change nothing, seed %i",
   async (seed) => {
     const calm = await outcomeOf(gatewayStage, seed, []);

@@ -56,7 +56,7 @@ export class WatchedSeries implements SeriesName {
   #arrivedFromMs = NEVER;
   /** The last replay has read the log's records up to this offset. */
   #offset = -1;
-  /** The last replay has taken the recorded breaches before this time as given. */
+  /** The last replay has taken everything before this time as complete, so an older sample needs another. */
   #givenUntilMs = 0;
   #isMoved = false;
   /** The clock is behind the stored data, so only what has arrived since this time is the present. */
@@ -120,7 +120,7 @@ export class WatchedSeries implements SeriesName {
     const endsMs = Array.from(open.values(), (breach) => breach?.endedMs ?? NEVER);
     const startMs = earliest([...unjudged.map(({ fromMs }) => fromMs), ...endsMs]);
     const replay = new Replay((fromMs) => this.#read(fromMs, nowMs), startMs);
-    this.#givenUntilMs = open.size > 0 ? startMs : 0;
+    this.#givenUntilMs = startMs;
     this.#tracks = undefined;
     for (const check of this.plan.checks) {
       if (!open.has(check) && replay.isSafeFor(check)) continue;
