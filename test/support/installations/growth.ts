@@ -10,7 +10,9 @@ import { DAY } from "./time.ts";
 const SUMMARY_BYTES = 24 * 40;
 /** The simulated state database is on the heap, with this much for each key. */
 const KEY_BYTES = 400;
-/** A feature's store is compacted at about five segments of 1 MB. Two more are partly used, and one is spare. */
+/**
+ * A feature's store is compacted at about five segments of 1 MB. Two more are partly used, and one is spare.
+ */
 const FEATURE_MB = 8;
 const MB = 2 ** 20;
 

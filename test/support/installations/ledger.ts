@@ -33,7 +33,10 @@ export interface Fact {
   readonly lagMs?: number;
   /** No news of the device or the site can reach these people meanwhile, so their deadlines wait. */
   readonly blinds?: readonly Audience[];
-  /** The site has started with its clock in the past, so it cannot tell how long an earlier trouble has lasted. */
+  /**
+   * The site has started with its clock in the past, so it cannot tell how long an earlier trouble has
+   * lasted.
+   */
   readonly hidesPast?: boolean;
   readonly duty?: Duty;
 }

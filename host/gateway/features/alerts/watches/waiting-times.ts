@@ -1,7 +1,7 @@
 /**
  * Counts how long the site has listened for a device in vain, across restarts and changes of its node. A
- * gateway that restarts every night would otherwise never miss a sensor that reports once a day. Time in which
- * no gateway listened does not count, because the device may have reported then.
+ * gateway that restarts every night would otherwise never miss a sensor that reports once a day. Time in
+ * which no gateway listened does not count, because the device may have reported then.
  */
 import type { Records } from "../records.ts";
 import { WriteBehind } from "../write-behind.ts";

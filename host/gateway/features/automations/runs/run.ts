@@ -291,7 +291,9 @@ export class Run {
     return this.#end(one, "failed");
   }
 
-  /** The alert stands until the next good run, and must not go on saying that something is still switched on. */
+  /**
+   * The alert stands until the next good run, and must not go on saying that something is still switched on.
+   */
   #reportRecovery(one: StepRecord, lateMs: number): void {
     const hasTrouble = (other: StepRecord) =>
       other !== one &&
