@@ -90,7 +90,10 @@ export class Alerting {
     this.#stopDue = undefined;
     try {
       const alerts = this.#managers.flatMap((manager) => manager.step());
-      for (const news of this.#list.update(alerts, clock.wallMs())) this.#onAlert(...news);
+      const news = this.#list.update(alerts, clock.wallMs());
+      for (const one of news) this.#onAlert(...one);
+      // Subscribers have heard of the start or the end, so a crash before the next tick must not repeat it.
+      if (news.some(([, isTurn]) => isTurn)) void this.save();
     } catch (error) {
       reportError(monitor, "alerts", error);
     } finally {
