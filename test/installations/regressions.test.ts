@@ -13,14 +13,15 @@ import { type Node, Site } from "../support/installations/site.ts";
 import { ZigbeeSensor } from "../support/installations/third-party.ts";
 import { DAY, HOUR, MINUTE } from "../support/installations/time.ts";
 
-/** Starts an example's site with only one board, whose id is the name of its app. */
-async function rig(name: string, app: string, nodes = 1) {
+/** Starts an example's site with only one board, whose id begins with the name of its app. */
+async function rig(name: string, id: string, nodes = 1) {
+  const app = id.replace(/-\d$/, "");
   const lines: string[] = [];
   const life = new Life({ name, seed: 1, days: 1, log: (line) => lines.push(line) });
   const site = new Site(life, "home", nodes);
   const board = new Board<{ door: Button; meter: PulseMeter; relay: Relay; probe: Ds18b20 }>(
     site,
-    app,
+    id,
     await buildExampleApp(life, app),
     {
       hasBattery: app === "soil",
@@ -92,6 +93,37 @@ test.each(["valve", "pump"])(
     expect(told("DEVICE_SILENT")).toHaveLength(1);
   },
 );
+
+test("a partition does not explain the silence of a quiet valve that has shown signs of life since", async () => {
+  const { site, board, play, pass, told } = await rig("irrigation", "valve-1", 3);
+  for (const open of [true, false, true]) {
+    await pass(HOUR);
+    await play(site.ask("shadow/set", { device: "valve-1", desired: { open } }));
+    await pass(20 * MINUTE);
+  }
+  site.pace.wake(MINUTE);
+  site.consensus?.partition(site.nodes.find((node) => node !== site.consensus?.ownerOf("valve-1")));
+  await pass(8 * MINUTE);
+  board.device.setFault("network", true);
+  await pass(6 * MINUTE);
+  expect(told("DEVICE_SILENT")).toHaveLength(1);
+});
+
+test("an alert without receivers is not raised again after a crash in its first second", async () => {
+  const { site, pass, restart } = await rig("cold-chain", "freezer");
+  site.config = { ...site.config, alerts: { ...site.config.alerts, receivers: [] } };
+  await restart();
+  await pass(11_000);
+  site.broker.connect({ clientId: "bridge" }).publish("zigbee2mqtt/floor", '{"water_leak":true}', { qos: 1 });
+  await pass(1000);
+  const shown = () =>
+    site.gateway.alerts().flatMap(({ code, raisedMs }) => (code === "WATER_LEAK" ? [raisedMs] : []));
+  const before = shown();
+  expect(before).toHaveLength(1);
+  await restart();
+  await pass(MINUTE);
+  expect(shown()).toEqual(before);
+});
 
 test("a metric that returns to its slower pace is not stale", async () => {
   const { board, pass, told } = await rig("irrigation", "pump");

@@ -24,8 +24,10 @@ interface Presence {
 }
 
 export interface Heard {
-  /** Monotonic. */
+  /** The monotonic time of its last message. */
   readonly atMs: number;
+  /** The time of its last sign of life, if that came after the message. */
+  readonly aliveMs?: number | undefined;
   /** The silence after which it is offline, and whether its own pauses say so. */
   readonly limitMs: number;
   readonly hasRhythm: boolean;
@@ -140,6 +142,7 @@ export class PresenceBoard {
     if (presence === undefined || presence.heardMs === NEVER) return undefined;
     return {
       atMs: presence.heardMs,
+      ...((presence.aliveMs ?? NEVER) > presence.heardMs && { aliveMs: presence.aliveMs }),
       limitMs: this.#limitMs(device, presence),
       hasRhythm: presence.rhythm.isKnown,
       ...((presence.awakeMs ?? NEVER) > presence.heardMs - AWAKE_MS.within && { isAwake: true }),

@@ -250,4 +250,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: a partition hides the later failure of a quiet valve",
+    file: "host/gateway/features/alerts/watches/silence.ts",
+    find: "causesOf(lostMs,",
+    replace: "causesOf(silentMs,",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a crash raises a fresh alert again",
+    file: "host/gateway/features/alerts/alerting.ts",
+    find: "if (news.some(([, isTurn]) => isTurn)) void this.save();",
+    replace: "",
+    test: REGRESSIONS,
+  },
 ];

@@ -132,7 +132,9 @@ export function silenceWatch(parts: WatchParts): Watch {
     const wasOverdue = heard === undefined && waitedMs >= Math.max(floorMs, patienceMs);
     if (missedMs < Math.max(floorMs, limitMs) && !wasOverdue) return;
     const slackMs = Math.round(usualMs(habit.pausesMs.map(Math.abs), habit));
-    const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(silentMs, slackMs);
+    // A valve's last message may be days older than its failure.
+    const lostMs = heard?.aliveMs === undefined ? silentMs : nowMs - heard.aliveMs;
+    const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(lostMs, slackMs);
     if (unreachable === undefined) return;
     findings.ofDevice(id, row, {
       ...{
@@ -141,7 +143,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         summary: `${nameOf(row)} is silent`,
         ofMany: "are silent",
       },
-      sinceMs: Math.round(clock.wallMs() - silentMs),
+      sinceMs: Math.round(clock.wallMs() - lostMs),
       slackMs,
       follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
