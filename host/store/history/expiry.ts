@@ -109,8 +109,9 @@ export class Expiry {
   /** Visits entries until `visit` says that it is enough. */
   #each(prefix: string, look: Look, visit: (key: string, chunk: Uint8Array) => boolean): number {
     let looked = 0;
-    // The first entry is usually too young, and then the others need not be read.
-    for (const until of new Set([1, look.keysMax])) {
+    // One of the first entries is usually too young, and then the others need not be read.
+    while (looked < look.keysMax) {
+      const until = Math.min(4 * looked + 1, look.keysMax);
       const span = { from: this.#from || prefix, to: endOf(prefix), limit: until - looked };
       for (const [key, chunk] of look.transaction.range(span)) {
         if (!visit(key, chunk)) return looked;

@@ -305,6 +305,17 @@ describe("expiring", () => {
     });
   });
 
+  test("reads few chunks behind one that is about to expire", async () => {
+    const days = Array.from({ length: 300 }, (_, day) => reading(NOW_MS + day * DAY_MS + 1, day));
+    const { store, history } = await stored(days);
+    let read = 0;
+    await store.transaction((t) => {
+      const range: StateReader["range"] = (options) => [...t.range(options)].filter(() => ++read);
+      history.expire({ ...t, range }, NOW_MS + history.retentionMs.hour);
+    });
+    expect(read).toBeLessThan(20);
+  });
+
   test("a clock in 1970 costs nothing that is young, once it is put right", async () => {
     const store = memoryState();
     const history = new History({ retentionMs: { raw: HOUR_MS } });
