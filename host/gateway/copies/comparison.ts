@@ -73,6 +73,7 @@ export interface ComparisonParts {
   readonly meter: Meter;
   readonly peers: () => readonly CopyPeer[];
   readonly onError: (error: unknown) => void;
+  readonly calmFactorMax?: number | undefined;
 }
 
 type Question = FrameOf<"pullDigests" | "pullPoints">;
@@ -119,14 +120,14 @@ export class Comparison {
 
   /** Begins a round when one is due. */
   tick(): void {
-    const { clock, peers, onError } = this.#parts;
+    const { clock, peers, onError, calmFactorMax = CALM_FACTOR_MAX } = this.#parts;
     const beganMs = clock.monotonicMs();
     const nodes = peers()
       .map(({ run, isHeard }) => (isHeard ? run : 0))
       .join();
     if (nodes !== this.#nodes) [this.#nodes, this.#calmFactor] = [nodes, 1];
     if (beganMs < this.#nextMs + (this.#calmFactor - 1) * this.#pauseMs) return;
-    if (this.#pauseMs > 0) this.#calmFactor = Math.min(2 * this.#calmFactor, CALM_FACTOR_MAX);
+    if (this.#pauseMs > 0) this.#calmFactor = Math.min(2 * this.#calmFactor, calmFactorMax);
     this.#nextMs = Number.POSITIVE_INFINITY;
     this.#compareAll()
       .catch(onError)

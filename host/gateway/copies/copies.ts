@@ -56,6 +56,8 @@ export interface CopiesOptions {
   readonly version?: number;
   /** What this gateway reads and sends at most for each other one that catches up. */
   readonly catchUpBytesPerSecond?: number;
+  /** While the nodes agree, the pause between two comparisons grows by up to this factor. */
+  readonly calmFactorMax?: number;
 }
 
 export interface CopiesParts extends Omit<BackfillParts & ComparisonParts, "peers"> {
@@ -124,7 +126,7 @@ export class Copies implements Cover {
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
     const peers = (): readonly CopyPeer[] => (options.peers() ?? []).map((id) => this.#peerOf(id));
     this.#backfill = new Backfill({ ...parts, peers });
-    this.#comparison = new Comparison({ ...parts, peers });
+    this.#comparison = new Comparison({ ...parts, peers, calmFactorMax: options.calmFactorMax });
     this.#mirrors = new Mirrors({
       clock,
       ask: () => this.#sayAll(true),

@@ -72,6 +72,8 @@ export class Consensus {
           transport: { ...transport, send: (to, message) => isAlive() && transport.send(to, message) },
           slot: () => slot,
           peers: () => peers,
+          // Rare comparisons save time, and leave a difference for longer where the ledger can find it.
+          ...(!this.#life.isExact && { calmFactorMax: 1024 }),
         },
       },
     };
