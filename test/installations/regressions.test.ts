@@ -109,6 +109,17 @@ test("a partition does not explain the silence of a quiet valve that has shown s
   expect(told("DEVICE_SILENT")).toHaveLength(1);
 });
 
+test("nobody hears of a single copy at the moment when a partition ends", async () => {
+  const { site, pass, told } = await rig("irrigation", "pump", 3);
+  for (const node of site.nodes.flatMap((one) => [one, undefined])) {
+    site.pace.wake(MINUTE);
+    site.consensus?.partition(node);
+    await pass(10 * MINUTE);
+  }
+  expect(told("BOX_GONE")).toHaveLength(3);
+  expect(told("ONE_COPY")).toEqual([]);
+});
+
 test("an alert without receivers is not raised again after a crash in its first second", async () => {
   const { site, pass, restart } = await rig("cold-chain", "freezer");
   site.config = { ...site.config, alerts: { ...site.config.alerts, receivers: [] } };

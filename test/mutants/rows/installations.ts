@@ -264,4 +264,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: each partition ends with an alert about a single copy",
+    file: "host/gateway/features/alerts/watches/reports.ts",
+    find: 'code === "ONE_COPY" && site',
+    replace: "false && site",
+    test: REGRESSIONS,
+  },
 ];

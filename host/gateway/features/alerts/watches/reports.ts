@@ -67,6 +67,8 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       ...(given && more && { cause: more }),
       ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_|CLOCK_)/.test(code) && OF_PORT) }),
       ...(row && weakSignalOf(row)),
+      // The report of a node that was cut off reaches the leader only when the partition is over.
+      ...(code === "ONE_COPY" && site && { follows: [`box ${site.gateway}`] }),
       ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     };
