@@ -94,19 +94,36 @@ test.each(["valve", "pump"])(
   },
 );
 
-test("a partition does not explain the silence of a quiet valve that has shown signs of life since", async () => {
-  const { site, board, play, pass, told } = await rig("irrigation", "valve-1", 3);
-  for (const open of [true, false, true]) {
-    await pass(HOUR);
-    await play(site.ask("shadow/set", { device: "valve-1", desired: { open } }));
-    await pass(20 * MINUTE);
-  }
+test.each([0, 1])("a partition of node %i does not explain a last will that comes later", async (at) => {
+  const { site, board, pass, told } = await rig("irrigation", "valve-1", 3);
+  await pass(3 * HOUR);
   site.pace.wake(MINUTE);
-  site.consensus?.partition(site.nodes.find((node) => node !== site.consensus?.ownerOf("valve-1")));
-  await pass(8 * MINUTE);
+  site.consensus?.partition(site.nodes[at]);
+  await pass(4 * MINUTE);
   board.device.setFault("network", true);
   await pass(6 * MINUTE);
   expect(told("DEVICE_SILENT")).toHaveLength(1);
+});
+
+test("a valve that hangs after idle days, without a last will, is missed within 90 minutes", async () => {
+  const { board, pass, release, told } = await rig("irrigation", "valve");
+  release();
+  await pass(5 * DAY);
+  expect(told("DEVICE_SILENT")).toEqual([]);
+  board.device.publish = () => true;
+  await pass(90 * MINUTE);
+  expect(told("DEVICE_SILENT")).toHaveLength(1);
+});
+
+test("an idle valve that has missed a question is asked again", async () => {
+  const { site, board, pass, told } = await rig("irrigation", "valve");
+  await pass(HOUR);
+  const { receive } = board.virtual;
+  board.virtual.receive = () => undefined;
+  while (site.gateway.device("valve")?.state === "online") await pass(10_000);
+  board.virtual.receive = receive;
+  await pass(10 * MINUTE);
+  expect([site.gateway.device("valve")?.state, told("DEVICE_SILENT")]).toEqual(["online", []]);
 });
 
 test("nobody hears of a single copy at the moment when a partition ends", async () => {

@@ -24,10 +24,8 @@ interface Presence {
 }
 
 export interface Heard {
-  /** The monotonic time of its last message. */
+  /** Monotonic. */
   readonly atMs: number;
-  /** The time of its last sign of life, if that came after the message. */
-  readonly aliveMs?: number | undefined;
   /** The silence after which it is offline, and whether its own pauses say so. */
   readonly limitMs: number;
   readonly hasRhythm: boolean;
@@ -42,6 +40,11 @@ const ASKED_LOOKS = 1.25;
 /** A sleeper is back asleep after the first time. An awake board reports its resources within the second. */
 export const AWAKE_MS = { after: 60_000, within: 900_000 };
 const ANSWER_MS = 2000;
+/**
+ * Each answer triples the time until the next question, so the pause before an answer counts only up to this.
+ * An idle board is then asked every 75 minutes, and one that reports each hour is not asked at all.
+ */
+const ASKED_PAUSE_MS_MAX = 1_500_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class PresenceBoard {
@@ -84,8 +87,9 @@ export class PresenceBoard {
     if (presence === undefined)
       this.#devices.set(device, { state: "unknown", heardMs: nowMs, isGone: false, rhythm: new Rhythm() });
     else {
-      if (!presence.isGone) presence.rhythm.add(nowMs - presence.heardMs);
-      if (nowMs - (presence.askedMs ?? NEVER) < ANSWER_MS) presence.awakeMs = nowMs;
+      const [pauseMs, isAnswer] = [nowMs - presence.heardMs, nowMs - (presence.askedMs ?? NEVER) < ANSWER_MS];
+      if (!presence.isGone) presence.rhythm.add(isAnswer ? Math.min(pauseMs, ASKED_PAUSE_MS_MAX) : pauseMs);
+      if (isAnswer) presence.awakeMs = nowMs;
       presence.heardMs = nowMs;
       presence.isGone = false;
       presence.beforeCutOff = undefined;
@@ -142,10 +146,9 @@ export class PresenceBoard {
     if (presence === undefined || presence.heardMs === NEVER) return undefined;
     return {
       atMs: presence.heardMs,
-      ...((presence.aliveMs ?? NEVER) > presence.heardMs && { aliveMs: presence.aliveMs }),
       limitMs: this.#limitMs(device, presence),
       hasRhythm: presence.rhythm.isKnown,
-      ...((presence.awakeMs ?? NEVER) > presence.heardMs - AWAKE_MS.within && { isAwake: true }),
+      ...(isAwake(presence) && { isAwake: true }),
     };
   }
 
@@ -190,14 +193,23 @@ export class PresenceBoard {
   #look(): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [device, presence] of this.#devices) {
-      if (presence.state !== "online") continue;
+      const isOnline = presence.state === "online";
+      if (!isOnline && (presence.isGone || !isAwake(presence))) continue;
       const silentMs = nowMs - Math.max(presence.heardMs, presence.aliveMs ?? NEVER);
       const leftMs = this.#limitMs(device, presence) - silentMs;
-      if (leftMs <= 0) this.#set(device, "offline");
-      else if (leftMs <= (ASKED_LOOKS * this.#silenceMs) / LOOKS) {
+      // A question can get lost, so an awake board is asked again after pauses that double.
+      const isDue = isOnline
+        ? leftMs <= (ASKED_LOOKS * this.#silenceMs) / LOOKS
+        : nowMs - (presence.askedMs ?? NEVER) >= -leftMs / 2;
+      if (isOnline && leftMs <= 0) this.#set(device, "offline");
+      else if (isDue) {
         presence.askedMs = nowMs;
         this.#onOverdue?.(device);
       }
     }
   }
+}
+
+function isAwake({ awakeMs = NEVER, heardMs }: Presence): boolean {
+  return awakeMs > heardMs - AWAKE_MS.within;
 }

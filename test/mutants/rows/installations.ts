@@ -271,4 +271,25 @@ export const ROWS: readonly Mutant[] = [
     replace: "false && site",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: an idle valve is asked ever more rarely for a sign of life",
+    file: "host/gateway/runtime/presence.ts",
+    find: "Math.min(pauseMs, ASKED_PAUSE_MS_MAX)",
+    replace: "pauseMs",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: a valve that hangs without a last will is never missed",
+    file: "host/gateway/features/alerts/watches/silence.ts",
+    find: "? answerMs :",
+    replace: "? NEVER :",
+    test: REGRESSIONS,
+  },
+  {
+    name: "installations: one lost question makes an idle valve silent",
+    file: "host/gateway/runtime/presence.ts",
+    find: "presence.isGone || !isAwake(presence)",
+    replace: "true",
+    test: REGRESSIONS,
+  },
 ];

@@ -23,6 +23,8 @@ const AWAKE_MS_MAX = 5 * MINUTE_MS;
 const ARRIVAL_MS = 2 * MINUTE_MS;
 /** The patience with a well-known device that is online is worked out again this often. */
 const RELEARN_MS = 5 * MINUTE_MS;
+/** With usual keep-alive times, a broker publishes a last will within this time of a failure. */
+const WILL_MS = 2 * MINUTE_MS;
 const FLAPS = 5;
 const FLAP_WINDOW_MS = 10 * MINUTE_MS;
 const NEVER = Number.MAX_SAFE_INTEGER;
@@ -122,8 +124,9 @@ export function silenceWatch(parts: WatchParts): Watch {
     if (isOnline) return findings.clear(id);
     if (findings.has(id) || (heard === undefined && nowMs - habit.servedMs < ARRIVAL_MS)) return;
     const isGone = host.isGone(row.id);
-    // Without readings it has nothing to say.
-    const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? NEVER : quietMs;
+    // A device without readings has nothing to say, but a board that stays awake must answer when asked.
+    const answerMs = heard && arrivalMs !== NEVER ? heard.limitMs + ARRIVAL_MS : NEVER;
+    const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? answerMs : quietMs;
     const limitMs = Math.min(patienceMs, heard === undefined || isGone ? arrivalMs : NEVER);
     const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
     // What it said while nobody listened is not known; and one that speaks seldom may have gone just now.
@@ -132,8 +135,8 @@ export function silenceWatch(parts: WatchParts): Watch {
     const wasOverdue = heard === undefined && waitedMs >= Math.max(floorMs, patienceMs);
     if (missedMs < Math.max(floorMs, limitMs) && !wasOverdue) return;
     const slackMs = Math.round(usualMs(habit.pausesMs.map(Math.abs), habit));
-    // A valve's last message may be days older than its failure.
-    const lostMs = heard?.aliveMs === undefined ? silentMs : nowMs - heard.aliveMs;
+    // A valve's last message may be hours older than its failure, which its last will dates better.
+    const lostMs = heard && isGone ? Math.min(silentMs, missedMs + WILL_MS) : silentMs;
     const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(lostMs, slackMs);
     if (unreachable === undefined) return;
     findings.ofDevice(id, row, {
@@ -143,7 +146,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         summary: `${nameOf(row)} is silent`,
         ofMany: "are silent",
       },
-      sinceMs: Math.round(clock.wallMs() - lostMs),
+      sinceMs: Math.round(clock.wallMs() - silentMs),
       slackMs,
       follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
