@@ -103,3 +103,16 @@ test.each([4, 5] as const)(
     expect(messages).toBeGreaterThan(ROUNDS);
   },
 );
+
+test.each([
+  ["PUBLISH at QoS 1", "3203000161"],
+  ["PUBLISH at QoS 2", "3403000161"],
+  ["PUBREL", "620100"],
+])("a %s without its identifier ends the uplink's connection", async (_, hex) => {
+  const { port } = await listen((socket) => socket.resume().write(Buffer.from(`20020000${hex}`, "hex")));
+  const connection = new Connection({ url: `mqtt://127.0.0.1:${port}` }, { protocolVersion: 4 });
+  let messages = 0;
+  connection.onMessage = () => (messages += 1);
+  await new Promise((resolve) => (connection.onEnd = resolve));
+  expect(messages).toBe(0);
+});

@@ -26,7 +26,20 @@ export function connectBroker(
 ): MqttClient {
   const client = createClient(login, { ...more, manualConnect: true });
   limitPackets(client, payloadBytesMax);
+  refuseMissingIds(client);
   return more.manualConnect ? client : client.connect();
+}
+
+/**
+ * mqtt.js reads a packet identifier that is cut off as -1, and its acknowledgement of that throws where
+ * nobody can catch it. So such a packet gets a type that mqtt.js ignores, and it ends the connection.
+ */
+function refuseMissingIds(client: MqttClient): void {
+  client.on("packetreceive", (packet) => {
+    if (packet.messageId !== -1) return;
+    Object.assign(packet, { cmd: "malformed" });
+    client.stream.destroy();
+  });
 }
 
 function createClient(login: BrokerLogin, more: IClientOptions): MqttClient {
