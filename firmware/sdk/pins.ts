@@ -33,7 +33,7 @@ export class Output {
 
   /**
    * `maxOnMs` is how long the output may stay on (up to a day) before the base switches it off. 0 means no
-   * limit.
+   * limit. Runs add up, unless the output rests for as long as it was on.
    */
   constructor(
     readonly pin: u32,

@@ -590,7 +590,7 @@ declare module "tardigrade/firmware" {
     readonly status: i32;
     /**
      * `maxOnMs` is how long the output may stay on (up to a day) before the base switches it off. 0 means no
-     * limit.
+     * limit. Runs add up, unless the output rests for as long as it was on.
      */
     constructor(pin: u32, off?: u32, maxOnMs?: u32);
     /** The value that was last written. */

@@ -329,6 +329,17 @@ async function runningPump() {
   return parts;
 }
 
+test("the example's pump reports that it is off when its output has tripped", async () => {
+  const { site, board, play, pass, told } = await rig("irrigation", "pump");
+  board.parts.relay.onChange = (isOn) => (board.parts.meter.hertz = isOn ? 0.1 : 0);
+  for (const running of [true, false, true]) {
+    await play(site.ask("shadow/set", { device: "pump", desired: { running } }));
+    await pass((running ? 22 : 2) * MINUTE);
+  }
+  expect((await play(site.ask("shadow/get", { device: "pump" }))).reported.running).toBe(false);
+  expect([board.parts.relay.isOn, told("CONDITION")]).toEqual([false, []]);
+});
+
 test("people hear when a pump that could not be reached has been switched off", async () => {
   const { board, pass, told } = await runningPump();
   board.device.setFault("network", true);

@@ -292,4 +292,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "true",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: a pump that has tripped says that it runs",
+    file: "docs/examples/irrigation/pump/app.ts",
+    find: "if (motor.value && !motor.isOn) run(false);",
+    replace: "",
+    test: REGRESSIONS,
+  },
 ];

@@ -39,6 +39,8 @@ function run(isOn: boolean) {
 
 /** Reports each minute while water should flow or does, and otherwise every 15 minutes. */
 function measure() {
+  // The system adds up runs with too little rest between them, so it may stop the pump first.
+  if (motor.value && !motor.isOn) run(false);
   const added = meter.take() * LITRES_A_PULSE;
   litres += added;
   if (motor.isOn || added > 0 || minutes % 15 === 0) {
