@@ -83,10 +83,17 @@ async function start({ folder, httpPort }: SiteNode): Promise<void> {
   await until(`${folder} is ready`, isReady, LIMIT);
 }
 
-function stop({ folder }: SiteNode, signal: NodeJS.Signals): Promise<void> {
+async function stop({ folder, httpPort }: SiteNode, signal: NodeJS.Signals): Promise<void> {
   const child = children.get(folder) as ChildProcess;
   child.kill(signal);
-  return ended(child);
+  await ended(child);
+  // Under Wine, the child is only a proxy, and the gateway ends after it.
+  const isGone = (): Promise<boolean> =>
+    fetch(`http://127.0.0.1:${httpPort}/readyz`).then(
+      () => false,
+      () => true,
+    );
+  await until(`${folder} has stopped`, isGone, LIMIT);
 }
 
 function api({ httpPort }: SiteNode, token: string, path: string, patch?: object): Promise<Response> {

@@ -2,7 +2,9 @@
 import { givenEnvironment, startNode } from "./environment.ts";
 
 const other = givenEnvironment();
-const program = startNode(other, process.cwd(), [other.cli, ...process.argv.slice(2)]);
+// SIGKILL cannot be passed on, so the kernel sends it to the program when this process ends.
+const node = ["setpriv", "--pdeathsig=KILL", ...other.node] as const;
+const program = startNode({ ...other, node }, process.cwd(), [other.cli, ...process.argv.slice(2)]);
 process.once("SIGTERM", () => program.stop("SIGINT"));
 process.exitCode = (await program.exited) ?? 1;
 if (process.exitCode === 0) process.stdout.write(program.stdout());
