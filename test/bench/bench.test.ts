@@ -67,7 +67,7 @@ describe("suites, small", () => {
     "steady: every side stores all messages",
     async () => {
       const rows = await steadySuite(options);
-      expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(15);
+      expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(16);
     },
     600_000,
   );
