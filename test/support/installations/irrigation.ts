@@ -68,7 +68,8 @@ class Bed {
       site: site.name,
       device: `soil-${number}`,
       what: "has delivered nothing for 74 minutes",
-      allows: ["READING_STALE"],
+      // A run is really skipped when its condition has no recent moisture.
+      allows: ["READING_STALE", "AUTOMATION_FAILED"],
     });
     every(MINUTE, site.life.clock, () => isStale(site.life.nowMs - deliveredMs >= 74 * MINUTE));
     this.samples = new Samples(site, `soil-${number}`, "moisture");
