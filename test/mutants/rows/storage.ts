@@ -203,4 +203,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/io/disk.test.ts",
   },
+  {
+    name: "storage: expiry reads every chunk behind one that is about to expire",
+    file: "host/store/history/expiry.ts",
+    find: "Math.min(4 * looked + 1, look.keysMax)",
+    replace: "looked === 0 ? 1 : look.keysMax",
+    test: "test/host/store/history/history.test.ts",
+  },
 ];

@@ -156,4 +156,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "0",
     test: "test/peers/lives.test.ts",
   },
+  {
+    name: "uplink: a packet without its identifier is acknowledged",
+    file: "host/io/mqtt/connect.ts",
+    find: "  refuseMissingIds(client);\n",
+    replace: "",
+    test: "test/fuzz/parsers.test.ts",
+  },
 ];
