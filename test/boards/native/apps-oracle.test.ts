@@ -60,6 +60,9 @@ async function play(name: App, on: "virtual" | "pico", cut?: { write: number; wh
     : virtualTarget({ ...options, onFlashWrite: onWrite as () => undefined }));
   const chip = "pico" in target ? target.pico : target.virtual;
   const rig = new StreamRig(target);
+  // A power cut ends a transmission on the Pico, but the virtual board's wire would still deliver it.
+  const receive = target.onBytes;
+  target.onBytes = (bytes) => chip.isPowered && receive(bytes);
   const looks = [];
   // One life more after a cut, to see what the last has left.
   for (const life of cut === undefined ? lives : [...lives, ...lives.slice(-1)]) {
