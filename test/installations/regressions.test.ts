@@ -179,6 +179,16 @@ test.each([0, 10, 20])(
   },
 );
 
+test("a restart of the gateway does not restart the wait for a dead probe", async () => {
+  const { board, pass, restart, told } = await rig("cold-chain", "freezer");
+  await pass(2 * HOUR);
+  board.virtual.circuit.unplug(board.parts.probe);
+  await pass(9 * MINUTE);
+  await restart();
+  await pass(9 * MINUTE);
+  expect(told("READING_STALE")).toHaveLength(1);
+});
+
 test("head office does not hurry to announce a long breach that has ended", () => {
   const isUrgent = (more: object) => {
     const alert = { id: "warm", code: "THRESHOLD", severity: "critical", message: "", raisedMs: 0, ...more };

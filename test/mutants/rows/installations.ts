@@ -299,4 +299,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: REGRESSIONS,
   },
+  {
+    name: "installations: a restart restarts the wait for a dead probe",
+    file: "host/gateway/features/alerts/watches/missing-readings.ts",
+    find: "isEven ? 1.2 : 3",
+    replace: "isEven ? 3 : 3",
+    test: REGRESSIONS,
+  },
 ];

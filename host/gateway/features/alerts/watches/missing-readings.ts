@@ -62,8 +62,7 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   cache.evidence = known?.newestMs === (newest?.timeMs ?? 0) ? known : readEvidence(parts, absence);
   const { pauseMs, isScheduled, isEven, repeats, error } = cache.evidence;
   const limitMs = limitMsOf(cache.evidence) + (error ? 0 : uploadLagMsOf(row, cache.evidence));
-  // After an outage, the device gets time for its next reading.
-  if (ageMs < limitMs || presentMs < Math.max(MINUTE_MS, 3 * pauseMs)) return undefined;
+  if (ageMs < limitMs || presentMs < graceMsOf(cache.evidence)) return undefined;
   const outlivedMs = ageMs - (host.clock.monotonicMs() - heard.atMs);
   // A device with a last will is alive for as long as it is online.
   const isAlive =
@@ -99,6 +98,14 @@ function uploadLagMsOf({ late }: DeviceRow, { newestMs }: Evidence): number {
 function limitMsOf({ pauseMs, slowestMs, isEven, error }: Evidence): number {
   const { pauses, ms } = error !== undefined && isEven ? LIMIT_AFTER_ERROR : LIMIT;
   return Math.max(ms, pauses * pauseMs, error === undefined ? 3 * slowestMs : 0);
+}
+
+/**
+ * Returns the time that a device gets for its next reading after an outage or a restart of the gateway. If
+ * its driver has reported an error, one more missed reading confirms it.
+ */
+function graceMsOf({ pauseMs, isEven, error }: Evidence): number {
+  return Math.max(MINUTE_MS, (error !== undefined && isEven ? 1.2 : 3) * pauseMs);
 }
 
 function readEvidence({ host }: WatchParts, { row, metric, ageMs }: Absence): Evidence {
