@@ -9,6 +9,7 @@ import { LEADING, readJournal } from "../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../support/raft-ring/ring.ts";
 import { storm } from "../support/raft-ring/storm.ts";
 import { byTier, IS_DEEP } from "../support/tier.ts";
+import { timeoutFor } from "../support/timeout.ts";
 
 const STORMS = byTier({ short: 8, deep: 3000 });
 const JOURNAL_CORRUPT = 1;
@@ -122,7 +123,9 @@ test("the power goes at each erase and program", () => {
   }
 });
 
-test(`${STORMS} storms of power cuts, flash cuts and cut wires`, () => {
+test(`${STORMS} storms of power cuts, flash cuts and cut wires`, {
+  timeout: timeoutFor(STORMS, 3000),
+}, () => {
   const lives = { powerCuts: 0, flashCuts: 0, wireCuts: 0 };
   for (let seed = 1; seed <= STORMS; seed += 1) {
     const ring = new Ring(boards, seed + (IS_DEEP ? process.pid * 10_000 : 0));
@@ -138,6 +141,13 @@ test(`${STORMS} storms of power cuts, flash cuts and cut wires`, () => {
     expect(ring.count).toBeLessThanOrEqual(ring.presses);
   }
   expect(Math.min(...Object.values(lives))).toBeGreaterThan(STORMS);
+});
+
+test("a frame of a newer term may overtake a longer frame on the board's other link", () => {
+  const ring = new Ring(boards, 194_550_282);
+  storm(ring, 8000);
+  ring.settle();
+  expect(ring.committed).toBeGreaterThan(0);
 });
 
 test.each([

@@ -10,6 +10,7 @@ import { LEADING, readJournal } from "../../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../../support/raft-ring/ring.ts";
 import { storm } from "../../support/raft-ring/storm.ts";
 import { IS_DEEP } from "../../support/tier.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 
 const HOWS = ["cut-before", "cut-during", "cut-after"] as const;
 const boards = await emulatedBoards("firmware/raft/counter.ts");
@@ -72,12 +73,16 @@ test("the power goes in the middle of an erase, of a snapshot, of a vote and of 
 });
 
 // ../raft-ring.test.ts always runs such storms on virtual boards.
-test.runIf(IS_DEEP)("storms of power cuts, flash cuts and cut wires", () => {
-  for (let seed = 1; seed <= 60; seed += 1) {
-    const ring = new Ring(boards, seed + process.pid * 100);
-    const did = storm(ring, 30_000);
-    ring.settle();
-    expect(Math.min(...Object.values(did))).toBeGreaterThan(0);
-    expect(ring.count).toBeLessThanOrEqual(ring.presses);
-  }
-});
+test.runIf(IS_DEEP)(
+  "storms of power cuts, flash cuts and cut wires",
+  { timeout: timeoutFor(60, 30_000) },
+  () => {
+    for (let seed = 1; seed <= 60; seed += 1) {
+      const ring = new Ring(boards, seed + process.pid * 100);
+      const did = storm(ring, 30_000);
+      ring.settle();
+      expect(Math.min(...Object.values(did))).toBeGreaterThan(0);
+      expect(ring.count).toBeLessThanOrEqual(ring.presses);
+    }
+  },
+);

@@ -98,7 +98,7 @@ export class Ring {
       onFlashOperation: (operation) => this.#operation(seat, operation),
     });
     const readJournal = journalReader();
-    const begin = () => readJournal(board.journal());
+    const begin = () => this.#readDurable(seat);
     const deframe = [createDeframer(begin), createDeframer(begin)] as const;
     const seat: Seat = {
       ...{
@@ -277,9 +277,16 @@ export class Ring {
     const isKept = kind === HEARTBEAT_ANSWER || (kind === APPEND_ANSWER && !(flags & REFUSED));
     if (isKept && durable.term === term && durable.last < index)
       throw this.violation(`${said}, and its flash ends at ${durable.last}`);
+  }
+
+  /** Terms are compared as frames begin, because the frames of two links may end in another order. */
+  #readDurable(seat: Seat): Durable | undefined {
+    const durable = seat.readJournal(seat.board.journal());
+    if (durable === undefined || seat.isOut) return durable;
     if (durable.term < seat.term)
       throw this.violation(`${seat.id} went from term ${seat.term} back to ${durable.term}`);
     seat.term = durable.term;
+    return durable;
   }
 
   #look(seat: Seat): void {
