@@ -80,7 +80,8 @@ export function loaderWith(sources: ReadonlyMap<string, string>, within = /^file
   const hooks = registerHooks({
     resolve: (specifier, context, next) => {
       const resolved = next(specifier, context);
-      const isOurs = context.parentURL?.endsWith(mark) === true && within.test(resolved.url);
+      const isWanted = within.test(resolved.url) || changed.has(resolved.url + mark);
+      const isOurs = context.parentURL?.endsWith(mark) === true && isWanted;
       return isOurs && !resolved.url.endsWith(mark) ? { ...resolved, url: resolved.url + mark } : resolved;
     },
     load: (url, context, next) => {
