@@ -4,6 +4,7 @@ import type { PeerTransport } from "../../host/cluster/transport/peer-transport.
 import type { CopiesOptions } from "../../host/gateway/copies/copies.ts";
 import { type Gateway, openGateway } from "../../host/gateway/gateway.ts";
 import type { GatewayLimits, GatewayOptions } from "../../host/gateway/options.ts";
+import type { Broker } from "../../host/io/seams.ts";
 import { memoryState } from "../../host/store/memory-state.ts";
 import type { StateStore } from "../../host/store/state-store.ts";
 import { SimulatedDisk } from "../../host/world/disk.ts";
@@ -70,12 +71,13 @@ export class SiteRig {
   async open(name: string, { isAlone = false } = {}): Promise<Gateway> {
     const box = this.box(name);
     box.life += 1;
-    const { clock, random, broker } = this.world;
+    const { clock, random } = this.world;
     const { life } = box;
     const peers = this.network.transport(box.number, (call) => call());
     // What a dead process would still say is not heard.
     const send = (to: number, message: Uint8Array): boolean => box.life === life && peers.send(to, message);
     const transport = { ...peers, send };
+    const broker = mutedUnless(() => box.life === life, this.world.broker);
     const gateway = await this.world.settle(
       openGateway({
         ...{ site: SITE, disk: box.disk.mount(), clock, random: random.fork(`${name} ${box.life}`), broker },
@@ -160,4 +162,16 @@ export class SiteRig {
     const points = gateway?.device(device) === undefined ? [] : gateway.history(query);
     return points.map(({ timeMs, value }) => [timeMs, value] as const);
   }
+}
+
+/** A killed gateway's timers still run, so it would acknowledge messages once it found itself alone. */
+function mutedUnless(isAlive: () => boolean, broker: Broker): Broker {
+  return new Proxy(broker, {
+    get: (target, key) => {
+      const value = Reflect.get(target, key);
+      if (typeof value !== "function") return value;
+      return (...given: unknown[]) =>
+        key !== "publish" || isAlive() ? value.apply(target, given) : undefined;
+    },
+  });
 }

@@ -37,6 +37,7 @@ async function live(seed: number): Promise<Life> {
     devices.at(-1)?.connect();
   }
   const single = new Set<string>();
+  const acknowledged = new Set<number>();
   const heldOver = new Set<string>();
   let disksLost = 0;
   const isLinked = (a: string, b: string): boolean => {
@@ -59,16 +60,17 @@ async function live(seed: number): Promise<Life> {
       await rig.world.settle(rig.table.give([id], able.length === 0 ? "" : pick(able)));
     }
   };
+  // Without a majority, any node may stand in for a device's owner.
   const noteSingle = (): void => {
-    for (const [index, id] of DEVICES.entries()) {
-      const gateway = rig.box(rig.table.ownerOf(id) || "attic").gateway;
-      const isAlone = gateway
-        ?.alerts()
-        .some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
-      const device = devices[index] as DeviceModel;
-      if (isAlone)
-        for (const { value } of device.produced) if (!device.holds(value)) single.add(`${id} ${value}`);
+    for (const { name, gateway } of rig.boxes) {
+      if (!gateway?.alerts().some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined))
+        continue;
+      for (const [index, id] of DEVICES.entries())
+        for (const [, value] of rig.values(name, id))
+          if (!devices[index]?.holds(value) && !acknowledged.has(value)) single.add(`${id} ${value}`);
     }
+    for (const device of devices)
+      for (const { value } of device.produced) if (!device.holds(value)) acknowledged.add(value);
   };
   let said = 0;
   for (let step = 0; step < STEPS; step += 1) {
