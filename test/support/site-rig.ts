@@ -39,6 +39,7 @@ export class SiteRig {
   segmentBytes = 64 * 1024;
   /** Further options of the gateways that are opened from now on. */
   more: (name: string) => Partial<GatewayOptions> = () => ({});
+  onPublish: (box: Box, topic: string, payload: Uint8Array | string) => void = () => undefined;
   /** What ended gateways that were not killed. */
   readonly fatal: Error[] = [];
 
@@ -77,7 +78,12 @@ export class SiteRig {
     // What a dead process would still say is not heard.
     const send = (to: number, message: Uint8Array): boolean => box.life === life && peers.send(to, message);
     const transport = { ...peers, send };
-    const broker = mutedUnless(() => box.life === life, this.world.broker);
+    const broker = withPublish(this.world.broker, (topic, payload, options) => {
+      // A killed gateway's timers still run, so it would acknowledge messages once it found itself alone.
+      if (box.life !== life) return;
+      this.onPublish(box, topic, payload);
+      this.world.broker.publish(topic, payload, options);
+    });
     const gateway = await this.world.settle(
       openGateway({
         ...{ site: SITE, disk: box.disk.mount(), clock, random: random.fork(`${name} ${box.life}`), broker },
@@ -164,14 +170,11 @@ export class SiteRig {
   }
 }
 
-/** A killed gateway's timers still run, so it would acknowledge messages once it found itself alone. */
-function mutedUnless(isAlive: () => boolean, broker: Broker): Broker {
+function withPublish(broker: Broker, publish: Broker["publish"]): Broker {
   return new Proxy(broker, {
     get: (target, key) => {
-      const value = Reflect.get(target, key);
-      if (typeof value !== "function") return value;
-      return (...given: unknown[]) =>
-        key !== "publish" || isAlive() ? value.apply(target, given) : undefined;
+      const value = key === "publish" ? publish : Reflect.get(target, key);
+      return typeof value === "function" ? value.bind(target) : value;
     },
   });
 }

@@ -6,6 +6,8 @@
  * gateways took while they did not hear each other has the time of the one that a box heard first.
  */
 import { describe, expect, test } from "vitest";
+import { isAfter } from "../../../host/gateway/ingest/session.ts";
+import { decodeMessage } from "../../../protocols/message.ts";
 import type { DeviceModel } from "../../support/device-model.ts";
 import { SiteRig } from "../../support/site-rig.ts";
 import { byTier } from "../../support/tier.ts";
@@ -21,7 +23,7 @@ interface Life {
   readonly rig: SiteRig;
   readonly devices: readonly DeviceModel[];
   readonly disksLost: number;
-  /** Told by a gateway that said it had one copy. */
+  /** The readings that a node acknowledged while it reported ONE_COPY. */
   readonly single: ReadonlySet<string>;
   /** On the device when it was reset: whoever never heard that boot guesses when it was. */
   readonly heldOver: ReadonlySet<string>;
@@ -37,7 +39,6 @@ async function live(seed: number): Promise<Life> {
     devices.at(-1)?.connect();
   }
   const single = new Set<string>();
-  const acknowledged = new Set<number>();
   const heldOver = new Set<string>();
   let disksLost = 0;
   const isLinked = (a: string, b: string): boolean => {
@@ -60,17 +61,15 @@ async function live(seed: number): Promise<Life> {
       await rig.world.settle(rig.table.give([id], able.length === 0 ? "" : pick(able)));
     }
   };
-  // Without a majority, any node may stand in for a device's owner.
-  const noteSingle = (): void => {
-    for (const { name, gateway } of rig.boxes) {
-      if (!gateway?.alerts().some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined))
-        continue;
-      for (const [index, id] of DEVICES.entries())
-        for (const [, value] of rig.values(name, id))
-          if (!devices[index]?.holds(value) && !acknowledged.has(value)) single.add(`${id} ${value}`);
-    }
-    for (const device of devices)
-      for (const { value } of device.produced) if (!device.holds(value)) acknowledged.add(value);
+  rig.onPublish = ({ gateway }, topic, payload) => {
+    const index = DEVICES.findIndex((id) => topic.endsWith(`/${id}/down`));
+    const device = devices[index];
+    if (!device || !gateway?.errorMonitor.raised().some(({ code }) => code === "ONE_COPY")) return;
+    const decoded = decodeMessage(payload as Uint8Array);
+    if (!decoded.ok || (decoded.message.kind !== "durableAck" && decoded.message.kind !== "welcome")) return;
+    for (const reading of device.produced)
+      if (!isAfter(reading, decoded.message) && device.holds(reading.value))
+        single.add(`${DEVICES[index]} ${reading.value}`);
   };
   let said = 0;
   for (let step = 0; step < STEPS; step += 1) {
@@ -102,7 +101,6 @@ async function live(seed: number): Promise<Life> {
       for (const { name: one, gateway } of rig.boxes) if (gateway === undefined) await rig.open(one);
     await rig.world.clock.advance(random.chance(0.1) ? random.below(8_000) : random.below(60));
     for (const one of devices) if (!one.open && random.chance(0.3)) one.hello();
-    noteSingle();
   }
   rig.network.heal();
   for (const { name, gateway } of rig.boxes) if (gateway === undefined) await rig.open(name);
