@@ -9,6 +9,7 @@ import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { IS_DEEP } from "../../support/tier.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 import { appWriter } from "../../support/written-app.ts";
 
 async function start(flags: string) {
@@ -45,7 +46,8 @@ describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
     });
   });
 
-  test("--apply never changes only some of the boards", async () => {
+  // Each of the deep tier's changes may wait for a killed node's devices to be taken over.
+  test("--apply never changes only some of the boards", { timeout: timeoutFor(100, 40_000) }, async () => {
     const [runs, flags] = IS_DEEP
       ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]
       : [3, "--gateways 3 --own-brokers --virtual 3 --pico 0 --no-uno --no-weather"];
