@@ -9,10 +9,11 @@ import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { codeOf } from "../../gateway/ports.ts";
+import { systemClock } from "../../io/clock.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { isBusy, removeWhenFreeSync, retryWhileBusy } from "../../io/machine/busy-files.ts";
 import { renameDurably, syncTree } from "../../io/machine/durable-files.ts";
-import type { Logger } from "../../io/seams.ts";
+import type { Dispose, Logger } from "../../io/seams.ts";
 import { openLmdbState, ROOM_BYTES_MIN } from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import type { CheckMode } from "./lmdb-check.ts";
@@ -20,6 +21,8 @@ import type { CheckMode } from "./lmdb-check.ts";
 const MB = 2 ** 20;
 /** A check may take this long, and a second for each megabyte. A damaged database may lead it in circles. */
 const CHECK_MS = 30_000;
+/** If the checking process needs longer than this to start, its time limit grows in proportion. */
+const USUAL_START_MS = 2_000;
 export const DATABASE = "data.mdb";
 /** The reading process could not look (state-check.ts). */
 const NOT_READ = 2;
@@ -196,15 +199,22 @@ export async function isStateWhole(path: string, mode: CheckMode): Promise<boole
   });
   const limitMs = CHECK_MS + (figuresOf(path).bytes / MB) * 1000;
   let isLate = false;
-  const timer = setTimeout(() => {
+  const stop = (): void => {
     isLate = true;
     child.kill("SIGKILL");
-  }, limitMs);
+  };
+  // A machine is often overloaded just after a power cut, which must not look like damage.
+  const forkedMs = performance.now();
+  let cancel: Dispose | undefined;
+  child.once("message", () => {
+    const slowness = Math.max(1, (performance.now() - forkedMs) / USUAL_START_MS);
+    cancel = systemClock().alarm(limitMs * slowness, stop, { background: true });
+  });
   const end = await new Promise<number | NodeJS.Signals | null>((resolve) => {
     child.once("error", () => resolve(0));
     child.once("exit", (code, signal) => resolve(code ?? signal));
   });
-  clearTimeout(timer);
+  cancel?.();
   // Opening it here throws the reason.
   if (end === NOT_READ && mode !== "beside") await (await openLmdbState({ path })).close();
   // Beside a busy gateway, a check that takes too long proves nothing.

@@ -15,6 +15,8 @@ const PAUSE_MS = 100;
 
 const [path = "", mode] = process.argv.slice(2) as [string, CheckMode];
 process.once("disconnect", () => process.exit(NOT_READ));
+// The time limit begins with this message, so it must have left before the database can block the process.
+await new Promise((resolve) => process.send?.("started", resolve) ?? resolve(undefined));
 checkLmdb({ path, mode, isReadable, pause: () => sleep(mode === "beside" ? PAUSE_MS : 0) }).then(
   (isIntact) => process.exit(isIntact ? 0 : 1),
   (error: unknown) => {

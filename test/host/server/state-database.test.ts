@@ -1,10 +1,11 @@
 /** The state database on a real disk. test/host/cli/state-setup.test.ts has the faults that need mocks. */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { DATABASE } from "../../../host/server/data/checked-lmdb.ts";
+import { DATABASE, isStateWhole } from "../../../host/server/data/checked-lmdb.ts";
 import { guardReading, openState } from "../../../host/server/data/state-database.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
@@ -31,4 +32,33 @@ test("a reader beside the gateway notices when its table of readers is gone", as
   check();
   rmSync(join(state, "lock.mdb"));
   expect(check).toThrow("The gateway restarted in the meantime");
+});
+
+test.each([
+  { startSeconds: 60, checkSeconds: 60, isWhole: true },
+  { startSeconds: 1, checkSeconds: 60, isWhole: false },
+])("a slow machine is not taken for damage, but a check that hangs is: %o", async (row) => {
+  await openAndClose();
+  const [preload, gate] = [join(data, "slow.cjs"), join(data, "gate")];
+  // The checking process stops before and after it says that it has started, until its gate is removed.
+  writeFileSync(
+    preload,
+    `const fs = require("node:fs"), gate = ${JSON.stringify(gate)}, send = process.send.bind(process);
+    const wait = () => {
+      fs.writeFileSync(gate, "");
+      while (fs.existsSync(gate)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+    };
+    wait();
+    process.send = (message, sent) => send(message, () => sent(wait()));`,
+  );
+  vi.stubEnv("NODE_OPTIONS", `--require ${JSON.stringify(preload)}`);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers().unstubAllEnvs());
+  const verdict = isStateWhole(state, "start");
+  for (const [timers, seconds] of [row.startSeconds, row.checkSeconds].entries()) {
+    while (!existsSync(gate) || vi.getTimerCount() < timers) await sleep(5);
+    vi.advanceTimersByTime(seconds * 1000);
+    rmSync(gate);
+  }
+  expect(await verdict).toBe(row.isWhole);
 });

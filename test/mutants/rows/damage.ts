@@ -58,4 +58,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "true",
     test: "test/peers/lives.test.ts",
   },
+  {
+    name: "a slow machine looks like a damaged database",
+    file: "host/server/data/checked-lmdb.ts",
+    find: "limitMs * slowness",
+    replace: "limitMs",
+    test: "test/host/server/state-database.test.ts",
+  },
 ];
