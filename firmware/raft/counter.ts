@@ -31,7 +31,7 @@ export function setup(): void {
   pinMode(LED, OUTPUT);
 }
 
-/** Called at least as often as it asks for; returns when it wants to be called next. */
+/** Returns the time of its next call. A message brings that call forward, and a flash erase delays it. */
 export function loop(now: u64): u64 {
   const isPressed = pinRead(BUTTON) == 1;
   if (isPressed && !wasPressed) ++presses;

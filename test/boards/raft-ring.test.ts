@@ -127,18 +127,24 @@ test(`${STORMS} storms of power cuts, flash cuts and cut wires`, {
   timeout: timeoutFor(STORMS, 3000),
 }, () => {
   const lives = { powerCuts: 0, flashCuts: 0, wireCuts: 0 };
-  for (let seed = 1; seed <= STORMS; seed += 1) {
-    const ring = new Ring(boards, seed + (IS_DEEP ? process.pid * 10_000 : 0));
+  const first = 1 + (IS_DEEP ? process.pid * 10_000 : 0);
+  for (let seed = first; seed < first + STORMS; seed += 1) {
+    const ring = new Ring(boards, seed);
     const did = storm(ring, 30_000);
     lives.powerCuts += did.powerCuts;
     lives.flashCuts += did.flashCuts;
     lives.wireCuts += did.wireCuts;
     ring.settle();
+    // A board that has just caught up may still be erasing its flash, and does not read its button meanwhile.
+    const turns = new Map(ring.seats.map(({ board }) => [board, board.turns]));
+    ring.until("every board runs its loop again", () =>
+      [...turns].every(([board, was]) => board.turns > was),
+    );
     const before = ring.count;
     for (const seat of ring.seats) ring.press(seat);
     ring.settle();
-    expect(ring.count).toBeGreaterThanOrEqual(before + 3);
-    expect(ring.count).toBeLessThanOrEqual(ring.presses);
+    expect(ring.count, `seed ${seed}`).toBeGreaterThanOrEqual(before + 3);
+    expect(ring.count, `seed ${seed}`).toBeLessThanOrEqual(ring.presses);
   }
   expect(Math.min(...Object.values(lives))).toBeGreaterThan(STORMS);
 });
