@@ -290,5 +290,5 @@ describe("in an empty folder", () => {
     expect(again.code, again.stderr).toBe(0);
     const digestIn = (home: string) => hash("sha256", readFileSync(join(home, "image/hello-pico.uf2")));
     expect(digestIn(elsewhere)).toBe(digestIn(cwd));
-  });
+  }, 600_000);
 });

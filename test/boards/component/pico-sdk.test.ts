@@ -29,78 +29,82 @@ const LINE = "a line that is longer than the UART's FIFO holds";
 /** Each board compiles the whole SDK again. */
 const BOARDS: PicoBoardName[] = IS_DEEP ? ["pico", "pico2"] : ["pico2"];
 
-test.for<PicoBoardName>(BOARDS)("on a %s, an app sends readings and uses the SDK's drivers", async (name) => {
-  const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk");
-  let chip!: Chip;
-  let echoed = "";
-  const strip = new Ws2812({ pin: 22, length: 2 });
-  const circuit = new Circuit([new Ds18b20({ pin: 20, serial: 0x5a17c3 }), new Dht22({ pin: 21 }), strip]);
-  const board = await picoSdkBoard(await picoProgram(name, files), (wired) => {
-    chip = wired;
-    connectCircuit(chip, circuit);
-    chip.adc.channelValues[1] = 1024;
-    chip.uart[1].onByte = (byte) => {
-      echoed += String.fromCharCode(byte);
-    };
-    const [i2c, spi] = [chip.i2c[1], chip.spi[0]];
-    if (!i2c || !spi) throw new Error("The chip lacks a controller.");
-    let register = 0;
-    i2c.onConnect = (address) => {
-      i2c.completeConnect(address === 0x40);
-      // An abort empties the FIFO, which the emulator does not signal.
-      if (address !== 0x40) i2c.intRaw |= I2C_TX_EMPTY;
-    };
-    i2c.onWriteByte = (byte) => {
-      register = byte;
-      i2c.completeWrite(true);
-    };
-    i2c.onReadByte = () => i2c.completeRead(register++);
-    const isSelected = () => chip.gpio[17]?.outputEnable && !chip.gpio[17].outputValue;
-    spi.onTransmit = (byte) => spi.completeTransmit(isSelected() ? byte + 0x10 : 0xff);
-  });
-  const rig = new StreamRig(board);
-  await board.powerOn();
-  await rig.open();
-  expect(rig.hello).toMatchObject({ board: name, app: "sdk-drivers", boot: 1 });
+test.for<PicoBoardName>(BOARDS)(
+  "on a %s, an app sends readings and uses the SDK's drivers",
+  { timeout: 900_000 },
+  async (name) => {
+    const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk");
+    let chip!: Chip;
+    let echoed = "";
+    const strip = new Ws2812({ pin: 22, length: 2 });
+    const circuit = new Circuit([new Ds18b20({ pin: 20, serial: 0x5a17c3 }), new Dht22({ pin: 21 }), strip]);
+    const board = await picoSdkBoard(await picoProgram(name, files), (wired) => {
+      chip = wired;
+      connectCircuit(chip, circuit);
+      chip.adc.channelValues[1] = 1024;
+      chip.uart[1].onByte = (byte) => {
+        echoed += String.fromCharCode(byte);
+      };
+      const [i2c, spi] = [chip.i2c[1], chip.spi[0]];
+      if (!i2c || !spi) throw new Error("The chip lacks a controller.");
+      let register = 0;
+      i2c.onConnect = (address) => {
+        i2c.completeConnect(address === 0x40);
+        // An abort empties the FIFO, which the emulator does not signal.
+        if (address !== 0x40) i2c.intRaw |= I2C_TX_EMPTY;
+      };
+      i2c.onWriteByte = (byte) => {
+        register = byte;
+        i2c.completeWrite(true);
+      };
+      i2c.onReadByte = () => i2c.completeRead(register++);
+      const isSelected = () => chip.gpio[17]?.outputEnable && !chip.gpio[17].outputValue;
+      spi.onTransmit = (byte) => spi.completeTransmit(isSelected() ? byte + 0x10 : 0xff);
+    });
+    const rig = new StreamRig(board);
+    await board.powerOn();
+    await rig.open();
+    expect(rig.hello).toMatchObject({ board: name, app: "sdk-drivers", boot: 1 });
 
-  const readings = () => rig.accepted.flatMap((one) => (one.kind === "telemetry" ? one.readings : []));
-  await rig.until(3000, () => readings().length >= 3);
-  expect(readings().slice(0, 3)).toMatchObject(Array(3).fill({ value: word12(1024 / 4095) }));
+    const readings = () => rig.accepted.flatMap((one) => (one.kind === "telemetry" ? one.readings : []));
+    await rig.until(3000, () => readings().length >= 3);
+    expect(readings().slice(0, 3)).toMatchObject(Array(3).fill({ value: word12(1024 / 4095) }));
 
-  expect(board.pinLevel(15)).toBe(0);
-  expect(await rig.command("lamp", { on: 1 })).toMatchObject({ code: 0 });
-  expect(board.pinLevel(15)).toBe(1);
-  for (const level of [1, 0, 1] as const) {
-    board.drivePin?.(13, level);
-    await rig.run(2);
-  }
-  // The emulator decodes the RP2350's interrupt registers for pins wrongly, so no edge arrives there.
-  if (name === "pico") expect((await rig.command("edges")).result).toBe(121);
-  expect((await rig.command("i2c", { address: 0x41 })).result).toBe(-ERRORS.PART_MISSING.number);
-  expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
-  expect((await rig.command("spi")).result).toBe(0x1112);
-  for (const byte of Buffer.from(`${LINE}\n`)) {
-    chip.uart[1].feedByte(byte);
-    await rig.run(1);
-  }
-  await rig.until(1000, () => echoed === LINE);
-  expect(echoed).toBe(LINE);
+    expect(board.pinLevel(15)).toBe(0);
+    expect(await rig.command("lamp", { on: 1 })).toMatchObject({ code: 0 });
+    expect(board.pinLevel(15)).toBe(1);
+    for (const level of [1, 0, 1] as const) {
+      board.drivePin?.(13, level);
+      await rig.run(2);
+    }
+    // The emulator decodes the RP2350's interrupt registers for pins wrongly, so no edge arrives there.
+    if (name === "pico") expect((await rig.command("edges")).result).toBe(121);
+    expect((await rig.command("i2c", { address: 0x41 })).result).toBe(-ERRORS.PART_MISSING.number);
+    expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
+    expect((await rig.command("spi")).result).toBe(0x1112);
+    for (const byte of Buffer.from(`${LINE}\n`)) {
+      chip.uart[1].feedByte(byte);
+      await rig.run(1);
+    }
+    await rig.until(1000, () => echoed === LINE);
+    expect(echoed).toBe(LINE);
 
-  expect((await rig.command("serial")).result).toBe(0x5a17c3);
-  // Ten pulses: the second is the DHT22's answer of 80 µs, and the last is a one of 70 µs.
-  expect(`${(await rig.command("pulses")).result}`).toMatch(/^10(79|8[01])(69|7[01])$/);
-  expect(strip.colors).toEqual([0x341256, 0x00ff81]);
+    expect((await rig.command("serial")).result).toBe(0x5a17c3);
+    // Ten pulses: the second is the DHT22's answer of 80 µs, and the last is a one of 70 µs.
+    expect(`${(await rig.command("pulses")).result}`).toMatch(/^10(79|8[01])(69|7[01])$/);
+    expect(strip.colors).toEqual([0x341256, 0x00ff81]);
 
-  expect(await rig.command("value")).toMatchObject({ code: 0, result: 0 });
-  expect(await rig.command("setting", { to: 42 })).toMatchObject({ code: 0, result: 7 });
-  await rig.command("restart-app");
-  expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
-  await board.powerCut();
-  await board.powerOn();
-  expect(await rig.until(10_000, () => rig.hello?.boot === 2)).toBe(true);
-  expect((await rig.command("setting", { to: 42 })).result).toBe(42);
-  expect(await rig.command("value")).toMatchObject({ code: 0, result: 1 });
-});
+    expect(await rig.command("value")).toMatchObject({ code: 0, result: 0 });
+    expect(await rig.command("setting", { to: 42 })).toMatchObject({ code: 0, result: 7 });
+    await rig.command("restart-app");
+    expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
+    await board.powerCut();
+    await board.powerOn();
+    expect(await rig.until(10_000, () => rig.hello?.boot === 2)).toBe(true);
+    expect((await rig.command("setting", { to: 42 })).result).toBe(42);
+    expect(await rig.command("value")).toMatchObject({ code: 0, result: 1 });
+  },
+);
 
 test.runIf(IS_DEEP)(
   "a pico2 takes a signed update, and runs it from its flash",
