@@ -238,9 +238,10 @@ export class TypedArrayObject<T> extends Sequence<T> {
     return bytesPerElement(this);
   }
   set(this: T[], given: unknown, offset?: number): void {
-    const source = (isArray(given) || isTypedArray(given) ? given : elementsOf(given)) as T[];
     const at = whole(offset);
-    if (at < 0 || at + source.length > this.length) throw new RangeError("offset is out of bounds");
+    if (at < 0) throw new RangeError("offset is out of bounds");
+    const source = (isArray(given) || isTypedArray(given) ? given : elementsOf(given)) as T[];
+    if (at + source.length > this.length) throw new RangeError("offset is out of bounds");
     const isShared = isTypedArray(source) && bufferOf(source) === bufferOf(this);
     fillFrom(this, isShared ? source.slice() : source, at);
   }
