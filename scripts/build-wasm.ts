@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { UnsignedWordLoads } from "../boards/toolchain/word-loads.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -46,6 +47,7 @@ interface Asc {
       readonly stderr: { write(chunk: Uint8Array | string): boolean };
       readonly writeFile: (name: string, contents: Uint8Array | string) => void;
       readonly readFile: (name: string, baseDir: string) => string | null;
+      readonly transforms: readonly unknown[];
     },
   ): Promise<{ readonly error: Error | null }>;
 }
@@ -70,6 +72,7 @@ export async function compileAssembly(
   const result = await asc.main([...entries, "--baseDir", ROOT, "--outFile", "out.wasm", ...flags], {
     stdout: { write },
     stderr: { write },
+    transforms: [UnsignedWordLoads],
     readFile: (name, baseDir) => replaced.get(name) ?? readSource(join(baseDir, name)),
     writeFile: (name, contents) => {
       if (name.endsWith(".wasm") && contents instanceof Uint8Array) binary = contents;
@@ -107,7 +110,8 @@ function write(path: string, contents: Uint8Array | string): void {
 function sourcesHash(): string {
   const hash = createHash("sha256");
   const sources = globSync("assembly/**/*.ts", { cwd: ROOT }).sort();
-  for (const path of [...sources, "scripts/build-wasm.ts", "scripts/entry-points.ts", "package-lock.json"]) {
+  const tools = ["scripts/build-wasm.ts", "scripts/entry-points.ts", "boards/toolchain/word-loads.ts"];
+  for (const path of [...sources, ...tools, "package-lock.json"]) {
     hash
       .update(path)
       .update("\0")

@@ -13,6 +13,7 @@ import { fromCache } from "./compile-cache.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
 import { type Declared, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
 import type { StackUse } from "./watched/form.ts";
+import { UnsignedWordLoads } from "./word-loads.ts";
 
 export interface Diagnostic {
   readonly file: string;
@@ -103,8 +104,8 @@ interface AscProgram {
 }
 
 const CATEGORY_ERROR = 3;
-/** Changes when `Compiled` does, so that older entries of the cache are not taken. */
-const CACHE_FORMAT = "with rehearsal and bindings";
+/** Changes when `Compiled` or a transform does, so that older entries of the cache are not taken. */
+const CACHE_FORMAT = "with unsigned word loads";
 
 /** The package that has everything except the compilers for TypeScript and AssemblyScript. */
 export const GATEWAY_PACKAGE = "tardigrade-gateway";
@@ -283,6 +284,7 @@ async function compileAnew(
         );
       },
       transforms: [
+        UnsignedWordLoads,
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
           afterInitialize(program: AscProgram): void {

@@ -135,4 +135,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "0",
     test: "test/host/testing/soak.test.ts",
   },
+  {
+    name: "typescript: the optimizer extends the sign of an unsigned word",
+    file: "boards/toolchain/word-loads.ts",
+    find: "isSigned && !isWholeWord",
+    replace: "isSigned",
+    test: "test/boards/word-loads.test.ts",
+  },
 ];
