@@ -12,6 +12,7 @@ import { byTier, IS_DEEP } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 
 const STORMS = byTier({ short: 8, deep: 3000 });
+const CUT_EVERY = byTier({ short: 17, deep: 1 });
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 
@@ -105,11 +106,10 @@ test("without a majority nothing is agreed; all without power keep what was", ()
   expect(ring.count).toBeLessThanOrEqual(count + 1);
 });
 
-test("the power goes at each erase and program", () => {
+test("the power goes at each erase and program", { timeout: timeoutFor((3 * 520) / CUT_EVERY, 1000) }, () => {
   // A first start has some 30 of them; sectors are moved at about 250, 450 and on.
-  const every = byTier({ short: 17, deep: 1 });
   for (const how of ["cut-before", "cut-during", "cut-after"] as const) {
-    for (let at = 1; at < 520; at += every) {
+    for (let at = 1; at < 520; at += CUT_EVERY) {
       const ring = new Ring(boards, at);
       const seat = ring.seat(1 + (at % 3));
       // A board has begun to write before the first step.
