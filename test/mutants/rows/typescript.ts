@@ -142,4 +142,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "isSigned",
     test: "test/boards/word-loads.test.ts",
   },
+  {
+    name: "typescript: a typed array's set() accepts a negative offset",
+    file: "firmware/typescript/library/array.ts",
+    find: 'if (at < 0) throw new RangeError("offset is out of bounds");',
+    replace: "",
+    test: "test/boards/typescript/language.test.ts",
+  },
 ];
