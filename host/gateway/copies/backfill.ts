@@ -17,7 +17,7 @@ import type { Projection } from "../state/projection.ts";
 import { FIRST_CURSOR, readStatePage, type StateCursor } from "../state/state-pages.ts";
 import { BEGINNING, type FrameOf } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
-import { STATES_VERSION } from "./versions.ts";
+import { PACKED_PAGES_VERSION, STATES_VERSION } from "./versions.ts";
 
 /** A page that has not come after so long is asked for again. */
 const ANSWER_MS = 5_000;
@@ -76,9 +76,11 @@ export class Backfill {
     const { state, projection } = this.#parts;
     await peer.budget.ready();
     if (this.#isClosed) return;
-    const page = readStatePage({ state, rows: projection.rows }, request, peer.version >= STATES_VERSION);
+    const withStates = peer.version >= STATES_VERSION;
+    const isPacked = peer.version >= PACKED_PAGES_VERSION;
+    const page = readStatePage({ state, rows: projection.rows }, request, { withStates, isPacked });
     const places = [...projection.runs.all].map(({ run, place }) => [run, place] as const);
-    peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, ...page }));
+    peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, isPacked, ...page }));
   }
 
   async #run(): Promise<void> {

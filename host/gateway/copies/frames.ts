@@ -13,10 +13,12 @@
  *   6 to 9     pullDigests, digests, pullPoints, points (comparison.ts): as `state`; points follow their JSON
  *   pullTime   10, askedMs f64, 0 f64: what time is it? (site-clock.ts)
  *   time       11, askedMs f64, wallMs f64
+ *   packedState  12, then all of a `state` behind its first byte, as raw DEFLATE
  * ```
  * Unknown kinds, flags and bytes behind a `have` are ignored. Version 1 does not say its version.
  */
 
+import { deflate, inflate } from "../../io/deflate.ts";
 import type { Origin } from "../ingest/record.ts";
 import type { SeriesCursor, StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { type JsonKind, readJsonFrame } from "./frame-schemas.ts";
@@ -46,6 +48,8 @@ export type Frame =
   | ({ readonly kind: "pullState" } & StateRequest)
   | (StatePage & {
       readonly kind: "state";
+      /** The page travels compressed. Its slices repeat their names, and sparse roll-ups their values. */
+      readonly isPacked?: boolean;
       /** As it was asked for. */
       readonly cursor: StateCursor;
       /** How far each run was applied to that state. */
@@ -105,9 +109,11 @@ const KINDS = {
   points: 9,
   pullTime: 10,
   time: 11,
+  packedState: 12,
 } as const;
 const HEAD_BYTES = 17;
 const PLACE_BYTES = 16;
+const INFLATED_BYTES_MAX = 64 * 1024 * 1024;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -117,7 +123,13 @@ export function encodeFrame(frame: Frame): Uint8Array {
     return Uint8Array.of(KINDS.pullState, ...encoder.encode(JSON.stringify(frame)));
   if (frame.kind === "state") {
     const json = JSON.stringify({ ...frame, slices: frame.slices.map(({ chunk: _, ...place }) => place) });
-    return withList(frame, 1, [encoder.encode(json), ...frame.slices.map(({ chunk }) => chunk)]);
+    const plain = withList(frame, 1, [encoder.encode(json), ...frame.slices.map(({ chunk }) => chunk)]);
+    if (!frame.isPacked) return plain;
+    const packed = deflate(plain.subarray(1));
+    const bytes = new Uint8Array(1 + packed.length);
+    bytes[0] = KINDS.packedState;
+    bytes.set(packed, 1);
+    return bytes;
   }
   if (frame.kind === "points")
     return withList(frame, 1, [
@@ -195,6 +207,10 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
         return readJsonFrame("pullState", bytes.subarray(1)) as Frame;
       case KINDS.state:
         return decodeState(listAt(new Uint8Array(bytes), view, 1));
+      case KINDS.packedState: {
+        const plain = inflate(bytes.subarray(1), INFLATED_BYTES_MAX);
+        return decodeState(listAt(plain, new DataView(plain.buffer), 0));
+      }
       case KINDS.pullTime:
         return { kind: "pullTime", askedMs: view.getFloat64(1, true) };
       case KINDS.time:

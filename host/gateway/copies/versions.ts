@@ -14,6 +14,8 @@ export const NEWEST_VERSION = 4;
 export const COMPACT_RECORDS_VERSION = 4;
 /** The first version whose nodes keep the history of states. An older one would take it for readings. */
 export const STATES_VERSION = 4;
+/** The first version whose nodes read compressed pages of another node's state. */
+export const PACKED_PAGES_VERSION = 4;
 /** The first version whose nodes send heartbeats through the broker and compare digests. */
 export const DIGESTS_VERSION = 3;
 

@@ -1,4 +1,5 @@
 /** A gateway's state in pages, for another that lacks some: devices, then history from coarse to fine. */
+import { headerOf } from "../../store/history/chunk.ts";
 import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
 import { HOUR_MS, isStateSeries, type Resolution, seriesOfState } from "../../store/history/streams.ts";
 import type { StateReader } from "../../store/state-store.ts";
@@ -6,9 +7,10 @@ import type { DeviceRow } from "./device-row.ts";
 
 const PARTS = ["devices", "hour", "minute", "raw"] as const;
 const PAGE_BYTES = 64 * 1024;
-/** What a row or a look at a series counts for at least, so that a page takes bounded time. */
+/** What a row, a look at a series and an entry count for at least, so that a page takes bounded time. */
 const ROW_BYTES = 2_048;
 const LOOK_BYTES = 256;
+const ENTRY_BYTES = 4;
 
 /** A place in the histories of all devices, which are sorted by device and metric. */
 export interface SeriesCursor {
@@ -45,7 +47,7 @@ export interface StateSource {
 export function readStatePage(
   { state, rows }: StateSource,
   { cursor, sinceMs }: StateRequest,
-  withStates = false,
+  { withStates, isPacked }: { readonly withStates: boolean; readonly isPacked: boolean },
 ): StatePage {
   const { part } = cursor;
   const following = PARTS[PARTS.indexOf(part) + 1];
@@ -60,13 +62,14 @@ export function readStatePage(
   let bytes = 0;
   for (const series of seriesFrom(rows, cursor, withStates && part === "raw")) {
     const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
-    let fromMs: number | undefined = Math.max(series.fromMs, oldestMs);
-    while (fromMs !== undefined) {
+    for (let fromMs = Math.max(series.fromMs, oldestMs); ; ) {
       if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { part, ...series, fromMs } };
-      const slice = readSlice(state, { ...series, resolution: part, fromMs });
-      bytes += LOOK_BYTES + (slice?.chunk.length ?? 0);
-      if (slice !== undefined) slices.push(slice);
-      fromMs = slice?.toMs;
+      const slice = readSlice(state, { ...series, resolution: part, fromMs }, isPacked);
+      bytes += LOOK_BYTES;
+      if (slice === undefined) break;
+      bytes += Math.max(slice.chunk.length, ENTRY_BYTES * headerOf(slice.chunk).count);
+      slices.push(slice);
+      fromMs = slice.toMs;
     }
   }
   return { rows: [], slices, ...end };

@@ -5,7 +5,7 @@
  *  16 burst u16 (chunk-builder.ts); for roll-ups in rows, the position of the last one
  *  18 the lower half of the CRC-32 of all other bytes, u16
  *  20 format 2: one column (columns.ts) for each field of the entries
- *     format 1: rows of varints and values (values.ts), which version 0.3.0 reads and nodes exchange
+ *     format 1: rows of varints and values (values.ts), which version 0.3.0 reads
  *       a reading: time since the one before, value
  *       a roll-up: units since the one before, count, lastMs, last, and min, max and sum if count is above 1
  *

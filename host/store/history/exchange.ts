@@ -43,8 +43,15 @@ export interface HistorySlice extends SlicePlace, Span {
   readonly chunk: Uint8Array;
 }
 
-/** The first slice from that place on, which may be empty; undefined where the series has no more. */
-export function readSlice(reader: StateReader, place: SlicePlace): HistorySlice | undefined {
+/**
+ * Returns the first slice from that place on, which may be empty, or undefined where the series has no more.
+ * Version 0.3.0 cannot read a packed slice.
+ */
+export function readSlice(
+  reader: StateReader,
+  place: SlicePlace,
+  isPacked = false,
+): HistorySlice | undefined {
   const { device, metric, resolution, fromMs } = place;
   const series = new SeriesReader(reader, seriesKey(device, metric));
   const { unitMs, spanMs } = STREAM_OF[resolution];
@@ -69,7 +76,8 @@ export function readSlice(reader: StateReader, place: SlicePlace): HistorySlice 
     for (const rollup of series.units(resolution, { ...span, toMs }))
       builder.addRollup({ ...rollup, at: rollup.at - startMs / unitMs, lastMs: Math.floor(rollup.lastMs) });
   }
-  return { device, metric, resolution, fromMs: span.fromMs, toMs, chunk: builder.chunk(false) };
+  const chunk = builder.chunk(isPacked && builder.count > 0);
+  return { device, metric, resolution, fromMs: span.fromMs, toMs, chunk };
 }
 
 export function mergeSlice(transaction: StateTransaction, slice: HistorySlice): void {

@@ -1,6 +1,8 @@
 // @module-tag long
 /** A box that was away for longer than the logs reach back, or is new, gets all that the others have. */
 import { afterEach, expect, test } from "vitest";
+import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
+import { headerOf, isInRows } from "../../../host/store/history/chunk.ts";
 import { GOOD_LINK } from "../../../host/world/peer-network.ts";
 import { BOXES, TalkingSite } from "../../support/talking-site.ts";
 import { byTier } from "../../support/tier.ts";
@@ -79,6 +81,30 @@ test("boxes that join a gateway whose log has lost its beginning get its history
   await site.open("cellar");
   await site.pass(10_000);
   expect(site.differences("cellar", "barn")).toEqual([]);
+});
+
+test.each([
+  { version: 4, form: "compressed", firstByte: 12, inRows: false },
+  { version: 3, form: "uncompressed", firstByte: 5, inRows: true },
+])("a node of protocol version $version gets the history $form", async ({ version, firstByte, inRows }) => {
+  await begin({ copies: { version }, logBytesMax: 32 * 1024 });
+  await site.stop("cellar");
+  await site.pass(10 * MINUTE_MS);
+  const forms = new Set<string>();
+  site.network.observer = {
+    sent: (_from, _to, message) => {
+      const frame = decodeFrame(message);
+      if (frame?.kind !== "state") return;
+      for (const { chunk } of frame.slices)
+        if (headerOf(chunk).count > 0) forms.add(`${message[0]} ${isInRows(chunk)}`);
+      expect(decodeFrame(message.subarray(0, -3))).toBeUndefined();
+    },
+    delivered: () => undefined,
+  };
+  await site.open("cellar");
+  await caughtUp("cellar");
+  expect([...forms]).toEqual([`${firstByte} ${inRows}`]);
+  expect(site.differences("cellar", "attic")).toEqual([]);
 });
 
 test("history goes on where it was when the box is restarted, and nothing counts twice", async () => {

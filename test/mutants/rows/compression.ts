@@ -72,4 +72,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "waitMs: 0",
     test: "test/host/gateway/checkpoints.test.ts",
   },
+  {
+    name: "compression: a returning node gets the history uncompressed",
+    file: "host/gateway/copies/backfill.ts",
+    find: "peer.version >= PACKED_PAGES_VERSION",
+    replace: "false",
+    test: "test/host/gateway/catch-up.test.ts",
+  },
+  {
+    name: "compression: an older node gets pages that it cannot read",
+    file: "host/gateway/copies/backfill.ts",
+    find: "peer.version >= PACKED_PAGES_VERSION",
+    replace: "true",
+    test: "test/host/gateway/catch-up.test.ts",
+  },
 ];

@@ -28,6 +28,7 @@ const COPIES: readonly Frame[] = [
   { kind: "pull", run: 7, after: -1 },
   { kind: "pullState", cursor, sinceMs: { raw: 0, minute: 0, hour: 0 } },
   { kind: "state", cursor, places: [[7, 1]], rows: [], slices: [] },
+  { kind: "state", cursor, places: [[7, 1]], rows: [], slices: [], isPacked: true },
   { kind: "pullDigests", id: 1, cursor, sinceMs: 0, untilMs: 2e12 },
   { kind: "digests", id: 1, places: [], ranges: [{ ...range, digest: "0" }], cost: 1 },
   { kind: "pullPoints", id: 1, range },
