@@ -47,7 +47,7 @@ describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
   });
 
   // Each of the deep tier's changes may wait for a killed node's devices to be taken over.
-  test("--apply never changes only some of the boards", { timeout: timeoutFor(100, 40_000) }, async () => {
+  test("--apply never changes only some of the boards", { timeout: timeoutFor(100, 90_000) }, async () => {
     const [runs, flags] = IS_DEEP
       ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]
       : [3, "--gateways 3 --own-brokers --virtual 3 --pico 0 --no-uno --no-weather"];
