@@ -120,6 +120,7 @@ test(
     await rig.command("record", { keep: 1 });
     await host.update(await firmwareOf("M", 2));
     expect(running(host)).toBe("M");
+    await host.until("the backlog", () => rig.of("backlog").length > 0);
     expect(rig.of("backlog").map(({ message }) => message && decodeMessage(message))[0]).toMatchObject({
       message: { kind: "telemetry", readings: [{ value: 42 }] },
     });
