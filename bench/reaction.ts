@@ -60,8 +60,11 @@ export async function reactionSuite({
   ];
   const timesMs = sides.map((): number[] => []);
   for (let round = 0; round < scaled(LEAKS, scale, 10); round += 1)
-    for (const [at, side] of sides.entries()) timesMs[at]?.push(await side());
-  if (!timesMs.flat().every(Number.isFinite)) throw new Error("A leak did not switch the plug off.");
+    for (const [at, side] of sides.entries()) {
+      const ms = await side();
+      if (Number.isNaN(ms)) throw new Error("A leak did not switch the plug off.");
+      timesMs[at]?.push(ms);
+    }
   const [ours = 0, peerMs = 0, syncMs = 0] = timesMs.map((times) => median(times));
   const row = {
     claim: "from trigger to action, median",
@@ -90,7 +93,12 @@ async function connect(port: number, stack: AsyncDisposableStack): Promise<() =>
   };
   const [sensor, plug] = [await open(), await open()];
   let switched = Promise.withResolvers<number>();
-  await plug.on("message", () => switched.resolve(performance.now())).subscribeAsync("cmnd/plug/#");
+  // An unanswered command would keep its run waiting, and delay the next leak.
+  plug.on("message", () => {
+    switched.resolve(performance.now());
+    plug.publish("stat/plug/RESULT", '{"POWER":"OFF"}');
+  });
+  await plug.subscribeAsync(COMMAND);
   const leak = async (): Promise<number> => {
     plug.publish("stat/plug/RESULT", '{"POWER":"ON"}');
     sensor.publish(SENSOR, '{"water_leak":false}');
@@ -101,7 +109,6 @@ async function connect(port: number, stack: AsyncDisposableStack): Promise<() =>
     sensor.publish(SENSOR, '{"water_leak":true}');
     const endMs = await switched.promise;
     clearTimeout(timeout);
-    plug.publish("stat/plug/RESULT", '{"POWER":"OFF"}');
     return endMs - startMs;
   };
   await until("a leak switches the plug", async () => Number.isFinite(await leak()));
