@@ -64,6 +64,7 @@ export class DeviceModel {
   readonly produced: Produced[] = [];
   readonly received: Message[] = [];
   desired: Shadow | undefined;
+  onDesired: ((shadow: Shadow) => void) | undefined;
   reported: Record<string, Value> = {};
   readonly #answered = new Map<number, { readonly answer: Message; readonly uptimeUs: number }>();
   #forgottenUs = 0;
@@ -268,7 +269,7 @@ export class DeviceModel {
       case "shadow":
         this.#hear(message.hlc);
         this.desired = message;
-        return;
+        return this.onDesired?.(message);
       case "command":
         this.#hear(message.hlc);
         return this.#command(message);

@@ -30,6 +30,7 @@ import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
 import { Comparison, type ComparisonParts } from "./comparison.ts";
 import { Fanout } from "./fanout.ts";
 import { BEGINNING, decodeFrame, type FrameOf } from "./frames.ts";
+import { Lag } from "./lag.ts";
 import { Mirrors } from "./mirrors.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
@@ -96,6 +97,7 @@ export class Copies implements Cover {
   /** Who has sent records of a run that is not its own, and waits until they are on this disk. */
   readonly #relays = new Set<CopyPeer>();
   readonly #pulls: Pulls;
+  readonly #lag: Lag;
   readonly #backfill: Backfill;
   readonly #comparison: Comparison;
   readonly #mirrors: Mirrors;
@@ -124,6 +126,7 @@ export class Copies implements Cover {
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
     this.#fanout = new Fanout(clock, this.#run, this.#peers);
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
+    this.#lag = new Lag(parts.runs);
     const peers = (): readonly CopyPeer[] => (options.peers() ?? []).map((id) => this.#peerOf(id));
     this.#backfill = new Backfill({ ...parts, peers });
     this.#comparison = new Comparison({ ...parts, peers, calmFactorMax: options.calmFactorMax });
@@ -189,6 +192,11 @@ export class Copies implements Cover {
 
   get hearsAll(): boolean {
     return this.#options.peers()?.every((id) => this.#peers.get(id)?.isHeard) ?? false;
+  }
+
+  /** This node's state is older than another node's, by more than the usual delay of replication. */
+  get isCatchingUp(): boolean {
+    return this.#lag.isCatchingUp;
   }
 
   /** Says what is wrong with this machine's clock; undefined if it agrees with the other nodes. */
@@ -327,6 +335,7 @@ export class Copies implements Cover {
     if (frame.kind !== "have") return this.#comparison.receive(peer, frame);
     this.#versions.hear(from, frame.version);
     peer.hear(frame);
+    if (peer.toldAllMs === peer.heardMs) this.#lag.hear(peer);
     this.#fanout.heard(peer);
     if (frame.isAsking) this.#say(peer, false);
     this.#parts.appender.covered();

@@ -3,6 +3,7 @@ import type { Mutant } from "../table.ts";
 
 const DAYS = "test/installations/days.test.ts";
 const REGRESSIONS = "test/installations/regressions.test.ts";
+const CATCH_UP = "test/host/gateway/catch-up-settings.test.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
@@ -305,5 +306,33 @@ export const ROWS: readonly Mutant[] = [
     find: "isEven ? 1.2 : 3",
     replace: "isEven ? 3 : 3",
     test: REGRESSIONS,
+  },
+  {
+    name: "installations: a node that catches up sends earlier settings",
+    file: "host/gateway/features/shadows/shadows.ts",
+    find: "this.#options.copies?.isCatchingUp ?",
+    replace: "false ?",
+    test: CATCH_UP,
+  },
+  {
+    name: "installations: a node that catches up sends earlier values along with a change",
+    file: "host/gateway/features/shadows/shadows.ts",
+    find: "change.keys.includes(key)",
+    replace: 'key !== ""',
+    test: CATCH_UP,
+  },
+  {
+    name: "installations: a node that catches up never sends the rest of the settings",
+    file: "host/gateway/features/shadows/shadows.ts",
+    find: "this.#sentInPart.add(id);",
+    replace: ";",
+    test: CATCH_UP,
+  },
+  {
+    name: "installations: a node that catches up waits for ever for a node that is gone",
+    file: "host/gateway/copies/lag.ts",
+    find: "if (peer.silentMs >= GIVE_UP_MS) continue;",
+    replace: "",
+    test: CATCH_UP,
   },
 ];

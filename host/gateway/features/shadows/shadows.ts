@@ -2,6 +2,8 @@
  * Shadows: what a device should be (desired), what it says it is (reported), and the difference. A change of
  * desired is in the log before it is sent; it is sent whole, after each hello and each change, and again
  * until the device reports its version. In a site with copies changes merge by key (desired-replica.ts).
+ *
+ * A node that catches up passes through every earlier desired value, so it sends only its own changes.
  */
 
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
@@ -126,7 +128,7 @@ export interface ShadowsOptions {
   readonly versionFloor: () => number;
   /** Offset of the last record that the rows have. */
   readonly applied: () => number;
-  readonly copies: { readonly hearsAll: boolean } | undefined;
+  readonly copies: { readonly hearsAll: boolean; readonly isCatchingUp: boolean } | undefined;
   readonly serves: (device: string) => boolean;
   /** This gateway's name where shadows merge by key; undefined where they are written whole. */
   readonly node: () => string | undefined;
@@ -137,6 +139,12 @@ interface Written extends Reported {
   readonly keys: DesiredKeys | undefined;
 }
 
+/** The keys of a device's last change, and of those before it that the device had not yet confirmed. */
+interface Change {
+  readonly version: number;
+  readonly keys: readonly string[];
+}
+
 export class Shadows {
   readonly #options: ShadowsOptions;
   /** Desired that is in the log but perhaps not yet in the row; a further change builds on it. */
@@ -144,7 +152,9 @@ export class Shadows {
   /** Devices whose reported version is behind, and when desired was last sent to them. */
   readonly #behind = new Map<string, number>();
   /** The devices whose desired values were changed here since the start. */
-  readonly #changed = new Set<string>();
+  readonly #changed = new Map<string, Change>();
+  /** The devices that got only some keys of their version, and so need a new version with all of them. */
+  readonly #sentInPart = new Set<string>();
   #isHeld: (row: DeviceRow) => boolean = () => false;
   #timer: Dispose | undefined;
 
@@ -194,7 +204,7 @@ export class Shadows {
     if (!this.#options.isProxied(device)) refuseOtherTypes(patch, row);
     const isOutdated = row.reported.version > before.version && !this.#options.isProxied(device);
     const written = this.#write(row, { ...(isOutdated && changedElsewhere(row)), ...patch });
-    this.#changed.add(device);
+    this.#noteChange(row, patch, written);
     await this.#options.appender.durable(written.offset);
     // The row may not have it yet.
     const { conflicts: _, ...view } = this.view(device);
@@ -202,15 +212,24 @@ export class Shadows {
     return { ...view, ...viewOf(written, row), ...(conflicts.length === 0 ? {} : { conflicts }) };
   }
 
+  #noteChange({ id, reported }: DeviceRow, patch: Patch, { version, entries }: Written): void {
+    const before = this.#changed.get(id);
+    const unconfirmed = before !== undefined && before.version > reported.version ? before.keys : [];
+    const keys = Object.keys(entries).filter((key) => Object.hasOwn(patch, key) || unconfirmed.includes(key));
+    this.#changed.set(id, { version, keys });
+  }
+
   /** Writes the merged shadow where that is due, and this gateway's to do. True until the row has it. */
   merge(row: DeviceRow): boolean {
     const { serves, node, copies } = this.#options;
+    const isInPart = this.#sentInPart.has(row.id);
     // Written anew, a whole shadow would replace what a gateway that is not heard has changed since.
-    const needsVersion = isVersionAmbiguous(row) && copies?.hearsAll === true;
-    const isDue = needsVersion || (isMergeDue(row) && node() !== undefined);
-    if (!isDue || !serves(row.id)) return false;
+    const needsVersion = (isVersionAmbiguous(row) || isInPart) && copies?.hearsAll === true;
+    const isDue = needsVersion || ((isMergeDue(row) || isInPart) && node() !== undefined);
+    if (!isDue || !serves(row.id) || copies?.isCatchingUp === true) return false;
     try {
       if (this.#pending(row.id) === undefined) this.#write(row, {});
+      this.#sentInPart.delete(row.id);
     } catch (error) {
       // The next tick tries again.
       if (!isTardigradeError(error) || error.code !== "QUEUE_FULL") throw error;
@@ -287,14 +306,25 @@ export class Shadows {
     // The gateway that is not heard may know the device's version: its change is not to be undone.
     const isAhead = row.reported.version > row.desired.version;
     if (isAhead && this.#options.copies?.hearsAll !== true) return;
+    const current = this.#options.copies?.isCatchingUp ? this.#ownChange(row) : messageOf(row.desired);
+    if (current === undefined) return;
     // A value may have been desired before its state became read-only.
     const readOnly = this.#options.readOnly(row);
-    const whole = messageOf(row.desired);
-    const shadow = { ...whole, entries: whole.entries.filter(({ key }) => !readOnly.includes(key)) };
+    const shadow = { ...current, entries: current.entries.filter(({ key }) => !readOnly.includes(key)) };
     // At or above the stamp of its record. A shadow of sixteen of the longest names and texts has no room for
     // it.
     const hasRoom = encodeMessage(shadow).length + STAMP_BYTES <= LIMITS.MESSAGE_BYTES_MAX;
     this.#options.send(row.id, hasRoom ? { ...shadow, hlc: this.#options.appender.lastStamp } : shadow);
+  }
+
+  /** Returns what this node has changed, unless it or the device knows of a later change. */
+  #ownChange({ id, desired, reported }: DeviceRow): Shadow | undefined {
+    const change = this.#changed.get(id);
+    if (change?.version !== desired.version || reported.version > desired.version) return undefined;
+    const whole = messageOf(desired);
+    const entries = whole.entries.filter(({ key }) => change.keys.includes(key));
+    if (entries.length < whole.entries.length) this.#sentInPart.add(id);
+    return { ...whole, entries };
   }
 
   #arm(): void {
@@ -315,7 +345,7 @@ export class Shadows {
     for (const [device, sentMs] of this.#behind) {
       const row = this.#options.row(device);
       if (row === undefined || !this.#isBehind(row)) this.#behind.delete(device);
-      else if (nowMs - sentMs >= REPEAT_MS) this.#send(row);
+      else if (nowMs - sentMs >= REPEAT_MS && !this.merge(row)) this.#send(row);
     }
   }
 

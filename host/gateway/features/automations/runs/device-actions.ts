@@ -109,7 +109,9 @@ async function desire(
   await confirmed(host, () => host.clock.monotonicMs() - host.ownership.gainedMs >= HANDOVER_MS);
   const isDesired =
     isRepeated && Object.entries(values).every(([name, value]) => row.desired.entries[name] === value);
-  const isOnItsWay = row.reported.version < row.desired.version || hasReported(row, values);
+  // A node that catches up does not deliver what a former owner has written.
+  const isOnItsWay =
+    !host.copies?.isCatchingUp && (row.reported.version < row.desired.version || hasReported(row, values));
   const { version } = isDesired && isOnItsWay ? row.desired : await host.queries.setDesired(row.id, values);
   if (await confirmed(host, () => row.reported.version >= version && hasReported(row, values))) return;
   if (row.reported.version < version) throw unconfirmed(row);

@@ -1,0 +1,143 @@
+// @module-tag slow
+/** A node serves devices while it catches up, and the log that it copies has all their earlier settings. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { Patch } from "../../../host/gateway/outside-values.ts";
+import { entriesOf } from "../../../host/gateway/state/device-row.ts";
+import type { DeviceModel } from "../../support/device-model.ts";
+import { BOXES, TalkingSite } from "../../support/talking-site.ts";
+
+let site: TalkingSite;
+let board: DeviceModel;
+/** The board's own record of its settings, and of each change to one. */
+let settings: Record<string, unknown>;
+let switched: string[];
+
+async function set(node: string, patch: Patch): Promise<void> {
+  await site.world.settle(site.gateway(node).setDesired("one", patch));
+  await site.pass(200);
+}
+
+async function fillLog(messages: number): Promise<void> {
+  for (let count = 0; count < messages; count += 1) {
+    board.telemetry([count, 0, 0], { areMetrics: true });
+    await site.pass(20);
+  }
+}
+
+async function handToCellar(): Promise<void> {
+  switched = [];
+  await site.open("cellar");
+  await site.give(["one"], "cellar");
+  await site.pass(6_000);
+  board.connect();
+  await site.pass(1_000);
+  board.report();
+  await site.pass(200);
+  expect(site.gateway("cellar").shadow("one").desired.limit).not.toBe(4);
+}
+
+async function catchUp(): Promise<void> {
+  for (let second = 0; second < 600 && site.lacks("cellar", "log"); second += 5) await site.pass(5_000);
+  expect(site.lacks("cellar", "log")).toBe(false);
+  await site.pass(20_000);
+}
+
+function restartBoard(): void {
+  settings = {};
+  board.desired = undefined;
+  board.warmReset();
+}
+
+beforeEach(async () => {
+  site = new TalkingSite({ logBytesMax: 1e9, everyMs: 5_000 });
+  site.copies = { catchUpBytesPerSecond: 3_000 };
+  site.segmentBytes = 16 * 1024;
+  for (const name of BOXES) await site.open(name);
+  board = await site.add("one", "attic");
+  [settings, switched] = [{}, []];
+  board.onDesired = ({ entries }) => {
+    for (const [key, value] of Object.entries(entriesOf(entries))) {
+      if (settings[key] !== value) switched.push(`${key}=${value}`);
+      settings[key] = value;
+    }
+    board.report();
+  };
+  await site.pass(1_000);
+  await set("attic", { limit: 1, pump: true });
+  await site.stop("cellar");
+  for (const limit of [2, 3, 4]) {
+    await fillLog(250);
+    await set("attic", { limit, pump: limit === 3 });
+  }
+});
+
+afterEach(async () => {
+  await site.close();
+  expect(site.fatal).toEqual([]);
+});
+
+test("a returning node does not switch a board back", async () => {
+  await handToCellar();
+  await catchUp();
+  expect(switched).toEqual([]);
+});
+
+test("a node with a new disk does not switch a board back", async () => {
+  await site.open("cellar");
+  await site.kill("cellar", { isDiskLost: true });
+  await handToCellar();
+  await catchUp();
+  expect(switched).toEqual([]);
+});
+
+test("a board that restarts meanwhile gets only the newest settings", async () => {
+  await handToCellar();
+  restartBoard();
+  await catchUp();
+  expect(switched).toEqual(["limit=4", "pump=false"]);
+});
+
+test("changes made meanwhile arrive at once, and bring no earlier values along", async () => {
+  await handToCellar();
+  restartBoard();
+  await site.pass(1_000);
+  board.report();
+  await site.pass(200);
+  const first = site.gateway("cellar").setDesired("one", { lamp: true });
+  await set("cellar", { fan: true });
+  await first;
+  expect(settings).toEqual({ lamp: true, fan: true });
+  await catchUp();
+  expect(switched.slice(2)).toEqual(["limit=4", "pump=false"]);
+  for (const name of BOXES) expect(site.gateway(name).shadow("one").desired).toEqual(settings);
+});
+
+test("a board that got only a new change gets the rest, also when there is nothing to merge", async () => {
+  await handToCellar();
+  await catchUp();
+  await site.give(["one"], "attic");
+  await site.stop("cellar");
+  board.connect();
+  await fillLog(750);
+  await site.open("cellar");
+  await site.give(["one"], "cellar");
+  await site.pass(6_000);
+  restartBoard();
+  await site.pass(1_000);
+  await set("cellar", { lamp: true });
+  expect(settings).toEqual({ lamp: true });
+  await catchUp();
+  expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
+});
+
+test("the node waits a minute for nodes that have gone, and then sends what it has", async () => {
+  await handToCellar();
+  for (const name of ["attic", "barn"]) await site.stop(name);
+  restartBoard();
+  await site.pass(10_000);
+  board.report();
+  await site.pass(40_000);
+  expect(settings).toEqual({});
+  await site.pass(20_000);
+  expect(settings).toEqual(site.gateway("cellar").shadow("one").desired);
+});
