@@ -15,9 +15,11 @@ import type { BridgeClient } from "../client/bridge-client.ts";
 import { freePorts } from "../io/free-ports.ts";
 import type { Clock } from "../io/seams.ts";
 import { isMember } from "../server/site/membership-file.ts";
+import { note } from "../terminal/output.ts";
 import { askToEnd, type Child, endChild, startChild } from "./child.ts";
 import { startEtcd } from "./etcd-processes.ts";
 import { GatewayProcess } from "./gateway-process.ts";
+import { untilInSync } from "./in-sync.ts";
 import { joinBox, type LocalBox, replaceBox, untilAllVote } from "./joined-boxes.ts";
 
 const NODES = 3;
@@ -175,13 +177,21 @@ export class SiteProcesses {
     const gateway = this.#gateways[index % this.#gateways.length];
     const [box, host] = [0, 1].map((next) => this.#boxes[(index + next) % this.#gateways.length]);
     this.#kills += 1;
-    const isDiskLost = this.#kills % 2 === 0;
+    const isDiskLost = this.#kills % 2 === 0 && (await this.#mayErase());
     if (!isDiskLost || box === undefined || host === undefined) return gateway?.kill({ isDiskLost });
     await gateway?.kill({ isDiskLost, prepare: () => replaceBox(box, { host }) });
     await untilAllVote(
       (this.#gateways[this.#boxes.indexOf(host)] as GatewayProcess).data,
       this.#options.clock,
     );
+  }
+
+  async #mayErase(): Promise<boolean> {
+    const { httpPort, clock } = this.#options;
+    const ports = this.#gateways.map((_, index) => httpPort + index);
+    if (await untilInSync(ports, clock)) return true;
+    note("The gateways are not in sync, so this kill does not erase a disk.");
+    return false;
   }
 
   async close(): Promise<void> {

@@ -111,7 +111,13 @@ export class Queries {
         },
         ...(share === undefined
           ? {}
-          : { shared: { ...share, serves, ...(copies === undefined ? {} : { copies: copies.peers }) } }),
+          : {
+              shared: {
+                ...share,
+                serves,
+                ...(copies && { copies: copies.peers, isInSync: copies.isInSync }),
+              },
+            }),
       },
       ...added,
       {

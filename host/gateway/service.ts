@@ -111,6 +111,8 @@ export interface GatewayInfo {
     readonly isSettled: boolean;
     /** Devices that this one serves now. */
     readonly serves: number;
+    /** This node reaches all others and has what they have, and another node has what it acknowledges. */
+    readonly isInSync?: boolean;
     /** The others that copy this one's log, where they do. */
     readonly copies?: readonly {
       readonly gateway: string;

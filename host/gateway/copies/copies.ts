@@ -199,6 +199,13 @@ export class Copies implements Cover {
     return this.#lag.isCatchingUp;
   }
 
+  /** This node reaches all others and has what they have, and another node has what it acknowledges. */
+  get isInSync(): boolean {
+    const { runs, projection } = this.#parts;
+    const isComplete = runs.isJoined && !this.isCatchingUp && projection.holes.progress === undefined;
+    return isComplete && this.hearsAll && !this.#isAlone;
+  }
+
   /** Says what is wrong with this machine's clock; undefined if it agrees with the other nodes. */
   get clockProblem(): string | undefined {
     return this.#parts.clock.problem;

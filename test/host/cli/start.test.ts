@@ -150,6 +150,7 @@ test.runIf(WITH_SLOW)(
     ]);
     const { telemetry, site, gateway } = JSON.parse(ran.stdout);
     expect(gateway.restarts).toBeGreaterThanOrEqual(1);
+    expect(ran.stderr).not.toContain("does not erase a disk");
     expect(site).toEqual({ gateways: 3, different: 0 });
     expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
     expect(telemetry.produced).toBeGreaterThan(30);

@@ -90,6 +90,15 @@ test("a node with a new disk does not switch a board back", async () => {
   expect(switched).toEqual([]);
 });
 
+test("a node says that it is in sync only when it has caught up and reaches all others", async () => {
+  const isInSync = (name: string) => site.gateway(name).info().shared?.isInSync;
+  expect(isInSync("attic")).toBe(false);
+  await handToCellar();
+  expect(isInSync("cellar")).toBe(false);
+  await catchUp();
+  expect(BOXES.map(isInSync)).toEqual([true, true, true]);
+});
+
 test("a board that restarts meanwhile gets only the newest settings", async () => {
   await handToCellar();
   restartBoard();

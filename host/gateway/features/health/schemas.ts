@@ -135,6 +135,12 @@ export const Info = Type.Object(
             description: "Number of devices that the gateway currently owns",
           }),
           copies: Type.Optional(Copies),
+          isInSync: Type.Optional(
+            Type.Boolean({
+              description:
+                "The node reaches all others, has caught up with them, and has not raised ONE_COPY",
+            }),
+          ),
         },
         { description: "Present if several gateways share the site's devices" },
       ),
