@@ -335,4 +335,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: CATCH_UP,
   },
+  {
+    name: "installations: a node claims to be in sync while it catches up",
+    file: "host/gateway/copies/copies.ts",
+    find: "return isComplete && this.hearsAll",
+    replace: "return this.hearsAll",
+    test: CATCH_UP,
+  },
+  {
+    name: "installations: a node claims to be in sync while another is unreachable",
+    file: "host/gateway/copies/copies.ts",
+    find: "return isComplete && this.hearsAll",
+    replace: "return isComplete",
+    test: CATCH_UP,
+  },
 ];
