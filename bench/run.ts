@@ -82,7 +82,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./cost.ts")).costSuite,
   },
   soak: {
-    about: "two hours of 500 boards: memory and files stay flat (npm run build first)",
+    about: "two hours of 500 boards: how much memory and files grow (npm run build first)",
     rounds: 1,
     load: async () => (await import("./soak.ts")).soakSuite,
   },
