@@ -50,6 +50,8 @@ export interface DeviceEdit {
   readonly isRemoved?: true;
   /** The desired shadow as a CRDT (state/desired-replica.ts). */
   readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
+  /** The device is about to get only some keys of this version of its desired shadow. */
+  readonly partialVersion?: number;
 }
 
 interface ModelRecord {

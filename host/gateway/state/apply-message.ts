@@ -53,7 +53,15 @@ export function signed(
 /** A change that a record has made. The features get it after the transaction. */
 export type Applied =
   | {
-      readonly type: "hello" | "model" | "desired" | "replica" | "pins" | "resources" | "firmware";
+      readonly type:
+        | "hello"
+        | "model"
+        | "desired"
+        | "replica"
+        | "partial"
+        | "pins"
+        | "resources"
+        | "firmware";
       readonly offset: number;
       readonly row: DeviceRow;
     }

@@ -5,7 +5,7 @@ import type { RecordBody } from "../ingest/record.ts";
 import { namesInModel } from "../ingest/record-context.ts";
 import { rememberSession } from "../ingest/session.ts";
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
-import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
+import { notePartial, noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
 import {
   applyCommand,
   applyEdit,
@@ -46,10 +46,12 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       return;
     }
     case "edit": {
-      const { replica } = body.edit;
+      const { replica, partialVersion } = body.edit;
       applyEdit(row, body.edit, isNews);
       takeReplica(row, replica && replicaOf(replica, stampText(stamp)));
-      effects.applied.push({ type: replica === undefined ? "edited" : "replica", offset, row });
+      notePartial(row, partialVersion);
+      const type = partialVersion !== undefined ? "partial" : replica !== undefined ? "replica" : "edited";
+      effects.applied.push({ type, offset, row });
       return;
     }
     case "gap":

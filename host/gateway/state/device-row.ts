@@ -102,6 +102,8 @@ export interface DeviceRow extends Lives {
   replica?: DesiredReplica;
   /** Highest version of a desired shadow that lost to one whose version was not above it. */
   rivalVersion?: number;
+  /** The highest version of the desired shadow of which the device may have received only some keys. */
+  partialVersion?: number;
   /** `states` has those that a board's app has described. */
   reported: Reported & { readonly states?: readonly StateModel[] };
   stateWords?: StateWords;

@@ -1,6 +1,8 @@
-// @module-tag slow
+// @module-tag long
 /** A node serves devices while it catches up, and the log that it copies has all their earlier settings. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
+import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import type { Patch } from "../../../host/gateway/outside-values.ts";
 import { entriesOf } from "../../../host/gateway/state/device-row.ts";
 import type { DeviceModel } from "../../support/device-model.ts";
@@ -121,7 +123,8 @@ test("changes made meanwhile arrive at once, and bring no earlier values along",
   for (const name of BOXES) expect(site.gateway(name).shadow("one").desired).toEqual(settings);
 });
 
-test("a board that got only a new change gets the rest, also when there is nothing to merge", async () => {
+/** Leaves the board with one new setting, from a node that is catching up and will have nothing to merge. */
+async function sendOnlyTheLamp(): Promise<void> {
   await handToCellar();
   await catchUp();
   await site.give(["one"], "attic");
@@ -135,8 +138,37 @@ test("a board that got only a new change gets the rest, also when there is nothi
   await site.pass(1_000);
   await set("cellar", { lamp: true });
   expect(settings).toEqual({ lamp: true });
+}
+
+test("a board that got only a new change gets the rest, also when there is nothing to merge", async () => {
+  await sendOnlyTheLamp();
   await catchUp();
   expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
+});
+
+test("the board also gets the rest if the node crashes before it has caught up", async () => {
+  await sendOnlyTheLamp();
+  await site.kill("cellar");
+  await site.open("cellar");
+  await site.give(["one"], "cellar");
+  await site.pass(6_000);
+  board.connect();
+  await catchUp();
+  expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
+});
+
+test("another node that takes the board over sends the rest", async () => {
+  await sendOnlyTheLamp();
+  await site.pass(5_000);
+  await site.give(["one"], "barn");
+  await site.stop("cellar");
+  await site.pass(6_000);
+  board.connect();
+  await site.pass(20_000);
+  expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
+  const { version } = site.gateway("barn").shadow("one");
+  await site.pass(60_000);
+  expect(site.gateway("barn").shadow("one")).toMatchObject({ version, reportedVersion: version });
 });
 
 test("the node waits a minute for nodes that have gone, and then sends what it has", async () => {
@@ -149,4 +181,51 @@ test("the node waits a minute for nodes that have gone, and then sends what it h
   expect(settings).toEqual({});
   await site.pass(20_000);
   expect(settings).toEqual(site.gateway("cellar").shadow("one").desired);
+});
+
+test("a returning node does not switch a third-party plug back, and can switch it meanwhile", async () => {
+  const [PLUG, commands] = ["tasmota-plug", [] as string[]];
+  const plug = site.world.broker.connect({ clientId: PLUG });
+  let power = "OFF";
+  const report = () => plug.publish("stat/plug/RESULT", JSON.stringify({ POWER: power }));
+  await plug.subscribe("cmnd/plug/POWER", ({ payload }) => {
+    const text = Buffer.from(payload).toString();
+    if (text !== "" && text !== power) commands.push(text);
+    power = text || power;
+    report();
+  });
+  const switchAt = async (node: string, isOn: boolean) => {
+    await site.world.settle(site.gateway(node).setDesired(PLUG, { power: isOn }));
+    await site.pass(1_000);
+  };
+  const handTo = async (node: string) => {
+    await site.give([PLUG], node);
+    await site.pass(6_000);
+    report();
+    await site.pass(1_000);
+  };
+  site.more = () => ({ sources: [new PlainSource(decodersOf(["tasmota"], {}))] });
+  await site.stop("attic");
+  await site.open("attic");
+  await site.give(["one"], "attic");
+  board.connect();
+  await handTo("attic");
+  await switchAt("attic", true);
+  await fillLog(250);
+  await switchAt("attic", false);
+  expect(commands.splice(0)).toEqual(["ON", "OFF"]);
+
+  await site.open("cellar");
+  await handTo("cellar");
+  for (let second = 0; site.gateway("cellar").shadow(PLUG).desired.power !== true; second += 1) {
+    expect(second).toBeLessThan(600);
+    await site.pass(1_000);
+  }
+  await site.pass(6_000);
+  expect(site.lacks("cellar", "log")).toBe(true);
+  expect(commands).toEqual([]);
+  await switchAt("cellar", true);
+  expect(commands).toEqual(["ON"]);
+  await catchUp();
+  expect(commands).toEqual(["ON"]);
 });

@@ -324,8 +324,15 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a node that catches up never sends the rest of the settings",
     file: "host/gateway/features/shadows/shadows.ts",
-    find: "this.#sentInPart.add(id);",
-    replace: ";",
+    find: "const isInPart = isVersionPartial(row);",
+    replace: "const isInPart = false;",
+    test: CATCH_UP,
+  },
+  {
+    name: "installations: a node sends a part of the settings without saying so in the log",
+    file: "host/gateway/features/shadows/shadows.ts",
+    find: "entries.length === whole.entries.length || isVersionPartial(row)",
+    replace: "true",
     test: CATCH_UP,
   },
   {

@@ -28,6 +28,7 @@ import {
   conflictsOf,
   isMergeDue,
   isVersionAmbiguous,
+  isVersionPartial,
   keysOf,
   writeWhole,
 } from "../../state/desired-replica.ts";
@@ -79,6 +80,7 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
   const changed = (applied: readonly Applied[]): void => {
     for (const { type, offset, row } of applied) {
       if (type === "replica") open.merge(row);
+      if (type === "partial") open.reconcile(row.id);
       if (type !== "hello" && type !== "desired" && type !== "reported") continue;
       open.reconcile(row.id);
       if (type !== "hello") events.emit({ type: "shadow", offset, shadow: view(row.id) });
@@ -153,8 +155,6 @@ export class Shadows {
   readonly #behind = new Map<string, number>();
   /** The devices whose desired values were changed here since the start. */
   readonly #changed = new Map<string, Change>();
-  /** The devices that got only some keys of their version, and so need a new version with all of them. */
-  readonly #sentInPart = new Set<string>();
   #isHeld: (row: DeviceRow) => boolean = () => false;
   #timer: Dispose | undefined;
 
@@ -222,28 +222,22 @@ export class Shadows {
   /** Writes the merged shadow where that is due, and this gateway's to do. True until the row has it. */
   merge(row: DeviceRow): boolean {
     const { serves, node, copies } = this.#options;
-    const isInPart = this.#sentInPart.has(row.id);
+    const isInPart = isVersionPartial(row);
     // Written anew, a whole shadow would replace what a gateway that is not heard has changed since.
     const needsVersion = (isVersionAmbiguous(row) || isInPart) && copies?.hearsAll === true;
     const isDue = needsVersion || ((isMergeDue(row) || isInPart) && node() !== undefined);
     if (!isDue || !serves(row.id) || copies?.isCatchingUp === true) return false;
-    try {
-      if (this.#pending(row.id) === undefined) this.#write(row, {});
-      this.#sentInPart.delete(row.id);
-    } catch (error) {
-      // The next tick tries again.
-      if (!isTardigradeError(error) || error.code !== "QUEUE_FULL") throw error;
-    }
+    if (this.#pending(row.id) === undefined) tryToAppend(() => this.#write(row, {}));
     return true;
   }
 
   #write(row: DeviceRow, patch: Patch): Written {
     const { appender, versionFloor } = this.#options;
-    const { id: device, desired, reported, replica, rivalVersion = 0 } = row;
+    const { id: device, desired, reported, replica, rivalVersion = 0, partialVersion = 0 } = row;
     const pending = this.#pending(device);
     const before = pending ?? desired;
     const used = [before.version, desired.version, reported.version, replica?.versionMax ?? 0, rivalVersion];
-    const version = Math.max(...used, versionFloor()) + 1;
+    const version = Math.max(...used, partialVersion, versionFloor()) + 1;
     const node = this.#options.node();
     let entries: Reported["entries"];
     let keys: DesiredKeys | undefined;
@@ -317,14 +311,20 @@ export class Shadows {
     this.#options.send(row.id, hasRoom ? { ...shadow, hlc: this.#options.appender.lastStamp } : shadow);
   }
 
-  /** Returns what this node has changed, unless it or the device knows of a later change. */
-  #ownChange({ id, desired, reported }: DeviceRow): Shadow | undefined {
+  /**
+   * Returns what this node has changed, unless it or the device knows of a later change. If that is only a
+   * part of the shadow, the log must say so first, so that the rest follows also after a crash or a takeover.
+   */
+  #ownChange(row: DeviceRow): Shadow | undefined {
+    const { id, desired, reported } = row;
     const change = this.#changed.get(id);
     if (change?.version !== desired.version || reported.version > desired.version) return undefined;
     const whole = messageOf(desired);
     const entries = whole.entries.filter(({ key }) => change.keys.includes(key));
-    if (entries.length < whole.entries.length) this.#sentInPart.add(id);
-    return { ...whole, entries };
+    if (entries.length === whole.entries.length || isVersionPartial(row)) return { ...whole, entries };
+    const edit = { partialVersion: desired.version };
+    tryToAppend(() => this.#options.appender.append({ type: "edit", edit }, { device: id }));
+    return undefined;
   }
 
   #arm(): void {
@@ -355,6 +355,15 @@ export class Shadows {
     throw new TardigradeError("DEVICE_UNKNOWN", `No device "${device}" has connected to this gateway.`, {
       context: { component: "shadows", device },
     });
+  }
+}
+
+/** Ignores a full queue, because the next tick or repetition tries again. */
+function tryToAppend(append: () => void): void {
+  try {
+    append();
+  } catch (error) {
+    if (!isTardigradeError(error) || error.code !== "QUEUE_FULL") throw error;
   }
 }
 
