@@ -14,11 +14,16 @@ export function startRedis(folder: string, port: number): Promise<Child> {
   return serving(new Child("redis", "/usr/bin/redis-server", args), port, ["PING\r\n", "PONG"]);
 }
 
-export function startZooKeeper(folder: string, port: number): Promise<Child> {
+/** Installs ZooKeeper if it is missing. That blocks this process, so call it before any timeout is running. */
+export function installZooKeeper(): void {
   installDebianPackages([
     { name: "default-jre-headless", proof: "/usr/bin/java" },
     { name: "libzookeeper-java", proof: ZOOKEEPER },
   ]);
+}
+
+export function startZooKeeper(folder: string, port: number): Promise<Child> {
+  installZooKeeper();
   const config = join(folder, "zoo.cfg");
   writeFileSync(
     config,

@@ -8,13 +8,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { afterAll, describe, expect, test } from "vitest";
 import { Child } from "../../bench/child.ts";
-import { startRedis, startZooKeeper } from "../../bench/transactions/servers.ts";
+import { installZooKeeper, startRedis, startZooKeeper } from "../../bench/transactions/servers.ts";
 import { startEtcd } from "../../host/demo/etcd-processes.ts";
 import { redisLocks, redlock } from "../../host/exports/locks.ts";
 import { freePort, freePorts } from "../../host/io/free-ports.ts";
 import { type LockKind, openLocks } from "../support/lock-holder.ts";
 import { ROOT, run, running } from "../support/processes.ts";
 import { WITH_SLOW } from "../support/slow.ts";
+
+// The tests run at the same time, so an installation inside one would make the others' requests time out.
+if (WITH_SLOW) installZooKeeper();
 
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-locks-"));
 const children: { kill(signal: "SIGKILL"): unknown }[] = [];
