@@ -22,9 +22,14 @@ export async function backupForDownload(data: string): ReturnType<AdminService["
     await requireSpace(data);
     await mkdir(folder, { mode: 0o700 });
     const path = join(folder, "backup.tar.gz");
-    await backUpInChild(data, path).catch(({ stderr, message }: Error & { stderr?: string }) => {
-      throw new TardigradeError("BACKUP_FAILED", `No backup was made: ${(stderr || message).slice(0, 300)}`);
-    });
+    await backUpInChild(data, path, { priority: "normal" }).catch(
+      ({ stderr, message }: Error & { stderr?: string }) => {
+        throw new TardigradeError(
+          "BACKUP_FAILED",
+          `No backup was made: ${(stderr || message).slice(0, 300)}`,
+        );
+      },
+    );
     // The open file outlives its name, so nothing is left behind however the download ends.
     return { bytes: (await stat(path)).size, content: (await open(path)).createReadStream() };
   } finally {

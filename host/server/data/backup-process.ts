@@ -1,10 +1,10 @@
-/** One backup of scheduled-backups.ts: DATA FILE. */
+/** Makes one backup for backUpInChild(). The arguments are DATA, FILE and PRIORITY. */
 import { setPriority } from "node:os";
 import { backupCommand } from "./backup.ts";
 
-const [data = "", file = ""] = process.argv.slice(2);
+const [data = "", file = "", priority] = process.argv.slice(2);
 try {
-  setPriority(19);
+  if (priority === "low") setPriority(19);
   await backupCommand(data, file, true);
 } catch (error) {
   process.stderr.write((error as Error).message);

@@ -45,7 +45,7 @@ export function scheduleBackups(
       for (const left of await readdir(folder))
         if (INTERRUPTED.test(left)) await rm(join(folder, left), { recursive: true });
       const name = `tardigrade-${new Date(clock.wallMs()).toISOString().replace(/:|\.\d+/g, "")}.tar.gz`;
-      await backUpInChild(data, join(folder, name), signal);
+      await backUpInChild(data, join(folder, name), { priority: "low", signal });
       names.push(name);
       for (const old of names.slice(0, -keep)) await rm(join(folder, old));
     }
@@ -84,8 +84,15 @@ export function scheduleBackups(
   return () => closing.abort();
 }
 
-/** Runs `tardi backup` in a child process. If it rejects, the error's `stderr` has the reason. */
-export async function backUpInChild(data: string, file: string, signal?: AbortSignal): Promise<void> {
+/**
+ * Runs `tardi backup` in a child process. If it rejects, the error's `stderr` has the reason. At low priority
+ * a busy machine takes many times as long, so that is only for backups that nobody waits for.
+ */
+export async function backUpInChild(
+  data: string,
+  file: string,
+  { priority, signal }: { readonly priority: "low" | "normal"; readonly signal?: AbortSignal },
+): Promise<void> {
   const program = fileURLToPath(codeFile("backup-process", import.meta.url));
-  await promisify(execFile)(process.execPath, [program, data, file], { signal });
+  await promisify(execFile)(process.execPath, [program, data, file, priority], { signal });
 }

@@ -356,4 +356,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "return isComplete",
     test: CATCH_UP,
   },
+  {
+    name: "installations: a download of a backup starves on a busy machine",
+    file: "host/server/admin/backup-download.ts",
+    find: 'priority: "normal"',
+    replace: 'priority: "low"',
+    test: "test/host/server/backup-priority.test.ts",
+  },
 ];
