@@ -14,7 +14,7 @@ export function startRedis(folder: string, port: number): Promise<Child> {
   return serving(new Child("redis", "/usr/bin/redis-server", args), port, ["PING\r\n", "PONG"]);
 }
 
-/** Installs ZooKeeper if it is missing. That blocks this process, so call it before any timeout is running. */
+/** Installs ZooKeeper if it is missing. That blocks this process, so call it before a timeout starts. */
 export function installZooKeeper(): void {
   installDebianPackages([
     { name: "default-jre-headless", proof: "/usr/bin/java" },

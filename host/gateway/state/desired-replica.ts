@@ -87,7 +87,7 @@ export function notePartial(row: Row, version: number | undefined): void {
   if (version !== undefined) row.partialVersion = Math.max(row.partialVersion ?? 0, version);
 }
 
-/** A device that reports the desired version may lack some keys, so it needs a new version with all of them. */
+/** A device that reports the desired version may lack some keys, so it needs a new, complete version. */
 export function isVersionPartial({ desired, partialVersion = -1 }: Row): boolean {
   return partialVersion >= desired.version;
 }
