@@ -3,6 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { afterAll, expect, test, vi } from "vitest";
 import { backupForDownload } from "../../../host/server/admin/backup-download.ts";
 import { ended, running } from "../../support/processes.ts";
@@ -20,7 +21,6 @@ test("a backup that somebody downloads does not wait behind the machine's other 
   writeFileSync(spy, `process.on("exit", () => ${write});`);
   vi.stubEnv("NODE_OPTIONS", `--require ${JSON.stringify(spy)}`);
   const { bytes, content } = await backupForDownload(join(folder, "data"));
-  content.destroy();
-  expect(bytes).toBeGreaterThan(0);
+  expect((await buffer(content)).length).toBe(bytes);
   expect(Number(readFileSync(seen, "utf8"))).toBe(getPriority());
 });
