@@ -112,7 +112,9 @@ export function layersOf(
     if (life.isOver) return;
     const message = error instanceof Error ? error.message : String(error);
     monitor.report(codeOf(error), { component: "store", message });
-    monitor.raise("failed", { code: codeOf(error), message: `The store failed: ${message}` });
+    // Later errors are effects of the first one.
+    if (!monitor.isRaised("failed"))
+      monitor.raise("failed", { code: codeOf(error), message: `The store failed: ${message}` });
     options.onFatal?.(error instanceof Error ? error : new Error(message));
   };
 

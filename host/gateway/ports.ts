@@ -52,7 +52,7 @@ export interface Raised {
 /** Where every layer reports what went wrong. Never throws. */
 export interface ErrorReports {
   report(code: ErrorCode, report: Report): void;
-  /** A condition that lasts, until it is cleared under the same id. */
+  /** Raises a condition that lasts until its id is cleared. Raising it again replaces its code and text. */
   raise(id: string, alert: Raised): void;
   clear(id: string): void;
 }

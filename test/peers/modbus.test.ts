@@ -197,11 +197,15 @@ describe.concurrent.for(["tcp", "rtu"] as const)("over %s", (kind) => {
     inTurn,
     async ({ expect }) => {
       await line.unplug();
-      await expect
-        .poll(() => alertsOf(id), WAIT)
-        .toMatch(/MODBUS_CONNECTION .*(Nothing answers at|cannot be opened)/);
-      expect((await device()).state).toBe("offline");
-      await line.plug();
+      try {
+        await expect
+          .poll(() => alertsOf(id), WAIT)
+          .toMatch(/MODBUS_CONNECTION .*(Nothing answers at|cannot be opened)/);
+        expect((await device()).state).toBe("offline");
+      } finally {
+        // The test of the doctor needs the line, also if this test fails.
+        await line.plug();
+      }
       await expect.poll(async () => (await device()).state, WAIT).toBe("online");
       await expect.poll(() => alertsOf(id), WAIT).not.toContain("MODBUS_CONNECTION");
     },

@@ -307,7 +307,6 @@ export class Comparison {
     const devices = `${[...misplaced.keys()].slice(0, 3).join(", ")}${misplaced.size > 3 ? " and others" : ""}`;
     const message = `This node and node ${peer.gateway} disagree on the time of ${count} reading${count === 1 ? "" : "s"} of ${devices}. That cannot be repaired, because it is unknown which time is right. Check the clocks of the nodes.`;
     monitor.raise(alertOf(peer), { code: "HISTORY_DIFFERS", message });
-    monitor.update(alertOf(peer), message);
   }
 
   #agree(peer: CopyPeer): void {

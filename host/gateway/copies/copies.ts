@@ -32,6 +32,7 @@ import { Fanout } from "./fanout.ts";
 import { BEGINNING, decodeFrame, type FrameOf } from "./frames.ts";
 import { Lag } from "./lag.ts";
 import { Mirrors } from "./mirrors.ts";
+import { NO_REPLICA, ONE_COPY_ALERT, STILL_COPYING } from "./one-copy-alert.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
 import type { SiteClock } from "./site-clock.ts";
@@ -43,7 +44,6 @@ const TICK_MS = 500;
 const LOOK_MS = 10;
 /** A new gateway whose others are not heard for so long begins without them. */
 const JOIN_MS = 60_000;
-const ALERT = "one copy";
 
 export interface CopiesOptions {
   /** Name of this gateway; no other of the site has it. */
@@ -323,7 +323,7 @@ export class Copies implements Cover {
     this.#mirrors.close();
     this.#backfill.close();
     this.#comparison.close();
-    this.#parts.monitor.clear(ALERT);
+    this.#parts.monitor.clear(ONE_COPY_ALERT);
   }
 
   // ---- what others say
@@ -423,6 +423,7 @@ export class Copies implements Cover {
     const nowMs = clock.monotonicMs();
     const covered = Math.max(0, ...this.#heard().map((peer) => peer.placeOf(this.#run)));
     if (this.#isAlone) {
+      if (this.#heard().length === 0) monitor.raise(ONE_COPY_ALERT, NO_REPLICA);
       if (this.#lacked !== undefined && this.#isElsewhere(this.#lacked.places)) this.#lacked = undefined;
       // Level with what was here a tick ago.
       if (covered === 0 || covered < this.#coveredBefore || this.#lacked !== undefined)
@@ -430,7 +431,7 @@ export class Copies implements Cover {
       else {
         this.#isAlone = false;
         this.#stalledMs = undefined;
-        monitor.clear(ALERT);
+        monitor.clear(ONE_COPY_ALERT);
       }
       return;
     }
@@ -442,12 +443,7 @@ export class Copies implements Cover {
     if (!isStalled && nowMs - (this.#lacked?.sinceMs ?? nowMs) < ALONE_MS) return;
     this.#isAlone = true;
     this.#coveredBefore = this.#synced.get(this.#run) ?? 0;
-    monitor.raise(ALERT, {
-      code: "ONE_COPY",
-      message: isStalled
-        ? "No other node keeps a replica now, so new readings are stored only on this node's disk. Check the other nodes and the network."
-        : "The other nodes are still copying this node's log, so some readings are stored only on this node's disk. This ends when one of them is in sync, which `tardi cluster status` shows.",
-    });
+    monitor.raise(ONE_COPY_ALERT, isStalled ? NO_REPLICA : STILL_COPYING);
     appender.covered();
     this.#mirrors.look();
   }

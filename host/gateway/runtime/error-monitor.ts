@@ -57,7 +57,7 @@ export class ErrorMonitor implements ErrorReports {
   #thresholds: readonly Threshold[];
   readonly #pairs = new Map<string, Pair>();
   readonly #active = new Map<string, AlertView>();
-  readonly #causes = new Map<string, string>();
+  readonly #causes = new Map<string, string | undefined>();
   readonly #past: AlertView[] = [];
   readonly #reportListeners = new Set<(code: ErrorCode, report: Report) => void>();
   readonly #listeners = new Set<(alert: AlertView) => void>();
@@ -112,27 +112,25 @@ export class ErrorMonitor implements ErrorReports {
     for (const pair of this.#pairs.values()) this.#check(pair, nowMs);
   }
 
-  /** A condition that lasts. The id names it; raising it again does nothing. */
+  /**
+   * Raises a condition that lasts until its id is cleared. Raising it again replaces its code and text, and
+   * keeps the time at which it began. Listeners are notified of a new code, but not of each new text.
+   */
   raise(id: string, alert: Raised): void {
-    if (this.#active.has(id) || this.#active.size >= ALERTS_MAX) return;
+    const before = this.#active.get(id);
+    if (before === undefined && this.#active.size >= ALERTS_MAX) return;
     const raised: AlertView = {
       id,
       code: alert.code,
       severity: ERRORS[alert.code].severity,
       message: alert.message,
       ...(alert.advice === undefined ? {} : { advice: alert.advice }),
-      raisedMs: this.#clock.wallMs(),
+      raisedMs: before?.raisedMs ?? this.#clock.wallMs(),
       ...(alert.device === undefined ? {} : { devices: [alert.device] }),
     };
     this.#active.set(id, raised);
-    if (alert.causedBy !== undefined) this.#causes.set(id, alert.causedBy);
-    this.#notify(raised);
-  }
-
-  /** Changes the message of a condition that is raised, without a new notification. */
-  update(id: string, message: string): void {
-    const raised = this.#active.get(id);
-    if (raised !== undefined) this.#active.set(id, { ...raised, message });
+    this.#causes.set(id, alert.causedBy);
+    if (before?.code !== alert.code) this.#notify(raised);
   }
 
   clear(id: string): void {
@@ -265,7 +263,9 @@ export class ErrorMonitor implements ErrorReports {
     const id = `rate ${keyOf(pair)}`;
     roll(pair, nowMs);
     const perMinute = rate(pair);
-    if (perMinute >= this.#threshold(pair)) {
+    if (perMinute < this.#threshold(pair)) this.clear(id);
+    // Each new text of an alert is stored, so the text does not follow the rate.
+    else if (!this.isRaised(id)) {
       const { code, component } = pair;
       const times = perMinute === 1 ? "once" : `${perMinute} times`;
       this.raise(id, {
@@ -273,7 +273,7 @@ export class ErrorMonitor implements ErrorReports {
         message: `The error ${code} occurred ${times} within a minute (source: ${component}). ${ERRORS[code].help}`,
         advice: `Search the gateway's log for ${code} to see the details.`,
       });
-    } else this.clear(id);
+    }
   }
 
   #remember(alert: AlertView): void {

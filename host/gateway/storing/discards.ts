@@ -43,11 +43,11 @@ interface Tally {
 
 export class Discards {
   readonly #clock: Clock;
-  readonly #monitor: Pick<ErrorMonitor, "raise" | "update" | "clear">;
+  readonly #monitor: Pick<ErrorMonitor, "raise" | "clear">;
   readonly #tallies = new Map<string, Tally>();
   #stop: Dispose | undefined;
 
-  constructor(clock: Clock, monitor: Pick<ErrorMonitor, "raise" | "update" | "clear">) {
+  constructor(clock: Clock, monitor: Pick<ErrorMonitor, "raise" | "clear">) {
     this.#clock = clock;
     this.#monitor = monitor;
   }
@@ -97,7 +97,6 @@ export class Discards {
         causedBy: plugin,
         ...(device && { device }),
       });
-      this.#monitor.update(id, message);
     }
   }
 }

@@ -29,7 +29,6 @@ export function otlpOf(
       onAnswer: (signal, message) => {
         if (signal !== undefined) meter.count("tardigrade_otlp_failures_total", { signal });
         if (message === undefined) monitor.clear("otlp");
-        else if (monitor.isRaised("otlp")) monitor.update("otlp", message);
         else monitor.raise("otlp", { code: "OTLP_FAILED", message });
       },
     });

@@ -160,7 +160,8 @@ test("a clock that is put right moves the readings before it, and those after it
   }
 });
 
-test("a board is served, under ONE_COPY, while all other nodes still copy the older logs", async () => {
+/** Adds two new nodes to one that has a long log, and returns its board while they copy. */
+async function whileOthersCopy() {
   site = new TalkingSite({ logBytesMax: 1e9, everyMs: 100 });
   await site.open("attic", { isAlone: true });
   const board = await site.add("one", "attic");
@@ -170,6 +171,24 @@ test("a board is served, under ONE_COPY, while all other nodes still copy the ol
   for (const name of BOXES) await site.open(name);
   await site.give(["one"], "attic");
   await site.pass(15_000);
+  return board;
+}
+
+test("ONE_COPY stops saying that the other nodes are copying when they are gone", async () => {
+  await whileOthersCopy();
+  const alert = () =>
+    site
+      .gateway("attic")
+      .errorMonitor.raised()
+      .find(({ code }) => code === "ONE_COPY");
+  expect(alert()?.message).toContain("are still copying");
+  for (const name of ["barn", "cellar"]) await site.stop(name);
+  await site.pass(15_000);
+  expect(alert()?.message).toContain("No other node keeps a replica");
+});
+
+test("a board is served, under ONE_COPY, while all other nodes still copy the older logs", async () => {
+  const board = await whileOthersCopy();
   const alerts = () =>
     site
       .gateway("attic")

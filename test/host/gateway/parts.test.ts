@@ -179,6 +179,27 @@ describe("error monitor", () => {
     expect(errors.errors().find((error) => error.component === "other")?.count).toBe(50);
   });
 
+  test("raising a condition again replaces its cause, and keeps its start", async () => {
+    const { clock, monitor: errors } = monitor();
+    const notified: string[] = [];
+    errors.onAlert(({ message }) => notified.push(message));
+    const raisedMs = clock.wallMs();
+    errors.raise("port", {
+      code: "SERIAL_LOST",
+      message: "unplugged",
+      advice: "Plug it in.",
+      causedBy: "hub",
+    });
+    await clock.advance(1000);
+    for (const message of ["silent", "still silent"])
+      errors.raise("port", { code: "SERIAL_SILENT", message });
+    expect(errors.alerts()).toEqual([
+      { id: "port", code: "SERIAL_SILENT", severity: "warning", message: "still silent", raisedMs },
+    ]);
+    expect(errors.causeOf("port")).toBeUndefined();
+    expect(notified).toEqual(["unplugged", "silent"]);
+  });
+
   test("a rate above its threshold raises once and clears by itself", async () => {
     const { clock, monitor: errors } = monitor();
     const told: (number | undefined)[] = [];

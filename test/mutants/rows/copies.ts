@@ -69,4 +69,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: CATCH_UP,
   },
+  {
+    name: "ONE_COPY keeps saying that nodes are copying after they have gone",
+    file: "host/gateway/copies/copies.ts",
+    find: "if (this.#heard().length === 0) monitor.raise",
+    replace: "if (false) monitor.raise",
+    test: "test/host/gateway/catch-up.test.ts",
+  },
 ];

@@ -69,4 +69,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/peers/otlp.test.ts",
   },
+  {
+    name: "an alert keeps its first cause",
+    file: "host/gateway/runtime/error-monitor.ts",
+    find: "before === undefined && this.#active.size",
+    replace: "before !== undefined || this.#active.size",
+    test: "test/host/gateway/modbus/polling.test.ts",
+  },
 ];

@@ -30,6 +30,7 @@ export class SimulatedBus {
     Array.from({ length: count }, (_, at) => this.written.get(start + at) ?? start + at);
   keepsWrites = true;
   echoes = false;
+  refusesConnections = false;
   readonly #clock: Clock;
   readonly #busyUntilMs = new Map<number, number>();
   readonly #driver = modbusSerial();
@@ -53,6 +54,7 @@ export class SimulatedBus {
   }
 
   #connect(node: string, isTcp: boolean): ByteStream {
+    if (this.refusesConnections) throw new Error("The connection was refused.");
     let deliver: (bytes: Uint8Array) => void = () => {};
     let header: readonly number[] = [];
     this.connected.add(node);

@@ -73,9 +73,9 @@ export class ForwarderAlerts {
   set(id: string, message: string | undefined): void {
     const { monitor, clock } = this.#options;
     if (message === undefined) return monitor.clear(id);
-    if (!monitor.isRaised(id)) monitor.raise(id, { code: "FORWARD_BLOCKED", message });
-    else if (clock.monotonicMs() - (this.#updatedMs.get(id) ?? 0) >= UPDATE_MS) monitor.update(id, message);
-    else return;
+    const ageMs = clock.monotonicMs() - (this.#updatedMs.get(id) ?? 0);
+    if (monitor.isRaised(id) && ageMs < UPDATE_MS) return;
+    monitor.raise(id, { code: "FORWARD_BLOCKED", message });
     this.#updatedMs.set(id, clock.monotonicMs());
   }
 
@@ -187,8 +187,7 @@ export class ForwarderAlerts {
 
   #notice(id: string, message: string): void {
     this.#noticeMs = this.#options.clock.monotonicMs();
-    this.set(id, message);
-    this.#options.monitor.update(id, message);
+    this.#options.monitor.raise(id, { code: "FORWARD_BLOCKED", message });
   }
 }
 

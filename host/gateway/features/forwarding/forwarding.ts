@@ -284,10 +284,12 @@ class SharedForwarding {
     )
       return false;
     this.#handedOverMs = clock.monotonicMs();
-    monitor.raise("log-damaged", {
-      code: "LOG_DAMAGED",
-      message: "This node's log is damaged, so it leaves the forwarding to another node. Check the disk.",
-    });
+    // An alert from the start or from a scan says more: it names the damaged places.
+    if (!monitor.isRaised("log-damaged"))
+      monitor.raise("log-damaged", {
+        code: "LOG_DAMAGED",
+        message: "This node's log is damaged, so it leaves the forwarding to another node. Check the disk.",
+      });
     resign();
     return true;
   }

@@ -87,7 +87,7 @@ export class ModbusSource implements ProxySource {
         };
     }
     if (problem === undefined && slot.isAlerted) host.monitor.clear(alertId);
-    if (problem !== undefined && !slot.isAlerted) host.monitor.raise(alertId, problem);
+    if (problem !== undefined) host.monitor.raise(alertId, problem);
     slot.isAlerted = problem !== undefined;
   }
 }

@@ -306,3 +306,21 @@ test.each([undefined, true, false])(
     expect(world.gateway.alerts()).toMatchObject(limitsMeanNoValue === undefined ? [alert] : []);
   },
 );
+
+test("the alert names the present cause when a closed port opens, but the unit stays silent", async () => {
+  const { world, bus, alerts } = await opened(section([at(10)], { kind: "tcp" }), (closed) => {
+    closed.refusesConnections = true;
+    closed.delayMs = () => undefined;
+  });
+  const alert = () => alerts().find(({ id }) => id === "modbus unit-1");
+  await world.clock.advance(60_000);
+  const first = alert();
+  expect(first?.code).toBe("MODBUS_CONNECTION");
+  bus.refusesConnections = false;
+  await world.clock.advance(60_000);
+  expect(alert()).toMatchObject({
+    code: "MODBUS_SILENT",
+    message: expect.stringContaining("Check unitId"),
+    raisedMs: first?.raisedMs,
+  });
+});

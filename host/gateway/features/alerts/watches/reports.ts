@@ -53,7 +53,8 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     // What the store has of it from before the start is not known yet, and would be overwritten.
     if (!alerting.site.records.isLoaded && clock.monotonicMs() - startedMs < AGAIN_MS) return;
     // A sleeper's line is silent most of the time; it is missed by its rhythm.
-    if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs) return;
+    if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs)
+      return findings.clear(findings.own(id));
     const message = whole.slice(0, MESSAGE_CHARS_MAX);
     const [summary = ""] = message.split(/\.(?: |$)/);
     const more = message.slice(summary.length + 1).trim();

@@ -335,7 +335,6 @@ export class UplinkLive implements LiveSide {
         ? " Changes of states are not forwarded meanwhile."
         : "";
     const message = `${this.#options.target} does not let everything through: ${[...this.#problems.values()].join("; ")}.${states}`;
-    monitor.update("forward live", message);
     monitor.raise("forward live", {
       code: "FORWARD_BLOCKED",
       message,
