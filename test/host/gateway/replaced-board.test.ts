@@ -59,19 +59,23 @@ test("a life does not outlast a replacement that a downgraded node has stored", 
   expect([lifeWith(1), lifeWith(2)]).toEqual([5, lifeOf({ ...newRow("pump"), journalId: 2 })]);
 });
 
-test("a board that starts again with an earlier journal id loses nothing", async () => {
-  const world = new GatewayWorld();
-  await world.open();
-  let journalId = 0;
+function boardWithJournal(world: GatewayWorld, journalId: () => number) {
   const send = (bytes: Uint8Array): void => {
     const decoded = decodeMessage(bytes);
     const payload =
       decoded.ok && decoded.message.kind === "hello"
-        ? encodeMessage({ ...decoded.message, journalId })
+        ? encodeMessage({ ...decoded.message, journalId: journalId() })
         : bytes;
     world.devices.get("pump")?.client.publish(`tardi/${SITE}/pump/up`, payload);
   };
-  const board = await world.device("pump", { send });
+  return world.device("pump", { send });
+}
+
+test("a board that starts again with an earlier journal id loses nothing", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  let journalId = 0;
+  const board = await boardWithJournal(world, () => journalId);
   for (journalId of [1, 2, 1, 1]) {
     board.reflash();
     board.connect();
@@ -80,4 +84,34 @@ test("a board that starts again with an earlier journal id loses nothing", async
     await world.clock.advance(1000);
   }
   expect(world.gateway.device("pump")?.counts.readings).toBe(4);
+});
+
+test("a new board's readings from before its first hello do not get the times of the old board", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  let journalId = 1;
+  const board = await boardWithJournal(world, () => journalId);
+  board.connect();
+  board.telemetry([1]);
+  await world.clock.advance(3_600_000);
+  board.disconnect();
+  journalId = 2;
+  // Both boards have a boot number 1. The new one restarts before it reaches the gateway.
+  board.reflash();
+  await world.clock.advance(5000);
+  const takenMs = world.clock.wallMs();
+  board.telemetry([2]);
+  board.warmReset();
+  board.connect();
+  await world.clock.advance(5000);
+  const metric = world.gateway.device("pump")?.metrics[0]?.name ?? "";
+  const points = world.gateway.history({
+    device: "pump",
+    metric,
+    fromMs: 0,
+    toMs: 8e15,
+    limit: 9,
+    resolution: "raw",
+  });
+  expect(points.find(({ value }) => value === 2)?.timeMs).toBeCloseTo(takenMs, -3);
 });

@@ -114,4 +114,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/gateway/automations/sites.test.ts",
   },
+  {
+    name: "a moving window ignores a late reading",
+    file: "host/gateway/features/alerts/expressions/moving-window.ts",
+    find: "this.#revision !== this.#source.revision || ",
+    replace: "",
+    test: "test/host/gateway/automations/moving-window.test.ts",
+  },
 ];

@@ -124,4 +124,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/peers/fleet-restore.test.ts",
   },
+  {
+    name: "a new board inherits the boots of the board that it replaces",
+    file: "host/gateway/ingest/device-boots.ts",
+    find: "known?.life === life ? known : undefined",
+    replace: "known",
+    test: "test/host/gateway/replaced-board.test.ts",
+  },
 ];

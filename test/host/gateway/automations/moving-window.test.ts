@@ -1,0 +1,33 @@
+/** A moving window keeps running sums, which must not outlast the samples that they were made from. */
+import { expect, test } from "vitest";
+import { compile } from "../../../../host/gateway/features/alerts/expressions/expression.ts";
+import { Formula } from "../../../../host/gateway/features/alerts/expressions/formula.ts";
+import type { WatchParts } from "../../../../host/gateway/features/alerts/watches/watch.ts";
+import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
+import { GatewayWorld } from "../../../support/gateway-world.ts";
+import { plainSources } from "../../../support/plain-world.ts";
+
+test("a window includes a reading that arrives after newer ones", async () => {
+  const world = new GatewayWorld();
+  const { clock } = world;
+  let host!: GatewayHost;
+  const keepHost = (given: GatewayHost) => {
+    host = given;
+    return {};
+  };
+  await world.open({ sources: plainSources(), features: [keepHost] });
+  const client = world.broker.connect({ clientId: "bridge" });
+  const send = async (power: number, ageMs = 0) => {
+    const payload = JSON.stringify({ power, last_seen: new Date(clock.wallMs() - ageMs) });
+    await client.publish("zigbee2mqtt/plug", payload, { qos: 1 });
+    await clock.advance(60_000);
+  };
+  for (let minute = 0; minute < 20; minute += 1) await send(1);
+  const { sources } = host.serviceOf("alerts") as WatchParts;
+  using formula = new Formula(sources, compile('movingMax(power, "1h")', "any"), {
+    device: "zigbee2mqtt-plug",
+  });
+  expect(formula.at(clock.wallMs())).toBe(1);
+  await send(99, 630_000);
+  expect(formula.at(clock.wallMs())).toBe(99);
+});
