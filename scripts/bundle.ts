@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { join, relative } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
-import { toolchainDigest } from "../boards/toolchain/native/own-digest.ts";
+import { TOOLCHAIN_DIGEST } from "../boards/toolchain/own-digest.ts";
 import { embedCore } from "./embed-core.ts";
 import { PROGRAMS, WASM_MODULES } from "./entry-points.ts";
 import { ROOT } from "./run-steps.ts";
@@ -24,8 +24,8 @@ const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
 const fixedDigest: Plugin = {
   name: "fixed-digest",
   setup: ({ onLoad }) => {
-    const contents = `export const toolchainDigest = () => ${JSON.stringify(toolchainDigest())};`;
-    onLoad({ filter: /[\\/]toolchain[\\/]native[\\/]own-digest\.ts$/ }, () => ({ contents }));
+    const contents = `export const TOOLCHAIN_DIGEST = ${JSON.stringify(TOOLCHAIN_DIGEST)};`;
+    onLoad({ filter: /[\\/]toolchain[\\/]own-digest\.ts$/ }, () => ({ contents }));
   },
 };
 
@@ -85,7 +85,7 @@ export async function buildPrograms(folder: string): Promise<void> {
 }
 
 function sourcesHash(): string {
-  const hash = createHash("sha256");
+  const hash = createHash("sha256").update(TOOLCHAIN_DIGEST);
   const sources = globSync("{boards,host,protocols}/**/*.ts", { cwd: ROOT }).sort();
   const built = [
     ...Object.keys(WASM_MODULES).map((name) => `build/${name}.wasm`),

@@ -4,7 +4,7 @@
  * exist.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { componentEmbed } from "@bytecodealliance/jco-transpile/wasm-tools";
 import type { Command } from "commander";
@@ -16,6 +16,7 @@ import { loadConfig } from "../host/config/load.ts";
 import { configSchemaJson } from "../host/config/schema.ts";
 import { CAPABILITIES, LIMITS } from "../protocols/table.ts";
 import { FEATURES } from "../scripts/reference/features.ts";
+import { createAppFolder } from "./support/app-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 /** Where people are sent to the documents from. */
@@ -169,8 +170,7 @@ describe("commands", () => {
 test("firmware examples build", async () => {
   const apps = documents.flatMap((path) => blocks(path, "ts firmware"));
   expect(apps.length).toBeGreaterThan(0);
-  mkdirSync(join(ROOT, "build"), { recursive: true });
-  const folder = mkdtempSync(join(ROOT, "build/docs-"));
+  const folder = createAppFolder("docs");
   try {
     for (const [index, source] of apps.entries()) {
       const at = join(folder, `app-${index}`);
@@ -194,8 +194,7 @@ test("firmware examples build", async () => {
 test("examples of boards that agree build", async () => {
   const [source, ...others] = blocks("docs/guides/raft-on-boards.md", "ts raft");
   expect(others).toEqual([]);
-  mkdirSync(join(ROOT, "build"), { recursive: true });
-  const folder = mkdtempSync(join(ROOT, "build/docs-"));
+  const folder = createAppFolder("docs");
   try {
     writeFileSync(join(folder, "app.ts"), source as string);
     expect((await buildRaftModule(join(folder, "app.ts"))).wasm.length).toBeGreaterThan(0);

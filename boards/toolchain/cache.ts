@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { TardigradeError } from "../../protocols/error.ts";
 
 /** Entries kept; the ones longest unused go first. */
 export const ENTRIES_MAX = 512;
@@ -40,15 +41,29 @@ export async function cached(
 ): Promise<readonly Uint8Array<ArrayBuffer>[]> {
   const root = cacheFolder();
   const entry = join(root, key);
-  for (let attempt = 1; ; attempt += 1) {
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
     if (!existsSync(entry)) await fill(root, entry, make);
-    try {
-      await writeFile(join(entry, USED), "");
-      return await Promise.all(names.map(async (name) => Uint8Array.from(await readFile(join(entry, name)))));
-    } catch (error) {
-      // Another build has just pruned it: once more.
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT" || attempt === ATTEMPTS) throw error;
-    }
+    const files = await cachedFiles(key, names);
+    if (files !== undefined) return files;
+  }
+  throw new TardigradeError(
+    "FILE_UNREADABLE",
+    `The compile cache lacks a file in ${entry}. Delete that folder.`,
+  );
+}
+
+/** Returns the files of an entry, or undefined if it is absent. Another build may prune it at any time. */
+export async function cachedFiles(
+  key: string,
+  names: readonly string[],
+): Promise<readonly Uint8Array<ArrayBuffer>[] | undefined> {
+  const entry = join(cacheFolder(), key);
+  try {
+    await writeFile(join(entry, USED), "");
+    return await Promise.all(names.map(async (name) => Uint8Array.from(await readFile(join(entry, name)))));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
   }
 }
 

@@ -1,18 +1,19 @@
 /**
- * Cache of what the AssemblyScript compiler makes, which takes seconds for a board's system. The compiler
- * finds out itself what it needs, so the first compilation notes every path that it asked for, there or not;
- * as long as all of them say the same, so does the result.
+ * The cache of the compilers' results. A compiler finds its own input files, so the first compilation lists
+ * every path that it has looked for, including the absent ones. The result is reused while those files, the
+ * options and the toolchain's own code are unchanged.
  */
 import { randomUUID } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
-import { COMPILER_INPUTS, cached, cacheFolder, digestOf, ENTRIES_MAX } from "./cache.ts";
+import { COMPILER_INPUTS, cached, cachedFiles, cacheFolder, digestOf, ENTRIES_MAX } from "./cache.ts";
+import { TOOLCHAIN_DIGEST } from "./own-digest.ts";
 
 export interface Cacheable<Result> {
-  /** Whatever decides beside the files. */
+  /** The options that the result depends on. */
   readonly key: readonly string[];
-  /** Paths are kept relative to it: a project that is moved, or checked out anew, stays known. */
+  /** Paths are stored relative to this folder, so that a moved or copied project finds its entries. */
   readonly root: string;
   /** Text of a file as the compiler gets it, null where there is none. */
   readonly read: (path: string) => string | null;
@@ -25,26 +26,30 @@ export interface Cacheable<Result> {
 }
 
 export async function fromCache<Result>(options: Cacheable<Result>): Promise<Result> {
-  const key = digestOf(options.key);
+  const key = digestOf([TOOLCHAIN_DIGEST, ...options.key]);
   const index = join(cacheFolder(), COMPILER_INPUTS, `${key}.json`);
-  const contents = (paths: readonly string[]): string =>
-    digestOf([
-      key,
-      ...paths.flatMap((path) => [path, options.read(resolve(options.root, path)) ?? "\0absent"]),
-    ]);
+  // Each file is read once. Otherwise a save during the build would store the old code under the new text.
+  const texts = new Map<string, string | null>();
+  const read = (path: string): string | null => {
+    const file = resolve(options.root, path);
+    if (!texts.has(file)) texts.set(file, options.read(file));
+    return texts.get(file) ?? null;
+  };
+  const entryOf = (paths: readonly string[]): string =>
+    digestOf([key, ...paths.flatMap((path) => [path, read(path) ?? "\0absent"])]);
   const known = pathsIn(index);
-  if (known !== undefined && existsSync(join(cacheFolder(), contents(known))))
-    return options.decode(
-      await cached(contents(known), options.names, () => Promise.reject(new Error("gone"))),
-    );
+  if (known !== undefined) {
+    const files = await cachedFiles(entryOf(known), options.names);
+    if (files !== undefined) return options.decode(files);
+  }
   const asked = new Set<string>();
   const result = await options.make((path) => {
     asked.add(relative(options.root, path));
-    return options.read(path);
+    return read(path);
   });
   if (!options.isKept(result)) return result;
   const paths = [...asked];
-  await cached(contents(paths), [], async (folder) => {
+  await cached(entryOf(paths), [], async (folder) => {
     for (const [name, content] of options.encode(result)) await writeFile(join(folder, name), content);
   });
   const folder = join(cacheFolder(), COMPILER_INPUTS);

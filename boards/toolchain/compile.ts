@@ -104,8 +104,6 @@ interface AscProgram {
 }
 
 const CATEGORY_ERROR = 3;
-/** Changes when `Compiled` or a transform does, so that older entries of the cache are not taken. */
-const CACHE_FORMAT = "with unsigned word loads";
 
 /** The package that has everything except the compilers for TypeScript and AssemblyScript. */
 export const GATEWAY_PACKAGE = "tardigrade-gateway";
@@ -147,14 +145,19 @@ function findPackageRoot(): string {
   }
 }
 
-/** For one who compiles at each save. */
+/** Options for a program that compiles at each save. */
 export interface EditOptions {
-  /** Not optimized, in a fraction of the time; nor cached, so the first one has the compiler loaded. */
+  /** Leaves out the optimizer, which takes most of a build's time. */
   readonly isDraft?: boolean;
   /** The draft keeps the names of its functions and variables, for a debugger. */
   readonly isDebug?: boolean;
-  /** Hears of each file outside this package that the compiler looks for. */
+  /** Is called with each file outside this package that the compiler looks for. */
   readonly beforeRead?: (path: string) => void;
+}
+
+/** A draft whose files are watched is not cached, so that the compiler is loaded before the first save. */
+export function isCached({ isDraft, beforeRead }: EditOptions): boolean {
+  return !isDraft || beforeRead === undefined;
 }
 
 export interface CompileOptions extends EditOptions {
@@ -202,12 +205,11 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     // Apps share the path of an entry that is on no disk; its text names the app.
     key: [
       version,
-      CACHE_FORMAT,
       relative(root, entry),
       virtual?.get(entry) ?? "",
       ...flags,
       ...(options.addedFlags ?? []),
-      ...(isWatched ? ["watched"] : []),
+      JSON.stringify([isWatched, !!isDraft, !!options.hasDeviceMath, options.neverInlined]),
     ],
     root,
     read: (path) => {
@@ -234,7 +236,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
         rehearsal: { ...rest.rehearsal, wasm: rehearsal },
       };
     },
-    isKept: ({ diagnostics }) => !isDraft && !diagnostics.some(({ isError }) => isError),
+    isKept: ({ diagnostics }) => isCached(options) && !diagnostics.some(({ isError }) => isError),
   });
 }
 

@@ -1,21 +1,20 @@
 // @module-tag debian
 /** Emulated cycles are exact, so the goals of the suite `ordinary` can be tested. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { ROOT } from "../../bench/child.ts";
 import { measurePeer } from "../../bench/ordinary/bare-chip.ts";
 import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
 import { measureApp, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
+import { createAppFolder } from "../support/app-folder.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { IS_DEEP } from "../support/tier.ts";
 
 const LONG = { timeout: 900_000 };
 
 test("counting under string keys gives C's result in at most 3 times its cycles", LONG, async () => {
-  mkdirSync(join(ROOT, "build"), { recursive: true });
-  const folder = mkdtempSync(join(ROOT, "build/ordinary-"));
+  const folder = createAppFolder("ordinary");
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const ours = await measureApp(folder, join(PROGRAMS_FOLDER, "keys.ts"));
   const peer = await measurePeer(folder, [join(PROGRAMS_FOLDER, "keys.c")]);

@@ -1,5 +1,5 @@
 /** Time zones, stored numbers, capabilities and alarms in depth; they are the same code on every board. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
@@ -7,6 +7,7 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { buildFirmware } from "../../host/testing/firmware.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { failed, PERIPHERALS_APP, peripheralsRig } from "../conform/peripherals-rig.ts";
+import { createAppFolder } from "../support/app-folder.ts";
 import { boardRig, type Rig } from "../support/board-rig.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";
 import { ROOT } from "../support/processes.ts";
@@ -115,7 +116,7 @@ test("another app finds none of the stored numbers, and always finds room for it
 });
 
 test("the build refuses an app that would wear its flash out", async () => {
-  const folder = mkdtempSync(join(ROOT, "build/wear-"));
+  const folder = createAppFolder("wear");
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(
     join(folder, "app.json"),

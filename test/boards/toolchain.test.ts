@@ -1,12 +1,13 @@
 // @module-tag slow
 /** What the toolchain says to people who know TypeScript: each mistake with what to write instead. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { allocationPath } from "../../boards/toolchain/call-graph.ts";
 import { parseManifest } from "../../boards/toolchain/manifest.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
+import { createAppFolder } from "../support/app-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const EVERYTHING = Object.keys(CAPABILITIES);
@@ -14,8 +15,7 @@ let folder = "";
 let count = 0;
 
 beforeAll(() => {
-  mkdirSync(join(ROOT, "build"), { recursive: true });
-  folder = mkdtempSync(join(ROOT, "build/apps-"));
+  folder = createAppFolder("toolchain");
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

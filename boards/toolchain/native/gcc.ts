@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import type { BuiltApp, BuiltSystem } from "../build.ts";
 import { cached, digestOf } from "../cache.ts";
+import { TOOLCHAIN_DIGEST } from "../own-digest.ts";
 import { chipFlags, sealBoot2 } from "./chip.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
 import {
@@ -30,7 +31,6 @@ import {
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
 } from "./module.ts";
-import { toolchainDigest } from "./own-digest.ts";
 import {
   baseAddresses,
   baseRegion,
@@ -128,7 +128,7 @@ export async function buildBase(
     (hasData ? started.data_bytes() : 0);
   const { ram } = board;
   const { defines, symbols, digest } = baseRecipe(board, system, kind);
-  const key = digestOf(["base", tools.version, digest, toolchainDigest()]);
+  const key = digestOf(["base", tools.version, digest, TOOLCHAIN_DIGEST]);
   const files = ["image.bin", "image.elf", "nm.txt"];
   const [bin, , nm] = (await cached(key, files, async (folder) => {
     const result = await translated(folder, system.wasm, {
@@ -189,7 +189,7 @@ export async function buildAppWithGcc(board: NativeDefinition, app: BuiltApp): P
     tools.version,
     JSON.stringify([CFLAGS, LDFLAGS, defines, place.symbols]),
     app.wasm,
-    toolchainDigest(),
+    TOOLCHAIN_DIGEST,
     ...sources(["common", "cortex-m0plus", "wasm", board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {

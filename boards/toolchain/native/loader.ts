@@ -6,11 +6,11 @@ import { firstBootRecord } from "../../definitions/boot-record.ts";
 import type { FlashRegion, NativeDefinition } from "../../definitions/definition.ts";
 import { reportedName } from "../../definitions/layouts.ts";
 import { cached, digestOf } from "../cache.ts";
+import { TOOLCHAIN_DIGEST } from "../own-digest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { chipFlags, sealBoot2 } from "./chip.ts";
 import { CFLAGS, LDFLAGS, link, ramBytes } from "./gcc.ts";
 import { chipInputs, portFolder, sources } from "./module.ts";
-import { toolchainDigest } from "./own-digest.ts";
 import { type FlashPart, type NativeImage, placeOf, updateDefines, updateRegions } from "./slot.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools } from "./tools.ts";
@@ -61,7 +61,7 @@ export async function buildLoader(board: NativeDefinition): Promise<NativeImage>
     "common/crc32.c",
   ];
   const inputs = [...chipInputs(board), ...own.map((name) => join(portFolder(), name))];
-  const key = digestOf(["loader", tools.version, digest, toolchainDigest()]);
+  const key = digestOf(["loader", tools.version, digest, TOOLCHAIN_DIGEST]);
   const [bytes, nm] = (await cached(key, ["image.bin", "nm.txt"], async (folder) => {
     await link(
       tools,

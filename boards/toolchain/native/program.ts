@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { HostedDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, cacheFolder, digestOf } from "../cache.ts";
+import { TOOLCHAIN_DIGEST } from "../own-digest.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
 import {
   abiEntries,
@@ -17,7 +18,6 @@ import {
   WITHOUT_MQTT,
   WITHOUT_UPDATES,
 } from "./module.ts";
-import { toolchainDigest } from "./own-digest.ts";
 import { type CrossTools, hostTools, run } from "./tools.ts";
 
 const CFLAGS = [...MEANING_FLAGS, "-O2", "-pthread"];
@@ -96,7 +96,7 @@ async function buildBase(
     tools.version,
     JSON.stringify([CFLAGS, defines]),
     system.wasm,
-    toolchainDigest(),
+    TOOLCHAIN_DIGEST,
     ...sources(["common", "wasm", "posix"]),
   ]);
   const [object] = await cached(key, [BASE], async (folder) => {

@@ -7,11 +7,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { cached, digestOf } from "../cache.ts";
+import { TOOLCHAIN_DIGEST } from "../own-digest.ts";
 import { buildRaftModule, type RaftModule } from "../raft-module.ts";
 import { chipFlags, sealBoot2 } from "./chip.ts";
 import { ARITHMETIC, CFLAGS, LDFLAGS, link, ramBytes } from "./gcc.ts";
 import { portFolder, portInputs, sources, translated } from "./module.ts";
-import { toolchainDigest } from "./own-digest.ts";
 import type { NativeImage } from "./slot.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools } from "./tools.ts";
@@ -60,7 +60,7 @@ export async function buildRaft(board: NativeDefinition, app: string): Promise<R
     tools.version,
     JSON.stringify([CFLAGS, LDFLAGS, defines, symbols]),
     module.wasm,
-    toolchainDigest(),
+    TOOLCHAIN_DIGEST,
     ...sources(["common", "cortex-m0plus", "wasm", board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {

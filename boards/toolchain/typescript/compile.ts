@@ -4,17 +4,17 @@
  * translation is not in the cache.
  */
 
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, normalize, relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { appMemoryBytes } from "../../definitions/layouts.ts";
-import { digestOf } from "../cache.ts";
 import {
   type Compiled,
   type CompileOptions,
   compile,
   type Diagnostic,
+  isCached,
   packageRoot,
   requireCompiler,
 } from "../compile.ts";
@@ -109,8 +109,7 @@ function translated({
   wantsHeap = false,
   heapBytes = manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
   collectsAlways = false,
-  isDraft,
-  beforeRead,
+  ...edit
 }: TypeScriptOptions): Promise<Translation> {
   const supportFolder = join(packageRoot(), "firmware/typescript");
   const settings = {
@@ -121,10 +120,10 @@ function translated({
     hasLog: manifest.capabilities.includes("log"),
   };
   return fromCache<Translation>({
-    key: ["translation", ownDigest(), relative(root, path), JSON.stringify(settings)],
+    key: ["translation", relative(root, path), JSON.stringify(settings)],
     root,
     read: (file) => {
-      if (!normalize(file).startsWith(supportFolder)) beforeRead?.(file);
+      if (!normalize(file).startsWith(supportFolder)) edit.beforeRead?.(file);
       return existsSync(file) && statSync(file).isFile()
         ? savedText(readFileSync(file), { name: file })
         : null;
@@ -134,21 +133,8 @@ function translated({
     names: ["translation.json"],
     encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
     decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,
-    isKept: ({ diagnostics }) => !isDraft && diagnostics.length === 0,
+    isKept: ({ diagnostics }) => isCached(edit) && diagnostics.length === 0,
   });
-}
-
-let digest: string | undefined;
-
-/**
- * Changes when the front end does. In a bundle, the names of the files beside this one contain their digests.
- */
-function ownDigest(): string {
-  const folder = import.meta.dirname;
-  const partOf = (name: string): string =>
-    name.endsWith(".ts") ? readFileSync(join(folder, name), "utf8") : name;
-  digest ??= digestOf(readdirSync(folder).sort().map(partOf));
-  return digest;
 }
 
 function describe({ file, line, column, code, message, excerpt }: Diagnostic): string {

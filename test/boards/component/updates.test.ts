@@ -1,8 +1,7 @@
 // @module-tag long
 // @module-tag debian
 /** Signed app updates inside another program's firmware, under QEMU. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
@@ -11,6 +10,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";
+import { createAppFolder } from "../../support/app-folder.ts";
 import { results, writePrograms } from "../../support/boards/program-runs.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import {
@@ -21,7 +21,6 @@ import {
   sealedRecord,
   UpdatedHost,
 } from "../../support/component/hosted.ts";
-import { ROOT } from "../../support/processes.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import {
   BROKEN_APP,
@@ -35,8 +34,7 @@ import {
 
 const SLOW = { timeout: 3_600_000 };
 
-mkdirSync(join(ROOT, "build"), { recursive: true });
-const folder = mkdtempSync(join(ROOT, "build/programs-"));
+const folder = createAppFolder("updates");
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const programs = Array.from({ length: byTier({ short: 1, deep: 10 }) }, (_, seed) =>
   writePrograms(folder, seed + 1),

@@ -4,11 +4,12 @@
  * says the same on every board, byte for byte above the session; random programs compute the same and trap
  * alike.
  */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
+import { createAppFolder } from "../../support/app-folder.ts";
 import { gccPicoTarget, picoTarget } from "../../support/boards/pico-target.ts";
 import { posixTarget } from "../../support/boards/posix-target.ts";
 import { type Open, results, writePrograms } from "../../support/boards/program-runs.ts";
@@ -17,7 +18,6 @@ import { type TargetOptions, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 
 describe("greenhouse", () => {
@@ -119,8 +119,7 @@ test("the histograms that an app reports are the same bytes on virtual and pico"
 });
 
 describe("random programs", () => {
-  mkdirSync(join(ROOT, "build"), { recursive: true });
-  const folder = mkdtempSync(join(ROOT, "build/programs-"));
+  const folder = createAppFolder("oracle");
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   const modules = byTier({ short: 1, deep: 100 });

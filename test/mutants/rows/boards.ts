@@ -135,4 +135,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "    uint32_t at = 1;\n    bool good = put(into, 0, MAGIC, generation + 1, 0);\n",
     test: "test/boards/native/journal.test.ts",
   },
+  {
+    name: "the compile cache ignores the toolchain's own code",
+    file: "boards/toolchain/compile-cache.ts",
+    find: "[TOOLCHAIN_DIGEST, ...options.key]",
+    replace: "options.key",
+    test: "test/boards/compile-cache.test.ts",
+  },
+  {
+    name: "the compile cache stores old code under a text that was saved during the build",
+    file: "boards/toolchain/compile-cache.ts",
+    find: "if (!texts.has(file)) ",
+    replace: "",
+    test: "test/boards/compile-cache.test.ts",
+  },
 ];

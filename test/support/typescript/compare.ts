@@ -4,11 +4,12 @@
  * threw.
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildSync } from "esbuild";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { firmwareOf } from "../../../host/testing/firmware.ts";
+import { createAppFolder } from "../app-folder.ts";
 import { NodeContext } from "./node-context.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -84,8 +85,7 @@ export class Comparison implements Disposable {
 
   constructor(source: string, options: ComparisonOptions = {}) {
     this.#options = options;
-    mkdirSync(join(ROOT, "build"), { recursive: true });
-    this.folder = mkdtempSync(join(options.project ?? join(ROOT, "build"), "typescript-"));
+    this.folder = createAppFolder(source, options.project);
     this.names = [...source.matchAll(/^export (?:async )?function (\w+)\(\)/gm)].map(
       ([, name]) => name as string,
     );
