@@ -70,6 +70,8 @@ export async function loadFirmata(): Promise<{ readonly five: Five; readonly Fir
 export function johnnyFive() {
   return {
     open: async (stream: ByteStream, parts: readonly FirmataPart[], handlers: Handlers) => {
+      // The port can close while the packages load, and a stream reports that only once.
+      const closed = new Promise((resolve) => stream.onClose(resolve));
       const { five, Firmata } = await loadFirmata();
       const transport = new Transport(stream);
       const io = new Firmata(transport, {
@@ -82,7 +84,7 @@ export function johnnyFive() {
       try {
         await new Promise<void>((resolve, reject) => {
           io.once("ready", resolve);
-          stream.onClose(() =>
+          void closed.then(() =>
             reject(new TardigradeError("SERIAL_LOST", "The port closed during the Firmata handshake.")),
           );
         });

@@ -115,16 +115,22 @@ describe("a Firmata session", () => {
     expect(values.size).toBe(0);
   });
 
+  const ignored = { onValue: () => {}, onProblem: () => {}, onHeard: () => {} };
+
   test("a port that closes in the middle of the handshake", async () => {
     const board = unoStream();
     boards.push(board);
-    const opening = johnnyFive().open(board.stream, [], {
-      onValue: () => {},
-      onProblem: () => {},
-      onHeard: () => {},
-    });
-    // After the packages are loaded.
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    const write = (): boolean => {
+      board.unplug();
+      return true;
+    };
+    const opening = johnnyFive().open({ ...board.stream, write }, [], ignored);
+    await expect(opening).rejects.toMatchObject({ code: "SERIAL_LOST" });
+  });
+
+  test("a port that closes while the packages load is reported as lost", async () => {
+    const board = unoStream();
+    const opening = johnnyFive().open(board.stream, [], ignored);
     board.unplug();
     await expect(opening).rejects.toMatchObject({ code: "SERIAL_LOST" });
   });
