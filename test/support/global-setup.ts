@@ -6,6 +6,9 @@ import { buildPrograms } from "../../scripts/bundle.ts";
 import { mutated } from "./mutated.ts";
 
 export default async function setup(): Promise<void> {
+  // Tests expect English messages and number formats. Workers and their programs inherit this environment.
+  for (const name of Object.keys(process.env)) if (/^(LANGUAGE$|LC_)/.test(name)) delete process.env[name];
+  process.env.LANG = "C.UTF-8";
   // scripts/mutants.ts has built.
   if (mutated !== undefined) return;
   await buildWasm();
