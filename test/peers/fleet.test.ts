@@ -171,8 +171,10 @@ test("migrations keep the data, and the retention ends it", async () => {
     );
   };
   await migrate(database, MIGRATIONS.slice(0, 1));
-  await database.query("insert into fleet.readings values (1, now(), 1)");
-  await database.query("insert into fleet.hourly values (1, date_trunc('hour', now()), 1, 1, 1, 1)");
+  // The database's own time could already be on the next day.
+  const time = `'${new Date(now).toISOString()}'::timestamptz`;
+  await database.query(`insert into fleet.readings values (1, ${time}, 1)`);
+  await database.query(`insert into fleet.hourly values (1, date_trunc('hour', ${time}), 1, 1, 1, 1)`);
   await database.query("insert into fleet.message_ids values (gen_random_uuid())");
   await database.query(
     "create role grafana; grant select on fleet.hourly to grafana; create view own as table fleet.hourly",

@@ -106,7 +106,7 @@ export class RawClient {
   /** Takes the first packet of that kind. */
   async next(cmd: Command): Promise<Some> {
     const find = (): number => this.packets.findIndex((packet) => packet.cmd === cmd);
-    await until(`a ${cmd} comes`, () => find() >= 0 || this.isClosed, { limitMs: 5000 });
+    await until(`a ${cmd} comes`, () => find() >= 0 || this.isClosed);
     const [packet] = find() < 0 ? [] : this.packets.splice(find(), 1);
     if (packet === undefined) throw new Error(`The connection ended before a ${cmd} came.`);
     return packet;
@@ -125,7 +125,7 @@ export class RawClient {
   }
 
   async closed(): Promise<void> {
-    await until("the broker ends the connection", () => this.isClosed, { limitMs: 5000 });
+    await until("the broker ends the connection", () => this.isClosed);
   }
 
   /** As a cable does it that is pulled out. */

@@ -15,6 +15,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import type { Clock } from "../../host/io/seams.ts";
 import { silentLogger } from "../../host/observe/logger.ts";
 import { openProxy, type RunningProxy } from "../../host/server/proxy/proxy-setup.ts";
 
@@ -59,8 +60,8 @@ export function placeWith(proxy: object | string): Place {
   return { config, data, write };
 }
 
-export async function proxyAt(place: Place): Promise<RunningProxy> {
-  const proxy = await openProxy(place, silentLogger);
+export async function proxyAt(place: Place, clock?: Clock): Promise<RunningProxy> {
+  const proxy = await openProxy(place, silentLogger, clock);
   onTestFinished(proxy.close);
   return proxy;
 }

@@ -6,7 +6,8 @@
 
 static int slowly(const char *name, int file) {
   int (*sync)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
-  usleep((useconds_t)atoi(getenv("SYNC_MS")) * 1000);
+  /* A stall of the process uses up only one of these short sleeps, so its timers still get their turns. */
+  for (int left_ms = atoi(getenv("SYNC_MS")); left_ms > 0; left_ms -= 5) usleep(5000);
   return sync(file);
 }
 int fsync(int file) { return slowly("fsync", file); }

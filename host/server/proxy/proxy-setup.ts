@@ -46,11 +46,14 @@ export interface RunningProxy {
 }
 
 /** Rejects with CONFIG_INVALID, AUTH_REQUIRED, FILE_UNREADABLE, and what a port refuses with. */
-export async function openProxy(place: ConfigPlace, given?: Logger): Promise<RunningProxy> {
+export async function openProxy(
+  place: ConfigPlace,
+  given?: Logger,
+  clock: Clock = systemClock(),
+): Promise<RunningProxy> {
   const { config, source } = configOf(place.config, place.data);
   const { data, proxy } = config;
   if (proxy === undefined) throw noProxy(source);
-  const clock = systemClock();
   const logger = given ?? createLogger({ level: config.log.level, clock });
   const base = { core: openCore(readCoreBytes()), clock, logger };
   const ends: (() => unknown)[] = [];

@@ -16,13 +16,13 @@ const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 const ON_PICO = IS_DEEP ? SUITES : ["language.ts", "numbers.ts"];
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
-test("the cases use all supported syntax and every member of the library", { timeout: 60_000 }, () => {
+test("the cases use all supported syntax and every member of the library", () => {
   // random-features.test.ts runs these modules.
   const builtIns = BUILT_IN_TOPICS.map((topic) => builtInsModule(topic, 1));
   expect(unusedBy([...SUITES.map(sourceOf), ...builtIns])).toEqual([]);
 });
 
-test("a member counts as used only if it is used on its own kind of value", { timeout: 60_000 }, () => {
+test("a member counts as used only if it is used on its own kind of value", () => {
   const unused = unusedBy(["export const own = { sinh: 1 }.sinh + Math.cosh([1].indexOf(1));"]);
   expect(unused).toEqual(
     expect.arrayContaining([

@@ -246,7 +246,7 @@ describe("requests", () => {
       limitMs: 30_000,
     });
     slow.destroy();
-  }, 60_000);
+  });
 });
 
 test("nothing secret is in logs, errors, metrics, the audit or the description", async () => {

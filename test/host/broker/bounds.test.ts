@@ -91,10 +91,14 @@ test("packets that come in pieces may not fill the memory", async () => {
   await first({ partialBytesMax: 100_000 });
   const clients = [await join("one"), await join("two"), await join("three")];
   const head = Buffer.from([0x30, 0xc0, 0x84, 0x3d]);
-  for (const client of clients) {
-    client.write(Buffer.concat([head, Buffer.alloc(45_000)]));
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  const piece = Buffer.concat([head, Buffer.alloc(45_000)]);
+  const ping = Buffer.from([0xc0, 0]);
+  for (const client of clients.slice(0, 2)) {
+    // The response to the ping shows that the broker has read from this client before the next one writes.
+    client.write(Buffer.concat([ping, piece]));
+    await client.next("pingresp");
   }
+  clients[2]?.write(piece);
   await clients[2]?.closed();
   expect([clients[0]?.isClosed, clients[1]?.isClosed]).toEqual([false, false]);
 });

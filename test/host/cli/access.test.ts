@@ -118,7 +118,7 @@ test("a new password, and a new key of a device, end what the old ones opened", 
     (await client(name, password)).on("close", () => ended.push(name));
   await told(() => userPassword("bea", options()));
   await told(() => deviceRekey("pot", options()));
-  await until("both connections end", () => ended.length === 2, { limitMs: 10_000 });
+  await until("both connections end", () => ended.length === 2);
   expect((await logIn("bea", bea.password)).status).toBe(401);
   await expect(client("pot", pot.password)).rejects.toThrow();
 });

@@ -28,14 +28,15 @@ test("`tardi boards run` still counts a trap after the board has restarted", asy
 
   const device = "/api/devices/board-01";
   const boot = async (): Promise<number> => (await ask(gateway.httpPort, device)).json.boot;
-  const fail = (args: object) =>
+  const fail = (args: object, timeoutMs: number) =>
     ask(gateway.httpPort, `${device}/commands`, {
       method: "POST",
-      body: { name: "fail", args, timeoutMs: 2000 },
+      body: { name: "fail", args, timeoutMs },
     });
   const firstBoot = await boot();
-  await fail({});
-  await fail({ hang: 1 });
+  // A command that expires on its way is never run, so the timeouts must outlast a stall.
+  await fail({}, 30_000);
+  await fail({ hang: 1 }, 6000);
   await expect.poll(boot, { timeout: 60_000 }).toBeGreaterThan(firstBoot);
 
   boards.stdin?.write("stop\n");

@@ -36,14 +36,20 @@ test("the pump stays off when the time is up, and runs once when it is asked aga
   const command = async (body: object, key?: string) => {
     const headers: Record<string, string> = key === undefined ? {} : { "idempotency-key": key };
     const path = "/api/devices/board-01/commands";
-    const { status, json } = await ask(httpPort, path, { method: "POST", body, headers });
+    const { status, json } = await ask(httpPort, path, {
+      method: "POST",
+      body: { timeoutMs: 30_000, ...body },
+      headers,
+    });
     return { status, ...json };
   };
-  const pump = { name: "pin", args: { level: 1 }, timeoutMs: 500 };
-  const count = { name: "runs", timeoutMs: 500 };
+  const pump = { name: "pin", args: { level: 1 } };
+  const count = { name: "runs" };
 
   board.kill("SIGSTOP");
-  const late = await Promise.all([command(pump, "pump"), command(count, "count"), command(count)]);
+  // Only the commands that must expire get a short timeout.
+  const expiring = (body: object, key?: string) => command({ ...body, timeoutMs: 500 }, key);
+  const late = await Promise.all([expiring(pump, "pump"), expiring(count, "count"), expiring(count)]);
   board.kill("SIGCONT");
   expect(late.map(({ status, error }) => [status, error.code])).toEqual(
     late.map(() => [504, "COMMAND_TIMEOUT"]),

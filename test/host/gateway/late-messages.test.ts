@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync, type MqttClient } from "mqtt";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { payloadTimeOf } from "../../../host/gateway/links/plain/payload-time.ts";
 import type { GatewayEvent } from "../../../host/gateway/service.ts";
@@ -57,6 +57,9 @@ const sensor = (ms: number, power: number) =>
   });
 
 test("readings that waited stand at their own time, others are told of, and live ones come after", async () => {
+  // This zone has no daylight saving time, which would make local times ambiguous on some days.
+  vi.stubEnv("TZ", "Asia/Kolkata");
+  onTestFinished(() => void vi.unstubAllEnvs());
   const first = await started();
   // Before its first subscription there is nothing that could wait for it.
   const retained = new Promise((resolve) => client.on("message", resolve));

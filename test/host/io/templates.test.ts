@@ -64,7 +64,7 @@ test.each([
   ["{{ ([1] * 1000000000) | sum }}", "too much time"],
   ["{{ (['x' * 1000000] * 200) | to_json | length }}", "32 MB"],
   ["{{ (['x' * 1000000] * 20) | float(0) }}", "32 MB"],
-])("%s is stopped, and other templates go on", { timeout: 60_000 }, (template, reason) => {
+])("%s is stopped, and other templates go on", (template, reason) => {
   const render = openTemplates().with({ value: "2" });
   for (const _ of ["stopped", "refused"]) expect(`${render(template)}`).toContain(reason);
   expect(render("{{ value | int + 1 }}")).toBe("3");

@@ -2,11 +2,15 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { expect, test } from "vitest";
+import { SimulatedClock } from "../../../host/world/clock.ts";
 import { ask, placeWith, proxyAt, service } from "../../support/proxy-rig.ts";
 import { until } from "../../support/until.ts";
 
-const proxyOf = (url: string, more: object = {}) =>
-  proxyAt(placeWith({ services: [{ name: "it", urls: [url], ...more }], routes: [{ service: "it" }] }));
+const proxyOf = (url: string, more: object = {}, clock?: SimulatedClock) =>
+  proxyAt(
+    placeWith({ services: [{ name: "it", urls: [url], ...more }], routes: [{ service: "it" }] }),
+    clock,
+  );
 
 test("HTTP/1.0: an answer that ends with its connection comes whole, with its headers byte for byte", async () => {
   const name = Buffer.from('attachment; filename="Küche €.jpg"').toString("latin1");
@@ -29,13 +33,19 @@ test("an upload that the service refuses early gets its answer; one that stalls 
   const it = await service(
     ({ url }, response) => void (url === "/early" && response.writeHead(413).end("no")),
   );
-  const proxy = await proxyOf(it.url, { idleMs: 150, failures: 1 });
+  const clock = new SimulatedClock();
+  const proxy = await proxyOf(it.url, { idleMs: 150, failures: 1 }, clock);
   const upload = (path: string) => {
     const sent = request(proxy.url + path, { method: "POST", agent: false }).on("error", () => undefined);
     sent.write("begun");
     return sent;
   };
-  await expect(once(upload("/stalls"), "response")).rejects.toThrow("socket hang up");
+  await Promise.all([
+    expect(once(upload("/stalls"), "response")).rejects.toThrow("socket hang up"),
+    until("the service has the first chunk", () => Boolean(it.seen[0]?.readableLength)).then(() =>
+      clock.advance(200),
+    ),
+  ]);
   const early = upload("/early");
   const [response] = (await once(early, "response")) as [IncomingMessage];
   expect(response.statusCode).toBe(413);

@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import { openConfig } from "../../../host/config/config-file.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { editSettings } from "../../../host/server/settings/edit.ts";
+import { SimulatedClock } from "../../../host/world/clock.ts";
 import { somePeople } from "../../support/access.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { ROOT } from "../../support/processes.ts";
@@ -181,8 +182,8 @@ describe("streams and limits", () => {
   test("beyond a rate callers get 429", async () => {
     const it = await service("ok");
     for (const proxy of [
-      await proxyOf(it.url, { perSecond: 1 }),
-      await proxyOf(it.url, {}, { perSecond: 1 }),
+      await proxyAt(placeWith(one(it.url, { perSecond: 1 })), new SimulatedClock()),
+      await proxyAt(placeWith(one(it.url, {}, { perSecond: 1 })), new SimulatedClock()),
     ]) {
       const answers = await Promise.all([1, 2, 3].map(() => ask(proxy, "/")));
       expect(answers.map((answer) => answer.status)).toEqual(expect.arrayContaining([200, 429]));
