@@ -1,4 +1,5 @@
 /** Decides when the values of a third-party message were measured. */
+import { timeOfLocal } from "../../../core/time-zone.ts";
 import { UNSET_MS_MAX } from "../../ingest/wall-steps.ts";
 import { BACKFILL_DAYS } from "../proxy-port.ts";
 import type { PayloadTime } from "./payload-time.ts";
@@ -47,7 +48,7 @@ export function timeOfMessage(
     return { note: "The device's clock is behind, so the time of arrival counts." };
   if (time.hasZone) return checked(time.ms, arrivedMs);
   if (isLate) {
-    const zoneMs = device.zoneMs ?? new Date(time.ms).getTimezoneOffset() * 60_000;
+    const zoneMs = device.zoneMs ?? timeOfLocal(undefined, time.ms) - time.ms;
     const late = checked(Math.min(time.ms + zoneMs, arrivedMs), arrivedMs);
     return late.isTooOld || late.note !== undefined ? late : { timeMs: late.timeMs ?? arrivedMs };
   }
