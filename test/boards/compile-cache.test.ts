@@ -31,9 +31,10 @@ test("the digest covers every module that the toolchain imports", async () => {
     packages: "external",
     metafile: true,
   });
-  const imported = new Set(Object.keys(metafile.inputs));
-  expect(imported.size).toBeGreaterThan(100);
-  expect([...imported.difference(new Set(toolchainFiles()))]).toEqual([]);
+  const imported = Object.keys(metafile.inputs);
+  const covered = new Set(toolchainFiles());
+  expect(imported.length).toBeGreaterThan(100);
+  expect(imported.filter((path) => !covered.has(path))).toEqual([]);
 });
 
 test("a change of the toolchain's code or of its dependencies makes it compile again", async () => {

@@ -5,7 +5,6 @@
  * alike.
  */
 import { rmSync } from "node:fs";
-import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";

@@ -13,7 +13,7 @@ test("a window includes a reading that arrives after newer ones", async () => {
   let host!: GatewayHost;
   const keepHost = (given: GatewayHost) => {
     host = given;
-    return {};
+    return { name: "probe" };
   };
   await world.open({ sources: plainSources(), features: [keepHost] });
   const client = world.broker.connect({ clientId: "bridge" });
