@@ -1,10 +1,11 @@
 /**
  * `npm run build`: what is published, in dist/. Node strips no types inside node_modules, so esbuild bundles
  * ours and leaves the dependencies alone; tsc writes the declarations of the public entry points.
+ * An argument names another folder that gets the dist/.
  */
 import { spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { BILL_FILE } from "../boards/toolchain/bill-of-materials.ts";
 import { SAMPLE_DATA } from "../host/demo/series-file.ts";
 import { buildUi } from "./build-ui.ts";
@@ -16,14 +17,15 @@ import { LIBRARY, PROGRAMS } from "./entry-points.ts";
 import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 
-const DIST = join(ROOT, "dist");
+const TARGET = resolve(process.argv[2] ?? ROOT);
+const DIST = join(TARGET, "dist");
 rmSync(DIST, { recursive: true, force: true });
 await buildWasm();
 const pageInputs = await buildUi(join(DIST, "ui"));
 rmSync(join(DIST, "ui/.hash"), { force: true });
 const { inputs } = await bundle({ ...PROGRAMS, ...LIBRARY }, DIST);
 const sampleData = `node_modules/${SAMPLE_DATA.source}`;
-copyFileSync(join(ROOT, sampleData), join(ROOT, SAMPLE_DATA.packed));
+copyFileSync(join(ROOT, sampleData), join(TARGET, SAMPLE_DATA.packed));
 const bundled = [...pageInputs, ...Object.keys(inputs), COMPILED_IN, sampleData];
 writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), noticesOf(ROOT, bundled));
 writeFileSync(

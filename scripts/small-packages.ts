@@ -68,7 +68,8 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   chmodSync(join(dist, "cli.js"), 0o755);
   // A rollout uses the prebuilt firmware, which is valid only beside its sources.
   for (const path of MAIN.files as readonly string[])
-    if (path !== "dist") cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+    if (path !== "dist" && !path.startsWith("scripts/"))
+      cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   describePackage(folder, [...pageInputs, ...Object.keys(inputs)], {
     name: GATEWAY_PACKAGE,
     description:

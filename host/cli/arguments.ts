@@ -1,6 +1,7 @@
 /** Values of options, read and bounded. */
 import { InvalidArgumentError } from "commander";
 import type { BridgeOptions } from "../client/bridge-client.ts";
+import type { StepOptions } from "../terminal/next-step.ts";
 
 export const MQTT_PORT = 1883;
 
@@ -38,6 +39,16 @@ export function duration(text: string): number {
 export function seconds(text: string): number {
   const value = Number(text);
   return value > 0 && value <= 31_536_000 ? value : duration(text);
+}
+
+/** Returns the options that another command needs to reach the same site. It hides a password in the URL. */
+export function siteOptionsOf({ url, site, username }: BridgeOptions): StepOptions {
+  return {
+    url:
+      url === `mqtt://127.0.0.1:${MQTT_PORT}` ? undefined : url.replace(/(\/\/[^:/]*):.*@/, "$1:PASSWORD@"),
+    site: site === "home" ? undefined : site,
+    username,
+  };
 }
 
 /** Adds what the environment says about the way to the broker: password, certificates, proxy and prefix. */

@@ -329,7 +329,8 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      await (await import("../server/data/backup.ts")).backupCommand(data, file, options.json === true);
+      const { backupCommand } = await import("../server/data/backup.ts");
+      await backupCommand(data, file, options.json === true, options.config);
     });
   config(program.command("restore <file>"))
     .description("restore a backup file, or an unpacked backup, into an empty data folder")
@@ -337,7 +338,8 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      await (await import("../server/data/restore.ts")).restoreCommand(file, data, options.json === true);
+      const { restoreCommand } = await import("../server/data/restore.ts");
+      await restoreCommand(file, data, options.json === true, options.config);
     });
 }
 

@@ -6,6 +6,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { DRIVER_PACKAGE, driverFiles } from "./driver-template.ts";
+import { isInstalledFor, packUnlessLinkable } from "./own-package.ts";
 import { appFiles, SCRIPTS, surroundings } from "./project-template.ts";
 
 type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
@@ -15,6 +16,8 @@ export interface CreatedProject {
   readonly files: readonly string[];
   /** Whether package.json named this package already. */
   readonly isDeclared: boolean;
+  /** Whether the project has installed this package already. */
+  readonly isInstalled: boolean;
   /** Whether package.json has another test script than the template's. */
   readonly hasOwnTests: boolean;
 }
@@ -43,14 +46,20 @@ export function createProject(folder: string, { isDriver = false, board = "pico"
   );
   manifest.scripts = { ...SCRIPTS, ...Object.fromEntries(scripts) };
   const isDeclared = "tardigrade" in { ...manifest.dependencies, ...manifest.devDependencies };
-  // By its path: a registry's package of this name need not be this one.
-  if (!isDeclared)
-    manifest.devDependencies = { ...manifest.devDependencies, tardigrade: `file:${packageRoot()}` };
   const files = writeMissingFiles(folder, { ...own, ...surroundings(board) });
+  if (!isDeclared) {
+    const tarball = packUnlessLinkable(folder);
+    if (tarball !== undefined) files.push(tarball);
+    manifest.devDependencies = {
+      ...manifest.devDependencies,
+      tardigrade: `file:${tarball ?? packageRoot()}`,
+    };
+  }
   writeFileSync(path, `${JSON.stringify(manifest, null, 2)}\n`);
   return {
     files,
     isDeclared,
+    isInstalled: isInstalledFor(folder),
     hasOwnTests: manifest.scripts.test !== SCRIPTS.test,
   };
 }

@@ -28,11 +28,15 @@ const readJson = (path: string) => JSON.parse(readFileSync(path, "utf8"));
 export async function installPacked(built: string, project: string): Promise<string> {
   mkdirSync(project, { recursive: true });
   const pack = ["pack", "--silent", "--ignore-scripts", "--pack-destination", project];
-  const tarball = `file:${(await outputOf("npm", pack, built)).trim()}`;
-  const manifest = readJson(join(built, "package.json"));
-  const user = { name: "user", private: true, type: "module", dependencies: { [manifest.name]: tarball } };
+  return installTarball((await outputOf("npm", pack, built)).trim(), project, built);
+}
+
+/** Installs a tarball that lies in a new project. The folder `built` has the tarball's package.json. */
+export function installTarball(file: string, project: string, built = ROOT): Promise<string> {
+  const { name } = readJson(join(built, "package.json"));
+  const user = { name: "user", private: true, type: "module", dependencies: { [name]: `file:${file}` } };
   writeFileSync(join(project, "package.json"), JSON.stringify(user));
-  if (!IS_DEEP) shareDependencies(project, user, { ...manifest, resolved: tarball });
+  if (!IS_DEEP) shareDependencies(file, project, built);
   return install(project);
 }
 
@@ -40,7 +44,9 @@ export async function installPacked(built: string, project: string): Promise<str
  * Resolving and unpacking 200 dependencies is most of npm's work. This gives the project the checkout's
  * copies of those that the package declares, and a lockfile, so that npm unpacks only the tarball.
  */
-function shareDependencies(project: string, user: Locked, manifest: Locked): void {
+export function shareDependencies(tarball: string, project: string, built = ROOT): void {
+  const user = readJson(join(project, "package.json"));
+  const manifest = { ...readJson(join(built, "package.json")), resolved: `file:${tarball}` };
   const packages: Record<string, object> = { "": user, [`node_modules/${manifest.name}`]: manifest };
   for (const [path, locked] of lockedDependencies(manifest)) {
     // npm replaces a package whose origin it cannot confirm, or whose commands are not linked.

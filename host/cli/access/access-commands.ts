@@ -5,6 +5,7 @@ import type { WayIn } from "../../gateway/access/authentication.ts";
 import { loginName } from "../../gateway/access/password.ts";
 import { systemClock } from "../../io/clock.ts";
 import { type CredentialKind, Credentials } from "../../server/access/credentials.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { age, counted, note, print, printJson, table } from "../../terminal/output.ts";
 import { firstLine } from "./first-line.ts";
 
@@ -183,7 +184,11 @@ export function list(what: CredentialKind, options: AccessOptions): void {
   }[what]();
   if (options.json) return printJson(rows);
   const first = rows[0];
-  if (first === undefined) return print(`There is no ${what}. Add one with \`tardi ${what} add\`.`);
+  if (first === undefined) {
+    const role = what === "device" ? undefined : "ROLE";
+    const add = nextStep`tardi ${what} add NAME ${{ role, data: options.data }}`;
+    return print(`There is no ${what}. Add one with \`${add}\`.`);
+  }
   print(
     table(
       Object.keys(first),

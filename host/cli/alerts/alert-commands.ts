@@ -2,7 +2,9 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { AlertMatch, Silence } from "../../gateway/features/alerts/types.ts";
 import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";
+import { siteOptionsOf } from "../arguments.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
 /** A receiver may take 30 s to fail. */
@@ -57,7 +59,8 @@ export async function silenceCommand(
   const request = { kind, match, comment, fromMs: options.from, forMs: options.for * 1000 };
   const silence = await withBridge(options, (bridge) => bridge.request("silence/add", request));
   if (options.json) return printJson(silence);
-  print(`${lineOf(silence)}\nTo end it early: tardi alerts unsilence ${silence.id}`);
+  const end = nextStep`tardi alerts unsilence ${silence.id} ${siteOptionsOf(options)}`;
+  print(`${lineOf(silence)}\nTo end it early: ${end}`);
 }
 
 export async function unsilenceCommand(id: string, options: Options): Promise<void> {

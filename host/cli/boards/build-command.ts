@@ -13,6 +13,7 @@ import {
   saveImage,
   trustedKey,
 } from "../../develop/build-image.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
 export interface BuildOptions {
@@ -77,7 +78,9 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   }
   if (options.out === undefined) return;
   print(`written to ${options.out}`);
-  if (program !== undefined) print(`start it: ${program} --state FOLDER`);
+  if (program === undefined) return;
+  // A shell looks for a name without a folder on the PATH.
+  print(`start it: ${nextStep`${program.includes("/") ? program : `./${program}`} --state FOLDER`}`);
 }
 
 async function buildRaftCommand(

@@ -2,9 +2,10 @@
 
 import { checkPort } from "../../develop/board-check/check-port.ts";
 import { json, markdown, type Versions } from "../../develop/board-check/check-report.ts";
-import { type CheckResult, FLASH_COMMAND } from "../../develop/board-check/run-checks.ts";
+import type { CheckResult } from "../../develop/board-check/run-checks.ts";
 import { WIRING } from "../../develop/board-check/wiring.ts";
 import { listPluggedIn } from "../../develop/plugged-in.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../../terminal/output.ts";
 import { serialText } from "./ports-command.ts";
 
@@ -24,8 +25,9 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
     if (options.json) printJson({ ports });
     else {
       print(serialText(ports));
-      note(`\n1. Hold the board's BOOTSEL button, plug it in, and run  ${bold(FLASH_COMMAND)}`);
-      note(`2. Bridge the pins as shown, and run  ${bold("tardi boards check PORT")}`);
+      const flash = nextStep`tardi flash check --board pico`;
+      note(`\n1. Hold the board's BOOTSEL button, plug it in, and run  ${bold(flash)}`);
+      note(`2. Bridge the pins as shown, and run  ${bold(nextStep`tardi boards check PORT`)}`);
     }
     return 0;
   }

@@ -11,6 +11,7 @@ import {
   saveFirmware,
 } from "../../develop/vendor/firmware.ts";
 import { Ending } from "../../terminal/ending.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
 const LINE_CHARS_MAX = 1000;
@@ -35,10 +36,9 @@ export async function flashFirmwareCommand(
 ): Promise<void> {
   const firmware = await flashFirmware(path, board, options, computer, options.json ? undefined : progress);
   if (options.json) return printJson(described(firmware));
-  report(
-    firmware,
-    `is flashed and starts automatically. A new board needs \`tardi wifi set --board ${board.name}\` next.`,
-  );
+  const where = { board: board.name, port: options.port };
+  const connect = nextStep`tardi wifi set DEVICE ${where} --network NAME --gateway HOST --ca FILE`;
+  report(firmware, `is flashed and starts automatically. A new board needs \`${connect}\` next.`);
 }
 
 /** Shows the board's console. Its readings and commands go through its gateway, and not through the cable. */

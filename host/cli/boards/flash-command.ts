@@ -2,6 +2,7 @@
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { type FlashOptions, flashApp } from "../../develop/flash/flash-app.ts";
 import { type FlashTarget, thisComputer } from "../../develop/usb-boards.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
 export async function flashCommand(
@@ -30,8 +31,8 @@ export async function flashCommand(
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
   print(
     `${app.manifest.name} ${app.manifest.version} is flashed and starts automatically. The board ` +
-      "communicates over its USB port, or over UART0 at 115200 baud; `tardi ports` lists the connected " +
-      "boards.",
+      "communicates over its USB port, or over UART0 at 115200 baud; " +
+      `\`${nextStep`tardi ports`}\` lists the connected boards.`,
   );
   return { ...build, port };
 }

@@ -1,5 +1,6 @@
 /** `tardi gateway init`. */
 import { type GatewayInitOptions, initGateway } from "../../server/setup/gateway-init.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson } from "../../terminal/output.ts";
 
 export async function gatewayInitCommand(
@@ -13,7 +14,8 @@ export async function gatewayInitCommand(
   print(`Boards, browsers and commands must trust ${authority}`);
   print(`User ${admin} has the role admin.`);
   print(`Password (shown only once): ${password}`);
-  print(
-    "Give each device a password with `tardi device add ID`. Run `tardi gateway run`, and open https://localhost:8443",
-  );
+  const { config } = options;
+  const add = nextStep`tardi device add ID ${{ config }}`;
+  const run = nextStep`tardi gateway run ${{ config }}`;
+  print(`Give each device a password with \`${add}\`. Run \`${run}\`, and open https://localhost:8443`);
 }

@@ -1,5 +1,6 @@
 /** `tardi consumption`. */
 import { type ConsumptionQuery, remarksOf } from "../../gateway/features/consumption/types.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
@@ -32,7 +33,8 @@ export async function consumptionCommand(
     ),
   );
   if (!periods.some(({ isUncertain }) => isUncertain)) return;
-  print("\nCheck these readings. If the gateway has judged one wrongly, see `tardi corrections --help`.");
+  const help = nextStep`tardi corrections --help`;
+  print(`\nCheck these readings. If the gateway has judged one wrongly, see \`${help}\`.`);
   const listed = doubts.map(({ timeMs, value, verdict }) => [
     new Date(timeMs).toISOString(),
     String(value),

@@ -4,7 +4,9 @@ import {
   type CorrectionRequest,
   correctionText,
 } from "../../gateway/features/consumption/types.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
+import { siteOptionsOf } from "../arguments.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
 const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
@@ -19,7 +21,8 @@ export async function correctCommand(
     bridge.request("correction/add", { ...request, until, comment }),
   );
   if (options.json) return printJson(made);
-  print(`${textOf(made)} To undo that, run: tardi corrections undo ${request.device} ${made.id}`);
+  const undo = nextStep`tardi corrections undo ${request.device} ${made.id} ${siteOptionsOf(options)}`;
+  print(`${textOf(made)} To undo that, run: ${undo}`);
 }
 
 export async function undoCommand(device: string, correction: string, options: SiteOptions): Promise<void> {

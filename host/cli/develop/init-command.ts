@@ -7,10 +7,11 @@ import { SCRIPTS } from "../../develop/project-template.ts";
 import { print } from "../../terminal/output.ts";
 
 export function initCommand(folder: string, { driver = false, board = "pico" } = {}): void {
-  const { files, isDeclared, hasOwnTests } = createProject(folder, { isDriver: driver, board });
+  const { files, isDeclared, isInstalled, hasOwnTests } = createProject(folder, { isDriver: driver, board });
   print(`Wrote ${files.join(", ")} and package.json. Next, in ${resolve(folder)}:\n`);
   if (!isDeclared)
     print("  npm install      # installs tardigrade from this machine; for CI, install it from Git instead");
+  else if (!isInstalled) print("  npm install");
   print(`  ${hasOwnTests ? `npx ${SCRIPTS.test}` : "npm test"}\n  npx tardi dev`);
   const radio = wifiBoard(board);
   if (radio) {

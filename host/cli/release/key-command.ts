@@ -1,6 +1,7 @@
 /** `tardi key new`. */
 
 import { createKeyFiles } from "../../develop/release/key-files.ts";
+import { shellWord } from "../../terminal/next-step.ts";
 import { print, printJson } from "../../terminal/output.ts";
 
 export function keyNewCommand(file: string, { json }: { readonly json?: boolean }): void {
@@ -10,5 +11,5 @@ export function keyNewCommand(file: string, { json }: { readonly json?: boolean 
     `${file} signs releases. Keep it secret, and keep a copy: if you lose it, boards can be updated only by cable.`,
   );
   print(`${publicFile} is its public key, ${publicKey}.`);
-  print(`Flash each board once with --trust ${publicFile}.`);
+  print(`Flash each board once with --trust ${shellWord(publicFile)}.`);
 }

@@ -6,8 +6,10 @@ import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../gateway/features/rollouts/types.ts";
 import { oneLine } from "../../observe/alert-text.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";
 import { rolloutProgress, rolloutText } from "../../terminal/rollout-text.ts";
+import { siteOptionsOf } from "../arguments.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
 interface UpdateOptions extends SiteOptions, Pick<RolloutRequest, "waves" | "metric" | "hours" | "force"> {
@@ -53,8 +55,8 @@ export async function updateCommand(
     if (!options.detach) {
       if (!json)
         note(
-          `Rollout ${rollout.id} has started, and continues even if you stop this command. Use \`tardi ` +
-            "rollout` to show, pause or revert it.",
+          `Rollout ${rollout.id} has started, and continues even if you stop this command. ` +
+            `Use \`${nextStep`tardi rollout ${siteOptionsOf(options)}`}\` to show, pause or revert it.`,
         );
       const show = rolloutProgress();
       for await (rollout of followRollout(bridge, rollout.id)) if (!json) show(rollout);
@@ -78,7 +80,8 @@ export async function listCommand(options: SiteOptions): Promise<void> {
   if (options.json) return printJson(view);
   if (view.releases.length === 0)
     return print(
-      "There is no release yet. Create one with `tardi release`, and install it with `tardi update`.",
+      `There is no release yet. Create one with \`${nextStep`tardi release`}\`, and install it with ` +
+        `\`${nextStep`tardi update DEVICE RELEASE ${siteOptionsOf(options)}`}\`.`,
     );
   const rows = view.releases.map(({ id, name, version, boards, devices }) => [
     id,

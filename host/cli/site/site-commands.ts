@@ -9,6 +9,7 @@ import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { systemClock } from "../../io/clock.ts";
 import { LiveTable } from "../../terminal/fleet-table.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { age, dim, green, note, print, printJson, red, rewriteLine, table } from "../../terminal/output.ts";
 
 export interface SiteOptions extends BridgeOptions {
@@ -32,7 +33,8 @@ export async function devicesCommand(options: SiteOptions): Promise<void> {
   if (options.json) return printJson(devices);
   if (devices.length === 0) {
     return print(
-      `No device has connected to site ${options.site} yet. Connect one to ${options.url}, or try the demo with \`tardi start\`.`,
+      `No device has connected to site ${options.site} yet. Connect one to ${options.url}, ` +
+        `or stop the gateway and try the demo with \`${nextStep`tardi start`}\`.`,
     );
   }
   const nowMs = systemClock().wallMs();

@@ -20,7 +20,7 @@ const HELLO: Pick<Check, "id" | "title"> = { id: "hello", title: "the board iden
 const HELLO_MS = 15_000;
 /** After a board fell silent, its watchdog may bring it back. */
 const BACK_MS = 12_000;
-export const FLASH_COMMAND = "tardi flash check --board pico";
+const FLASH_COMMAND = "tardi flash check --board pico";
 
 export type CheckState = "passed" | "failed" | "not run";
 

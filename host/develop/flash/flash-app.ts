@@ -74,9 +74,10 @@ function flashable(definition: BoardDefinition): NativeDefinition & Required<Pic
     );
   const what = {
     virtual:
-      "it runs in Node.js; start one with `tardi build --out FOLDER` and `tardi boards run --image FOLDER`",
+      "it runs in Node.js; start one with `tardi build APP --out FOLDER` and " +
+      "`tardi boards run --image FOLDER`",
     hosted: "it runs as a program on this machine",
-    native: "QEMU runs the flash.bin of `tardi build --out FOLDER` (docs/internals/porting.md)",
+    native: "QEMU runs the flash.bin of `tardi build APP --out FOLDER` (docs/internals/porting.md)",
   }[definition.kind];
   throw new TardigradeError(
     "BUILD_BOARD",

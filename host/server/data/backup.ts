@@ -14,6 +14,7 @@ import { codeOf } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
 import { keepPrivate } from "./private-files.ts";
@@ -51,7 +52,12 @@ export function isLeftOut(path: string): boolean {
   );
 }
 
-export async function backupCommand(data: string, file: string, json: boolean): Promise<void> {
+export async function backupCommand(
+  data: string,
+  file: string,
+  json: boolean,
+  config?: string,
+): Promise<void> {
   if (!existsSync(join(data, LOG_FOLDER))) {
     throw new TardigradeError(
       "FILE_UNREADABLE",
@@ -88,8 +94,9 @@ export async function backupCommand(data: string, file: string, json: boolean): 
   }
   const { size } = await stat(file);
   line?.done(`${files} files, ${size} bytes`);
+  const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config }}`;
   if (json) printJson({ file: resolve(file), files, bytes: size });
-  else print(`Written to ${file}. Restore with \`tardi restore ${file} --data FOLDER\`.`);
+  else print(`Written to ${file}. Restore with \`${restore}\`.`);
 }
 
 /** Reads the whole archive, so that damage shows before anything depends on it. */

@@ -13,6 +13,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath, syncTree } from "../../io/machine/durable-files.ts";
 import { baseOfName } from "../../store/segment.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { readAccess } from "../setup/access.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
@@ -24,7 +25,12 @@ import { keepPrivate } from "./private-files.ts";
 const OF_MACOS = /^(?:\._.*|\.DS_Store|__MACOSX)$/;
 
 /** Writes into an absent or empty folder only: a restore never overwrites. */
-export async function restoreCommand(backup: string, data: string, json: boolean): Promise<void> {
+export async function restoreCommand(
+  backup: string,
+  data: string,
+  json: boolean,
+  config?: string,
+): Promise<void> {
   if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
   const existed = existsSync(data);
   if (existed) await mustBeEmpty(data);
@@ -61,10 +67,8 @@ export async function restoreCommand(backup: string, data: string, json: boolean
   line?.done();
   if (json) printJson({ data: resolve(data) });
   else {
-    const folder = /^[\w./-]+$/.test(data) ? data : `"${data}"`;
-    print(
-      `The backup is restored into the folder "${data}". Start the gateway on it with \`tardi gateway run --data ${folder}\`.`,
-    );
+    const run = nextStep`tardi gateway run ${{ data, config }}`;
+    print(`The backup is restored into the folder "${data}". Start the gateway on it with \`${run}\`.`);
   }
   if (hasNewerCredentials)
     note("Users, tokens and device passwords were restored from the newer copy next to the backup.");

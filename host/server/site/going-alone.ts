@@ -4,6 +4,7 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { note } from "../../terminal/output.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { readMembership, setMembershipAside } from "./membership-file.ts";
@@ -27,10 +28,11 @@ export async function aloneCommand(options: {
         "store everything twice. Stop it first, or check `tardi cluster status`.",
     );
   const aside = setMembershipAside(config.data);
+  const invite = nextStep`tardi cluster invite ${{ config: options.config, data: options.data }}`;
   note(
     `${membership.gateway} now runs as a single gateway; its site membership was moved to ${aside}. ` +
       `Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. To ` +
-      "create a new site, run `tardi cluster invite`.",
+      `create a new site, run \`${invite}\` while the gateway is running.`,
   );
 }
 

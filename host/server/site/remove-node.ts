@@ -11,6 +11,7 @@ import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemRandom } from "../../io/random.ts";
+import { nextStep } from "../../terminal/next-step.ts";
 import { print, progress } from "../../terminal/output.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { forgetCopies } from "./log-replication.ts";
@@ -102,7 +103,7 @@ async function remove(
   return (
     `${name} is removed from the site, but has not handed over: it may have readings that no other node has. ` +
     "If it reaches the site within a day, it hands them over and stops. " +
-    `If it was stolen, refuse its key at once with \`tardi cluster remove ${name} --now\`.`
+    `If it was stolen, refuse its key at once with \`${nextStep`tardi cluster remove ${name} --now`}\`.`
   );
 }
 

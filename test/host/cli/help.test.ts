@@ -1,27 +1,7 @@
-import type { Command } from "commander";
 import { expect, test } from "vitest";
 import { EXAMPLES } from "../../../host/cli/help/examples.ts";
 import { buildProgram } from "../../../host/cli/main.ts";
-
-function descendantsOf(command: Command): readonly Command[] {
-  return command.commands.flatMap((child) => [child, ...descendantsOf(child)]);
-}
-
-/** Parses a command line without running the command, and returns what it printed. */
-async function parse(words: readonly string[]): Promise<string> {
-  let printed = "";
-  const write = (text: string) => {
-    printed += text;
-  };
-  const program = buildProgram((root) =>
-    root.exitOverride().configureOutput({ writeOut: write, writeErr: write, getOutHelpWidth: () => 80 }),
-  );
-  for (const command of descendantsOf(program)) if (command.commands.length === 0) command.action(() => {});
-  await program.parseAsync(words, { from: "user" }).catch((error) => {
-    if (error.exitCode !== 0) throw new Error(printed, { cause: error });
-  });
-  return printed;
-}
+import { descendantsOf, parse } from "../../support/parse-command.ts";
 
 test("the help lists commands in groups, one line each, and ends with examples", async () => {
   const help = await parse(["--help"]);

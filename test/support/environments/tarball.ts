@@ -1,12 +1,11 @@
-/** Packs the package in a copy of the sources, because other tests rebuild dist/ at the same time. */
+/** Packs the package in a folder of its own, because other tests rebuild dist/ at the same time. */
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../processes.ts";
 import { cached, outputOf } from "./cache.ts";
 
+/** A change of other files, such as the manual, does not cause a new build. */
 const SOURCES = ["{assembly,boards,firmware,host,protocols,scripts}/**", "{package*,tsconfig}.json"];
-/** A change of these files does not cause a new build. */
-const OTHERS = ["docs", "README.md", "LICENSE-*", "build/*.{wasm,hash}"];
 
 /** Returns the path of the file that `npm pack` writes. */
 export async function packedTarball(): Promise<string> {
@@ -15,12 +14,12 @@ export async function packedTarball(): Promise<string> {
     .sort();
   const inputs = sources.flatMap((path) => [path, readFileSync(join(ROOT, path))]);
   const folder = await cached("tarball", inputs, async (draft) => {
-    const copy = join(draft, "sources");
+    const copy = join(draft, "package");
     mkdirSync(copy);
-    for (const path of [...sources, ...globSync(OTHERS, { cwd: ROOT })])
-      cpSync(join(ROOT, path), join(copy, path), { recursive: true });
-    await outputOf("cp", ["--archive", "--link", "node_modules/", copy]);
-    await outputOf(process.execPath, ["scripts/build.ts"], copy);
+    const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+    for (const path of [...files, "package.json", "README.md"])
+      if (path !== "dist") cpSync(join(ROOT, path), join(copy, path), { recursive: true });
+    await outputOf(process.execPath, ["scripts/build.ts", copy]);
     await outputOf("npm", ["pack", "--silent", "--ignore-scripts", "--pack-destination", draft], copy);
     rmSync(copy, { recursive: true });
   });

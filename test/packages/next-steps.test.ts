@@ -1,0 +1,346 @@
+// @module-tag long
+/**
+ * Takes the next steps from what the installed package prints, and runs them in a shell. A new step in the
+ * sources fails this file until a journey follows it, or NOT_RUN says why none can. Every path has a space.
+ */
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { delimiter, join } from "node:path";
+import { connectAsync } from "mqtt";
+import { Agent, request } from "undici";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { WIFI_BOARD_NAMES } from "../../boards/definitions/targets.ts";
+import { freePort, freePorts } from "../../host/io/free-ports.ts";
+import { readMembership } from "../../host/server/site/membership-file.ts";
+import { scratchFolder } from "../support/command-line.ts";
+import { packedTarball } from "../support/environments/tarball.ts";
+import { installTarball, shareDependencies } from "../support/installed-package.ts";
+import { isSourceOf, stepsInSources } from "../support/next-steps/find-steps.ts";
+import { type Printed, User } from "../support/next-steps/user.ts";
+import { parse } from "../support/parse-command.ts";
+import { byTier, IS_DEEP } from "../support/tier.ts";
+import { TIMEOUT_MS } from "../support/timeout.ts";
+import { until } from "../support/until.ts";
+
+/** These steps are not run. Ours are parsed instead, with `value` in the place of each ellipsis. */
+const NOT_RUN: readonly { readonly step: string; readonly why: string; readonly value?: string }[] = [
+  { step: "npx tardi flash app.ts --board ………", value: "esp32", why: "It needs a board and its SDK." },
+  {
+    step: "npx tardi wifi set DEVICE --board …… --network NAME --gateway HOST --ca FILE",
+    value: "esp32",
+    why: "It needs a board.",
+  },
+  { step: "tardi wifi set DEVICE … --network NAME --gateway HOST --ca FILE", why: "It needs a board." },
+  { step: "tardi flash check --board pico", why: "It needs a board." },
+  { step: "tardi boards check PORT", why: "It needs a board." },
+  { step: "tardi ports", why: "It is printed only after a board was flashed." },
+  { step: "… --state FOLDER", why: "The program for Linux needs gcc." },
+  { step: "systemctl reload mosquitto", why: "It needs systemd and mosquitto." },
+  { step: "tardi world run --seed … … --trace", value: "1", why: "It is printed only after a failure." },
+  { step: "tardi config history", why: "It is the advice of an alert." },
+  { step: "tardi build APP --out FOLDER", why: "It is part of an error message." },
+  { step: "tardi boards run --image FOLDER", why: "It is part of an error message." },
+];
+
+const SOURCES = stepsInSources();
+const READY = '{"type":"ready"';
+const PATIENCE = { timeout: TIMEOUT_MS, interval: 1000 };
+const folder = join(scratchFolder(), "my work");
+const installed = join(folder, "installed");
+const globalBin = join(installed, "node_modules/.bin");
+const claimed = new Set<string>();
+
+beforeAll(async () => {
+  cpSync(await packedTarball(), join(installed, "package.tgz"));
+  await installTarball("package.tgz", installed);
+  mkdirSync(join(folder, "bin"));
+  symlinkSync(process.execPath, join(folder, "bin/node"));
+}, 5 * TIMEOUT_MS);
+
+function environment(): NodeJS.ProcessEnv {
+  const others = (process.env.PATH ?? "").split(delimiter).filter((path) => !path.includes("node_modules"));
+  return {
+    PATH: [join(folder, "bin"), globalBin, ...others].join(delimiter),
+    HOME: join(folder, "home"),
+    TZ: "UTC",
+    TMPDIR: process.env.TMPDIR,
+    TARDIGRADE_CACHE: process.env.TARDIGRADE_CACHE,
+    NODE_COMPILE_CACHE: join(folder, "code cache"),
+    npm_config_offline: "true",
+    npm_config_audit: "false",
+    npm_config_update_notifier: "false",
+  };
+}
+
+const stepsToRun = (file: string) =>
+  (SOURCES.get(file) ?? []).filter((step) => !NOT_RUN.some((one) => one.step === step));
+const isNotRun = (line: string) => NOT_RUN.some(({ step }) => isSourceOf(step, line));
+const parseLine = (line: string) => parse(line.replace(/^(npx )?tardi /, "").split(/ +/));
+
+/** Defines a test that must follow every step that it is shown, and every step in these source files. */
+function journey(title: string, files: readonly string[], work: (user: User) => Promise<void>): void {
+  for (const file of files) claimed.add(file);
+  test(title, { timeout: 5 * TIMEOUT_MS }, async ({ task }) => {
+    const user = new User(join(folder, task.id), environment());
+    await work(user);
+    const suggested = [...user.suggested];
+    for (const line of suggested.filter(isNotRun)) await parseLine(line);
+    const ignored = suggested.filter((line) => !user.followed.has(line) && !isNotRun(line));
+    expect(ignored, "These steps were printed, but not run").toEqual([]);
+    const unseen = files
+      .flatMap(stepsToRun)
+      .filter((step) => !suggested.some((line) => isSourceOf(step, line)));
+    expect(unseen, "These steps are in the sources, but were not printed").toEqual([]);
+  });
+}
+
+test("every file that prints a next step has a journey", () => {
+  expect(new Set([...SOURCES.keys()].filter((file) => stepsToRun(file).length > 0))).toEqual(claimed);
+});
+
+test.each(NOT_RUN)("$step is still printed, and is valid", async ({ step, value = "" }) => {
+  expect([...SOURCES.values()].flat()).toContain(step);
+  if (step.includes("tardi ")) await parseLine(step.replace(/…( ?…)*/, value));
+});
+
+/** Creates a driver with a package in npx's cache, and then clears that cache. */
+async function initFromNpx(user: User): Promise<Printed> {
+  const cache = join(user.cwd, "_npx");
+  const fetched = join(cache, "1/node_modules/tardigrade");
+  cpSync(join(installed, "node_modules/tardigrade"), fetched, { recursive: true });
+  symlinkSync(join(installed, "node_modules"), join(cache, "node_modules"));
+  const tardi = `node "${fetched}/dist/cli.js"`;
+  const [add] = (await user.run(`${tardi} device list`)).steps;
+  expect(add).toContain(tardi);
+  await user.run(add, { fill: { NAME: "lamp" } });
+  const printed = await user.run(`${tardi} init 'my sensor' --driver`);
+  rmSync(cache, { recursive: true });
+  shareDependencies(/\S+\.tgz/.exec(printed.text)?.[0] ?? "", join(user.cwd, "my sensor"));
+  return printed;
+}
+
+/** Follows what `tardi init` has printed. Only the deep tier repeats steps that compile the same app. */
+async function followInit(user: User, { text, steps }: Printed, { isNewApp = false } = {}): Promise<void> {
+  const { cwd, env } = user;
+  const path = env.PATH;
+  user.enter(/Next, in (.*):/.exec(text)?.[1] ?? "");
+  // The project must have the command by itself.
+  env.PATH = path?.replace(globalBin + delimiter, "");
+  for (const step of steps.filter((line) => !isNotRun(line))) {
+    if (/ (test|dev)$/.test(step) && user.followed.has(step) && !isNewApp && !IS_DEEP) continue;
+    if (step.endsWith(" dev")) await (await user.start(step, "Running on")).stop();
+    else await user.run(step);
+  }
+  expect(existsSync(join(user.cwd, "node_modules/.bin/tardi"))).toBe(true);
+  env.PATH = path;
+  user.enter(cwd);
+}
+
+journey(
+  "each kind of new project installs, passes its tests and runs",
+  ["host/cli/develop/init-command.ts"],
+  async (user) => {
+    await followInit(user, await user.run("tardi init lamp"));
+    await followInit(user, await initFromNpx(user), { isNewApp: true });
+    for (const board of byTier({ short: ["esp32-c3"], deep: ["pico2", ...WIFI_BOARD_NAMES] }))
+      await followInit(user, await user.run(`tardi init ${board} --board ${board}`));
+
+    // This project has its own tests, and names the package without having installed it.
+    const dependencies = { tardigrade: `file:${installed}/node_modules/tardigrade` };
+    user.enter(join(user.cwd, "existing/lamp"));
+    writeFileSync(
+      join(user.cwd, "package.json"),
+      JSON.stringify({ dependencies, scripts: { test: "false" } }),
+    );
+    await followInit(user, await user.run("tardi init"));
+  },
+);
+
+journey(
+  "an empty list says how to add to it, also in a local install",
+  ["host/cli/access/access-commands.ts"],
+  async (user) => {
+    const fill = { NAME: "ana", ROLE: "viewer" };
+    const add = async (list: string) => {
+      await user.run((await user.run(list)).steps[0], { fill });
+      expect((await user.run(list)).text).toContain("ana");
+    };
+    await add(`tardi user list --data "ana's \\$5 disk"`);
+    user.enter(join(installed, "local"));
+    user.env.PATH = user.env.PATH?.replace(globalBin + delimiter, "");
+    await add("npx tardi token list");
+  },
+);
+
+const SETUP = [
+  "host/cli/config/gateway-init-command.ts",
+  "host/server/data/backup.ts",
+  "host/server/data/restore.ts",
+];
+journey("a new gateway runs, and so does its restored backup", SETUP, async (user) => {
+  const { steps, text } = await user.run("tardi gateway init --config 'my site.yaml' --data 'my data'");
+  const [mqtt, http] = await freePorts(2);
+  const local = (what: string) =>
+    what
+      .replace(/\b(8883|8443)\b/g, (port) => `${port === "8883" ? mqtt : http}`)
+      .replaceAll("0.0.0.0", "127.0.0.1");
+  const config = join(user.cwd, "my site.yaml");
+  writeFileSync(config, local(readFileSync(config, "utf8")));
+  const ca = readFileSync(join(user.cwd, "my data/authority.pem"));
+  const openDashboard = async (step: string | undefined) => {
+    // Without this option, the gateway would open the default ports.
+    expect(step).toContain("--config");
+    const gateway = await user.start(step, READY, { add: "--announce" });
+    const dispatcher = new Agent({ connect: { ca } });
+    const { body } = await request(local(/https:\S+/.exec(text)?.[0] ?? ""), { dispatcher });
+    expect(await body.text()).toContain("ui/main-");
+    await dispatcher.close();
+    await gateway.stop();
+  };
+  await user.run(steps[0], { fill: { ID: "lamp-01" } });
+  await openDashboard(steps[1]);
+  const backup = await user.run("tardi backup 'my backup.tgz' --config 'my site.yaml'");
+  const restored = await user.run(backup.steps[0], { fill: { FOLDER: "'new data'" } });
+  await openDashboard(restored.steps[0]);
+  expect((await user.run("tardi device list --data 'new data'")).text).toContain("lamp-01");
+});
+
+/** Writes a configuration with free ports into the user's folder, and returns the broker's URL. */
+async function configure(user: User, settings = "site: farm"): Promise<string> {
+  const [mqtt, http] = await freePorts(2);
+  writeFileSync(
+    join(user.cwd, "tardigrade.yaml"),
+    `data: data\nmqtt: { port: ${mqtt} }\nhttp: { port: ${http} }\n${settings}`,
+  );
+  return `mqtt://127.0.0.1:${mqtt}`;
+}
+
+const startGateway = (user: User) => user.start("tardi gateway run --announce", READY);
+
+const METERED_SITE = `site: farm
+plain:
+  rules:
+    - family: meter
+      topic: meter/{device}
+      fields: [{ path: total, metric: water, unit: L, kind: counter }, { path: at, time: true }]`;
+const OPERATION = [
+  "host/cli/alerts/alert-commands.ts",
+  "host/cli/consumption/consumption-command.ts",
+  "host/cli/consumption/correction-commands.ts",
+  "host/cli/rollout/rollout-commands.ts",
+  "host/cli/site/site-commands.ts",
+];
+journey("an operator's next steps reach the same site", OPERATION, async (user) => {
+  const url = await configure(user, METERED_SITE);
+  const gateway = await startGateway(user);
+  const site = `--url ${url} --site farm`;
+  const tardi = (line: string) => user.run(`tardi ${line} ${site}`);
+  const shows = (line: string, text: string) =>
+    expect.poll(() => tardi(line).then((printed) => printed.text), PATIENCE).toContain(text);
+  // A step without these options would go to whichever broker has the default port.
+  const atSite = (step: string | undefined) => {
+    expect(step).toContain(site);
+    return step;
+  };
+  const [demo] = (await tardi("devices")).steps;
+  await user.run(atSite((await tardi("alerts maintenance --for 1h")).steps[0]));
+
+  const meter = await connectAsync(url);
+  onTestFinished(() => meter.endAsync(true));
+  const day = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
+  // The jump makes the consumption uncertain.
+  for (const [hour, total] of [500, 501, 502, 503, 900_000, 900_001].entries())
+    await meter.publishAsync("meter/a", JSON.stringify({ total, at: `${day}T1${hour}:00:00Z` }), { qos: 1 });
+  const consumption = `consumption meter-a water --on ${day}`;
+  await shows("devices --json", "900001");
+  await shows(consumption, "Check these readings");
+  await user.run((await tardi(consumption)).steps[0]);
+  await user.run(atSite((await tardi(`corrections set meter-a water ${day}T14:00 504`)).steps[0]));
+
+  cpSync(join(installed, "node_modules/tardigrade/firmware/apps/blink"), user.cwd, { recursive: true });
+  const trust = /--trust .*(?=\.$)/m.exec((await user.run("tardi key new 'my own.key'")).text)?.[0];
+  renameSync(join(user.cwd, "my own.key"), join(user.cwd, "release.key"));
+  await user.run(`tardi build app.ts --out image ${trust}`);
+  const board = await user.start(`tardi boards run --image image ${site}`, "{");
+  await shows("devices", "blink");
+  const [release, update] = (await tardi("rollout")).steps;
+  const RELEASE =
+    /^\S+\.wasm/m.exec(
+      (await user.run(release, { add: byTier({ short: "--board virtual", deep: "" }) })).text,
+    )?.[0] ?? "";
+  const rollout = await user.start(atSite(update), "revert it.", { fill: { DEVICE: "board-01", RELEASE } });
+  expect((await user.run(atSite(rollout.steps[0]))).text).toContain("blink");
+
+  for (const running of [rollout, board, gateway]) await running.stop();
+  const [mqtt, http] = await freePorts(2);
+  const size = byTier({ short: "--virtual 1 --pico 0 --no-weather", deep: "" });
+  await user.run(demo, { add: `--for 1 --port ${mqtt} --http-port ${http} ${size}` });
+});
+
+const NODES = [
+  "host/cli/cluster/invite-command.ts",
+  "host/server/site/going-alone.ts",
+  "host/server/site/remove-node.ts",
+];
+journey("nodes join a site, are lost, and are replaced", NODES, async (user) => {
+  const home = user.cwd;
+  const address = async (name: string) => `--name ${name} --host 127.0.0.1 --port ${await freePort()}`;
+  const joinAs = async (name: string, { steps }: Printed) => {
+    user.enter(join(home, name));
+    await configure(user);
+    const node = await user.start(steps[0], READY, { add: `${await address(name)} --announce` });
+    user.enter(home);
+    // The commands learn of a node from the first node's folder.
+    await until(`the site knows ${name}`, () => readMembership(join(home, "data"))?.members.length === 2, {
+      limitMs: TIMEOUT_MS,
+    });
+    return node;
+  };
+  await configure(user);
+  const house = await startGateway(user);
+  const barn = await joinAs("barn", await user.run(`tardi cluster invite ${await address("house")}`));
+  await barn.stop();
+  await house.stop();
+  const alone = await user.run("tardi cluster alone");
+  await startGateway(user);
+  const shed = await joinAs("shed", await user.run(alone.steps[0], { add: await address("house") }));
+  await shed.stop();
+  await user.run((await user.run("tardi cluster remove shed")).steps[0]);
+});
+
+journey("a PBFT cluster runs with its new keys", ["host/cli/cluster/keys-command.ts"], async (user) => {
+  const home = user.cwd;
+  for (const count of byTier({ short: [4], deep: [4, 7] })) {
+    user.enter(join(home, `${count}`));
+    const { steps } = await user.run(`tardi cluster keys 'my keys' --nodes ${count}`);
+    // The default addresses of four nodes are spelled out, and every port is replaced with a free one.
+    const fill: Record<string, string> = {};
+    for (let id = 1; id <= count; id += 1)
+      for (const port of [7100 + id, 7200 + id]) fill[port] = `${await freePort()}`;
+    const at = (port: number) => `127.0.0.1:${fill[port]}`;
+    const ids = count === 4 ? [1, 2, 3, 4] : [];
+    const add = `${ids.map((id) => `--node ${id}=${at(7100 + id)}/${at(7200 + id)}`).join(" ")} --announce`;
+    await Promise.all(steps.slice(0, -1).map((step) => user.start(step, READY, { fill, add })));
+    await user.run(steps.at(-1), { fill, add: ids.map((id) => `--endpoint ${at(7200 + id)}`).join(" ") });
+  }
+});
+
+journey("a site reaches its fleet with the printed settings", [], async (user) => {
+  const [mqtt, http] = await freePorts(2);
+  writeFileSync(join(user.cwd, "fleet.yaml"), `mqtt: { port: ${mqtt} }\nhttp: { port: ${http} }\n`);
+  const { text } = await user.run("tardi fleet add north");
+  await user.start("tardi fleet run", `${http}`);
+  await configure(user, text.split("\n\n")[1]);
+  await startGateway(user);
+  const sites = async () => (await fetch(`http://127.0.0.1:${http}/api/fleet/sites`)).json();
+  const state = expect.not.stringMatching("expected");
+  await expect.poll(sites, PATIENCE).toMatchObject({ sites: [{ site: "north", state }] });
+});
