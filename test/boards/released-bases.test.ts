@@ -42,6 +42,7 @@ test.each([
   { version: "0.1.0", minor: 3 },
   { version: "0.2.0", minor: 12 },
   { version: "0.3.0", minor: 16 },
+  { version: "0.4.0", minor: 17 },
 ])(
   "a base of $version takes the welcome of today's gateway, and stamps by it",
   async ({ version, minor }) => {

@@ -3,6 +3,7 @@ export const RELEASED_COMMITS = {
   "0.1.0": "4fdfc94cb3e407bd030bf827c5b9dfe53df4603f",
   "0.2.0": "788976c7c07d9be3d12ce87fe01a30cc70d2a07f",
   "0.3.0": "d03df4f83b0fff325c92cfdc35983adeeb14397e",
+  "0.4.0": "c4e4e8cff6a044c7951d0c9942b0f1d37ffd5a50",
 } as const;
 
 /** The first commit whose nodes copied each other's logs. It lies between 0.1.0 and 0.2.0. */
