@@ -6,7 +6,7 @@ export interface Load {
   /** Of each request that got 200, sorted. */
   readonly tookMs: Float64Array;
   readonly failures: readonly string[];
-  /** That were made, again too. */
+  /** Counts every attempt to connect. A server that dies can reset one before the client sees it open. */
   readonly connections: number;
   readonly wallMs: number;
   readonly checksum: number;
@@ -26,9 +26,10 @@ export async function load(
   const failures: string[] = [];
   let [connections, checksum] = [0, 0];
   const call = async (): Promise<void> => {
-    const client = new Client(url).on("connect", () => {
+    const count = (): void => {
       connections += 1;
-    });
+    };
+    const client = new Client(url).on("connect", count).on("connectionError", count);
     for (let made = 0; goesOn(made); made += 1) {
       const beganMs = performance.now();
       try {
