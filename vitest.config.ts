@@ -1,12 +1,18 @@
+import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
-import { TAGS, testFiles, tierNamed } from "./scripts/test-files.ts";
+import { TAGS, type TestFile, testFiles } from "./scripts/test-files.ts";
 import { LongFirst } from "./test/support/long-first.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
 import { V8_FLAGS } from "./test/support/v8-flags.ts";
 
-const { TARDIGRADE_TIER = "standard", TARDIGRADE_TESTS_WITHOUT = "", NODE_V8_COVERAGE } = process.env;
-const files = testFiles(tierNamed(TARDIGRADE_TIER));
+const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", NODE_V8_COVERAGE } = process.env;
+// The tests leave the user's home folder alone.
+process.env.TARDIGRADE_CACHE ??= `${import.meta.dirname}/build/firmware-cache`;
+/** scripts/test.ts lists the files that it has chosen. */
+const files: readonly TestFile[] = TARDIGRADE_FILES
+  ? JSON.parse(readFileSync(TARDIGRADE_FILES, "utf8"))
+  : testFiles("all");
 const pathsOf = (isAlone: boolean): string[] =>
   files.filter(({ tags }) => tags.includes("own-process") === isAlone).map(({ path }) => path);
 /** The coverage scripts pass globs here, one a line. The flag --exclude does not reach the projects. */
@@ -37,6 +43,7 @@ export default defineConfig({
     globalSetup: ["test/support/global-setup.ts"],
     setupFiles: [
       "test/support/property-seed.ts",
+      "test/support/named-programs.ts",
       ...(NODE_V8_COVERAGE === undefined ? [] : ["test/support/flush-coverage.ts"]),
     ],
     reporters: ["default", "./test/support/run-summary.ts"],
@@ -45,5 +52,7 @@ export default defineConfig({
     sequence: { sequencer: LongFirst },
     testTimeout: TIMEOUT_MS,
     hookTimeout: TIMEOUT_MS,
+    // A busy machine can exceed the default of one second.
+    expect: { poll: { timeout: 30_000 } },
   },
 });

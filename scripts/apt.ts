@@ -74,4 +74,9 @@ function disableServices(packages: readonly string[], machine: Machine): void {
   }
 }
 
-if (import.meta.main) installWithoutServices(process.argv.slice(2));
+if (import.meta.main) {
+  const names = process.argv.slice(2);
+  installWithoutServices(names);
+  const installed = installedOn(THIS_MACHINE);
+  if (names.some((name) => !installed.includes(name))) process.exitCode = 1;
+}

@@ -3,7 +3,8 @@
  * shows all.
  */
 import { availableParallelism } from "node:os";
-import { runSteps, type Step } from "./run-steps.ts";
+import { join } from "node:path";
+import { ROOT, runSteps, type Step } from "./run-steps.ts";
 
 /** Each checker works out the shared types anew, and the steps run side by side already. */
 const TSC = ["node_modules/typescript-native/bin/tsc", "--checkers", availableParallelism() > 4 ? "4" : "1"];
@@ -12,6 +13,8 @@ export const CHECKS: readonly Step[] = [
   {
     name: "format, lint and layers (Biome)",
     args: ["node_modules/@biomejs/biome/bin/biome", "check", "--error-on-warnings"],
+    // Otherwise Biome creates an empty folder in the user's home.
+    env: { XDG_CACHE_HOME: join(ROOT, "build") },
   },
   { name: "types of TypeScript", args: [...TSC, "-p", "tsconfig.json"] },
   { name: "types of the page", args: [...TSC, "-p", "host/ui/tsconfig.json"] },

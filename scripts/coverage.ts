@@ -8,8 +8,9 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { addCounters, printReport, REPORT } from "./coverage/report.ts";
-import { installDebianPackages } from "./debian.ts";
+import { offerDebianPackages } from "./debian.ts";
 import { ROOT, runStep } from "./run-steps.ts";
+import { ALL_PROGRAMS, packagesOf } from "./test-programs.ts";
 
 const COUNTERS = join(ROOT, "build/coverage-counters");
 /** With the usual cache, the toolchain would not have to run. */
@@ -19,7 +20,7 @@ const LEFT_OUT = ["test/packages/**", "test/peers/pack.test.ts", "test/boards/co
 const filters = process.argv.slice(2);
 const isWhole = filters.length === 0;
 
-if (!installDebianPackages()) process.exit(1);
+if (!(await offerDebianPackages(packagesOf(ALL_PROGRAMS)))) process.exit(1);
 for (const path of isWhole ? [COUNTERS, CACHE, REPORT] : [COUNTERS])
   rmSync(path, { recursive: true, force: true });
 const tests = runStep({

@@ -1,12 +1,12 @@
-/** The Debian packages that tests and benchmarks use. Root installs them; other users get their names. */
+/** Installs Debian packages for tests and benchmarks, but only in CI or with the user's consent. */
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { installWithoutServices } from "./apt.ts";
+import { createInterface } from "node:readline/promises";
 
 export interface DebianPackage {
   readonly name: string;
-  /** A file that is there when it is installed. */
+  /** A file that exists when the package is installed. It may contain a `*`. */
   readonly proof: string;
   /** Only files of it are read: it is unpacked into build/, without what it depends on. */
   readonly isData?: boolean;
@@ -16,99 +16,103 @@ export interface DebianPackage {
   readonly suite?: string;
 }
 
-const UNPACKED = join(import.meta.dirname, "../build/debian");
-export const AVR_BOOT_LOADERS = join(UNPACKED, "usr/share/arduino/hardware/arduino/avr/bootloaders");
-export const LWIP_SOURCES = join(UNPACKED, "lwip");
-export const MBEDTLS_SOURCES = join(UNPACKED, "mbedtls");
-export const MICROPYTHON_SOURCES = join(UNPACKED, "micropython");
-/** Debian has the kernel only inside MicroPython. This version is under the GPL, so only tests use it. */
-export const FREERTOS_SOURCES = join(MICROPYTHON_SOURCES, "ports/cc3200/FreeRTOS/Source");
+export const UNPACKED = join(import.meta.dirname, "../build/debian");
+const APT_GET = "/usr/bin/apt-get";
 
-const PACKAGES: readonly DebianPackage[] = [
-  { name: "mosquitto", proof: "/usr/sbin/mosquitto" },
-  { name: "mosquitto-clients", proof: "/usr/bin/mosquitto_sub" },
-  { name: "prometheus", proof: "/usr/bin/promtool" },
-  { name: "prometheus-alertmanager", proof: "/usr/bin/prometheus-alertmanager" },
-  { name: "python3-aiosmtpd", proof: "/usr/lib/python3/dist-packages/aiosmtpd" },
-  { name: "python3-jinja2", proof: "/usr/lib/python3/dist-packages/jinja2" },
-  { name: "python3-pymodbus", proof: "/usr/lib/python3/dist-packages/pymodbus" },
-  { name: "python3-serial-asyncio", proof: "/usr/lib/python3/dist-packages/serial_asyncio" },
-  { name: "gcc", proof: "/usr/bin/gcc" },
-  { name: "gcc-arm-none-eabi", proof: "/usr/bin/arm-none-eabi-gcc" },
-  { name: "libnewlib-arm-none-eabi", proof: "/usr/lib/arm-none-eabi/newlib" },
-  { name: "qemu-system-arm", proof: "/usr/bin/qemu-system-arm" },
-  { name: "gcc-riscv64-unknown-elf", proof: "/usr/bin/riscv64-unknown-elf-gcc" },
-  { name: "picolibc-riscv64-unknown-elf", proof: "/usr/lib/picolibc/riscv64-unknown-elf" },
-  { name: "qemu-system-misc", proof: "/usr/bin/qemu-system-riscv32" },
-  { name: "cmake", proof: "/usr/bin/cmake" },
-  { name: "ninja-build", proof: "/usr/bin/ninja" },
-  { name: "libmbedtls-dev", proof: "/usr/include/mbedtls/ssl.h" },
-  { name: "lwip", proof: join(LWIP_SOURCES, "src"), isSource: true },
-  { name: "mbedtls", proof: join(MBEDTLS_SOURCES, "library"), isSource: true },
-  { name: "micropython", proof: join(FREERTOS_SOURCES, "tasks.c"), isSource: true, suite: "trixie" },
-  { name: "openssl", proof: "/usr/bin/openssl" },
-  { name: "curl", proof: "/usr/bin/curl" },
-  { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
-  { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },
-  { name: "nginx", proof: "/usr/sbin/nginx" },
-  { name: "redis-server", proof: "/usr/bin/redis-server" },
-  { name: "avrdude", proof: "/usr/bin/avrdude" },
-  { name: "arduino-core-avr", proof: AVR_BOOT_LOADERS, isData: true },
-  { name: "systemd", proof: "/usr/bin/systemd-analyze" },
-  { name: "tinyproxy-bin", proof: "/usr/bin/tinyproxy" },
-  { name: "postgresql-15", proof: "/usr/lib/postgresql/15/bin/postgres" },
-  { name: "pgbouncer", proof: "/usr/sbin/pgbouncer" },
-  { name: "socat", proof: "/usr/bin/socat" },
-  { name: "iproute2", proof: "/usr/sbin/ip" },
-  { name: "nftables", proof: "/usr/sbin/nft" },
-  { name: "nats-server", proof: "/usr/sbin/nats-server" },
-  { name: "etcd-server", proof: "/usr/bin/etcd" },
-];
+export function missingDebianPackages(packages: readonly DebianPackage[]): string[] {
+  return packages
+    .filter(({ proof }) => !existsSync(proof) && globSync(proof).length === 0)
+    .map(({ name }) => name);
+}
 
-/** Returns the names of the packages that this machine lacks. By default, it checks what the tests need. */
-export function missingDebianPackages(packages: readonly DebianPackage[] = PACKAGES): string[] {
-  return packages.filter(({ proof }) => !existsSync(proof)).map(({ name }) => name);
+/** Records the user's consent, also for the processes that this one starts. */
+export function allowInstalling(): void {
+  process.env.TARDIGRADE_INSTALL = "yes";
+}
+
+function mayInstall(): boolean {
+  return existsSync(APT_GET) && (process.env.CI === "true" || process.env.TARDIGRADE_INSTALL === "yes");
+}
+
+/** Asks at a terminal whether to install the missing packages. Returns false if some stay missing. */
+export async function offerDebianPackages(packages: readonly DebianPackage[]): Promise<boolean> {
+  const missing = missingDebianPackages(packages);
+  if (missing.length > 0 && !mayInstall() && existsSync(APT_GET) && process.stdin.isTTY) {
+    console.error(`These tests need Debian packages that this machine lacks: ${missing.join(", ")}.`);
+    using terminal = createInterface({ input: process.stdin, output: process.stderr });
+    const answer = await terminal.question("Install them with apt? No service is started or enabled. [y/N] ");
+    if (!/^y(es)?$/i.test(answer.trim())) return false;
+    allowInstalling();
+  }
+  return installDebianPackages(packages);
+}
+
+/** Does nothing without consent. Users other than root go through sudo. */
+export function installWithApt(names: readonly string[]): void {
+  if (names.length === 0 || !mayInstall()) return;
+  console.error(`Installing ${names.join(", ")}. No service is started or enabled.`);
+  // Test files run in parallel, and apt refuses to run twice.
+  const args = ["/var/lib/apt", process.execPath, join(import.meta.dirname, "apt.ts"), ...names];
+  if (process.getuid?.() === 0) runQuietly("flock", args);
+  else runQuietly("sudo", ["flock", ...args]);
+}
+
+export function adviceToInstall(names: readonly string[]): string {
+  const missing = `These Debian packages are missing: ${names.join(" ")}.`;
+  if (!existsSync(APT_GET)) return `${missing} This machine has no apt, so use a container with Debian.`;
+  if (mayInstall()) return `${missing} They could not be installed.`;
+  return `${missing} To install them, run the command again with TARDIGRADE_INSTALL=yes in its environment.`;
 }
 
 /** Returns false, and prints their names, if some packages are missing and cannot be installed. */
-export function installDebianPackages(packages: readonly DebianPackage[] = PACKAGES): boolean {
+export function installDebianPackages(packages: readonly DebianPackage[]): boolean {
+  if (mayInstall()) installMissing(packages);
+  const missing = missingDebianPackages(packages);
+  if (missing.length > 0) console.error(adviceToInstall(missing));
+  return missing.length === 0;
+}
+
+function installMissing(packages: readonly DebianPackage[]): void {
   const missing = (which: (one: DebianPackage) => boolean | undefined): string[] =>
     missingDebianPackages(packages.filter(which));
-  const missingPrograms = (): string[] => missing(({ isData, isSource }) => !isData && !isSource);
-  if (missingPrograms().length > 0 && process.getuid?.() === 0 && existsSync("/usr/bin/apt-get")) {
-    console.error(`Installing ${missingPrograms().join(", ")}. No service is started or enabled.`);
-    installWithoutServices(missingPrograms());
-  }
-  const programs = missingPrograms();
-  if (programs.length > 0) {
-    console.error(`Debian packages are missing. To install them: apt-get install ${programs.join(" ")}`);
-    return false;
-  }
+  installWithApt(missing(({ isData, isSource }) => !isData && !isSource));
   const data = missing(({ isData }) => isData);
   if (data.length > 0) unpack(data);
   for (const suite of new Set(packages.map((one) => one.suite))) {
     const sources = missing((one) => one.isSource && one.suite === suite);
     if (sources.length > 0) unpackSources(sources, suite);
   }
-  const still = missingDebianPackages(packages);
-  if (still.length > 0) console.error(`apt could not download ${still.join(", ")} into ${UNPACKED}.`);
-  return still.length === 0;
+}
+
+/** Shows what a program has printed to its standard error only if it fails. */
+function runQuietly(command: string, args: readonly string[], cwd?: string): void {
+  const { status, stderr, error } = spawnSync(command, args, {
+    cwd,
+    stdio: ["ignore", "ignore", "pipe"],
+    encoding: "utf8",
+    maxBuffer: 2 ** 28,
+  });
+  if (status !== 0) console.error(`${command} has failed: ${error?.message ?? stderr.slice(-2000)}`);
 }
 
 function unpack(names: readonly string[]): void {
   mkdirSync(UNPACKED, { recursive: true });
-  spawnSync("apt-get", ["download", "-q", ...names], { cwd: UNPACKED, stdio: ["ignore", 2, 2] });
+  runQuietly(APT_GET, ["download", "-q", ...names], UNPACKED);
   for (const file of globSync(join(UNPACKED, "*.deb"))) spawnSync("dpkg-deb", ["--extract", file, UNPACKED]);
 }
 
 /** It asks the machine's own Debian mirrors, with private lists, so that apt's settings stay as they are. */
 function unpackSources(names: readonly string[], suite?: string): void {
   const apt = join(UNPACKED, "apt");
+  const release = /^VERSION_CODENAME=(\w+)/m.exec(readFileSync("/etc/os-release", "utf8"))?.[1];
   for (const folder of ["lists/partial", "archives/partial", "parts"])
     mkdirSync(join(apt, folder), { recursive: true });
   for (const file of globSync(["/etc/apt/sources.list", "/etc/apt/sources.list.d/debian.{list,sources}"])) {
     const text = readFileSync(file, "utf8").replace(/^(deb|Types: deb)(?=\s)/gm, "$1-src");
-    writeFileSync(join(apt, "parts", basename(file)), text.replaceAll("bookworm", suite ?? "bookworm"));
+    writeFileSync(
+      join(apt, "parts", basename(file)),
+      suite && release ? text.replaceAll(release, suite) : text,
+    );
   }
   const settings = [
     "Dir::Etc::sourcelist=/dev/null",
@@ -117,7 +121,7 @@ function unpackSources(names: readonly string[], suite?: string): void {
     `Dir::Cache=${apt}`,
   ].flatMap((setting) => ["-o", setting]);
   for (const command of [["update"], ["source", "--download-only", ...names]])
-    spawnSync("apt-get", [...settings, "-q", ...command], { cwd: apt, stdio: ["ignore", 2, 2] });
+    runQuietly(APT_GET, [...settings, "-q", ...command], apt);
   for (const name of names)
     for (const archive of globSync(join(apt, `${name}_*.orig.tar.?z`))) {
       mkdirSync(join(UNPACKED, name), { recursive: true });
@@ -125,6 +129,3 @@ function unpackSources(names: readonly string[], suite?: string): void {
     }
   rmSync(apt, { recursive: true, force: true });
 }
-
-// With --optional, the caller finds out for itself what is missing.
-if (import.meta.main && !installDebianPackages() && process.argv[2] !== "--optional") process.exitCode = 1;

@@ -1,16 +1,17 @@
 /**
- * Finds the test files of each tier. A file declares what it needs in Vitest's module tags, so no list names
- * single files.
+ * Finds the test files of each tier. A file declares its tags and the programs that it needs in its
+ * first lines, so no list names single files.
  */
 import { globSync, readFileSync } from "node:fs";
-import { join, matchesGlob } from "node:path";
+import { join, matchesGlob, resolve } from "node:path";
+import { PROGRAMS, type Program } from "./test-programs.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
 export const TAGS = {
   slow: "It takes more than about two seconds.",
   long: "It takes more than about twenty seconds, so it starts first.",
-  debian: "It needs programs other than Node.js, or network namespaces.",
+  variants: "It tries further cases of a guarantee that another file of `npm test` checks.",
   "own-process": "It mocks modules, changes global state or measures its own process.",
 } as const;
 
@@ -20,20 +21,22 @@ export interface TestFile {
   /** The path from the repository's root, with forward slashes. */
   readonly path: string;
   readonly tags: readonly Tag[];
+  readonly needs: readonly Program[];
+  /** A file that cannot run counts as this many skipped tests. A table of cases counts once. */
+  readonly declaredTests: number;
 }
 
-/** Each tier has the files that have none of these tags. */
 const TIERS = {
-  quick: ["slow", "long", "debian"],
-  node: ["debian"],
-  standard: [],
-  deep: [],
-} as const satisfies Record<string, readonly Tag[]>;
+  quick: ({ tags, needs }) => needs.length === 0 && tags.every((tag) => tag === "own-process"),
+  standard: ({ tags, needs }) => needs.length === 0 && !tags.includes("variants"),
+  all: () => true,
+  deep: () => true,
+} as const satisfies Record<string, (file: TestFile) => boolean>;
 
 export type Tier = keyof typeof TIERS;
 
-/** The parts of the deep tier. A file belongs to the first part with a pattern that matches it. */
-export const DEEP_PARTS: Readonly<Record<string, readonly string[]>> = {
+/** Each part can run alone. A file belongs to the first part with a pattern that matches it. */
+export const PARTS: Readonly<Record<string, readonly string[]>> = {
   repository: ["test/*", "test/{mutants,scripts}/**"],
   core: ["test/{assembly,protocols}/**", "test/host/{core,exports,insight}/**"],
   concurrency: ["test/interleavings/**", "test/host/{concurrency,library,transactions}/**"],
@@ -74,17 +77,35 @@ export function testFiles(tier: Tier): readonly TestFile[] {
   return globSync(["test/**/*.test.ts", "firmware/apps/*/*.test.ts"], { cwd: ROOT })
     .map((path) => path.replaceAll("\\", "/"))
     .sort()
-    .map((path) => ({ path, tags: tagsOf(join(ROOT, path)) }))
-    .filter(({ tags }) => !TIERS[tier].some((tag) => tags.includes(tag)));
+    .map(readTestFile)
+    .filter(TIERS[tier]);
 }
 
-export function tagsOf(file: string): readonly Tag[] {
-  return [...readFileSync(file, "utf8").matchAll(/^\/\/ @module-tag (\S+)/gm)].map(([, tag = ""]) => {
-    if (Object.hasOwn(TAGS, tag)) return tag as Tag;
-    throw new Error(`${file} has the unknown tag "${tag}". The tags are: ${Object.keys(TAGS).join(", ")}.`);
-  });
+export function readTestFile(path: string): TestFile {
+  const text = readFileSync(resolve(ROOT, path), "utf8");
+  const declared = <Name extends string>(line: RegExp, kind: string, known: Record<Name, unknown>): Name[] =>
+    [...text.matchAll(line)]
+      .flatMap(([, names = ""]) => names.match(/[^\s,]+/g) ?? [])
+      .map((name) => {
+        if (Object.hasOwn(known, name)) return name as Name;
+        const all = Object.keys(known).join(", ");
+        throw new Error(`${path} has the unknown ${kind} "${name}". The ${kind}s are: ${all}.`);
+      });
+  return {
+    path,
+    tags: declared(/^\/\/ @module-tag (\S+)/gm, "tag", TAGS),
+    needs: declared(/^\/\/ @needs (.+)/gm, "program", PROGRAMS),
+    declaredTests: text.match(/^\s*test[.(]/gm)?.length ?? 1,
+  };
 }
 
-export function deepPartOf(path: string): string | undefined {
-  return Object.entries(DEEP_PARTS).find(([, globs]) => globs.some((glob) => matchesGlob(path, glob)))?.[0];
+export function partOf(path: string): string | undefined {
+  return Object.entries(PARTS).find(([, globs]) => globs.some((glob) => matchesGlob(path, glob)))?.[0];
+}
+
+// .github/workflows/test.yml makes a job of each part. It leaves out those that `npm test` runs whole.
+if (import.meta.main) {
+  const beyondStandard = testFiles("all").filter((file) => !TIERS.standard(file));
+  console.log(`all=${JSON.stringify([...new Set(beyondStandard.map(({ path }) => partOf(path)))])}`);
+  console.log(`deep=${JSON.stringify(Object.keys(PARTS))}`);
 }

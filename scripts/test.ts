@@ -1,19 +1,24 @@
 /**
- * Runs a tier of the tests (test/README.md). The arguments are the tier, then parts of the deep tier, and
- * anything for Vitest. The last line is `N passed, N failed, N skipped`, whatever happened before it.
+ * Runs a tier of the tests (test/README.md). The first argument is the tier, and USAGE has the others. The
+ * last line of a run is `N passed, N failed, N skipped`, whatever happened before it.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Counts } from "../test/support/run-summary.ts";
 import { CHECKS } from "./check.ts";
-import { missingDebianPackages } from "./debian.ts";
-import { ROOT, runStep, runSteps, type Step } from "./run-steps.ts";
-import { DEEP_PARTS, deepPartOf, type Tier, testFiles, tierNamed } from "./test-files.ts";
+import { allowInstalling, offerDebianPackages } from "./debian.ts";
+import { ROOT, runSteps, type Step } from "./run-steps.ts";
+import { NOT_RUN, runVitest } from "./run-vitest.ts";
+import { PARTS, partOf, type TestFile, type Tier, testFiles, tierNamed } from "./test-files.ts";
+import { type Plan, planOf, programsOf, withoutMissing } from "./test-plan.ts";
+import { ALL_PROGRAMS, lackOf, packagesOf } from "./test-programs.ts";
 
-const VITEST = "node_modules/vitest/vitest.mjs";
-const NOT_RUN: Counts = { passed: 0, failed: 1, skipped: 0 };
-const DEBIAN: Step = { name: "Debian packages", args: ["scripts/debian.ts"] };
+const USAGE = `Usage: npm test -- [--all] [--install] [PART or PATH ...] [options for Vitest]
+
+  --all      adds the tests that need other programs, and further variants
+  --install  installs the missing Debian packages without asking
+  --list     lists the parts, with their folders and Debian packages
+
+npm run test:quick and npm run test:deep take the same arguments. See test/README.md.`;
 const CORE: Step = { name: "the core", args: ["scripts/build-wasm.ts"] };
 
 /** These settings save CPU time in the hundreds of processes that the tests start. */
@@ -25,53 +30,40 @@ const ECONOMY = {
   GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
 };
 
-function runVitest(tier: Tier, args: readonly string[], name: string = tier): Counts {
-  const folder = mkdtempSync(join(tmpdir(), "tardigrade-counts-"));
-  const file = join(folder, "counts.json");
-  // A reporter on the command line replaces those of the configuration.
-  const summary = args.some((arg) => arg.startsWith("--reporter"))
-    ? ["--reporter=./test/support/run-summary.ts"]
-    : [];
-  const hasPassed = runStep({
-    name: `tests (${name})`,
-    args: [VITEST, "run", ...args, ...summary],
-    env: { TARDIGRADE_TIER: tier, TARDIGRADE_COUNTS: file },
-  });
-  const counts: Counts = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : NOT_RUN;
-  rmSync(folder, { recursive: true });
-  return hasPassed ? counts : { ...counts, failed: Math.max(1, counts.failed) };
+async function run(tier: Tier, args: readonly string[]): Promise<Counts> {
+  const plan = planOf(tier, args);
+  if (args.includes("--install")) allowInstalling();
+  if (plan.tier === "deep") {
+    // A file names only the programs of its short form.
+    if (!(await offerDebianPackages(packagesOf(ALL_PROGRAMS)))) return NOT_RUN;
+  } else if (plan.tier === "all" || args.includes("--install"))
+    await offerDebianPackages(packagesOf(programsOf(plan.files)));
+  const { runnable, skippedTests, reasons } = withoutMissing(plan.files, lackOf);
+  if (reasons.length > 0 && process.env.CI === "true") {
+    console.log(["With CI=true, a missing program fails the run.", ...reasons].join("\n  "));
+    return NOT_RUN;
+  }
+  if (plan.hasChecks && !(await runSteps([CORE, ...CHECKS]))) return NOT_RUN;
+  const counts = runFiles(plan, runnable);
+  if (reasons.length > 0)
+    console.log(["Files were skipped, because programs are missing.", ...reasons].join("\n  "));
+  if (plan.hasChecks && plan.tier === "standard")
+    console.log(
+      `To run ${testFiles("all").length - runnable.length} more files, as CI does: npm test -- --all`,
+    );
+  return { ...counts, skipped: counts.skipped + skippedTests };
 }
 
-/** If Debian packages are missing, the files that need them are left out and listed, unless CI is true. */
-async function runStandard(args: readonly string[]): Promise<Counts> {
-  const debian = process.env.CI === "true" ? DEBIAN : { ...DEBIAN, args: [...DEBIAN.args, "--optional"] };
-  if (!(await runSteps(args.length === 0 ? [debian, CORE, ...CHECKS] : [debian]))) return NOT_RUN;
-  const missing = missingDebianPackages();
-  if (missing.length === 0) return runVitest("standard", args);
-  const counts = runVitest("node", args);
-  const leftOut = testFiles("standard").filter(
-    ({ path, tags }) =>
-      tags.includes("debian") && (args.length === 0 || args.some((arg) => path.includes(arg))),
-  );
-  if (leftOut.length === 0) return counts;
-  console.log(`${leftOut.length} test files were left out, because they need more than Node.js:`);
-  for (const { path } of leftOut) console.log(`  ${path}`);
-  console.log(`These Debian packages are missing: ${missing.join(", ")}.`);
-  console.log("To run everything, see test/README.md. With CI=true, a missing package fails the run.");
-  return counts;
-}
-
-/** Runs the parts one after the other. A part that fails does not stop the next. */
-async function runDeep(args: readonly string[]): Promise<Counts> {
-  if (!(await runSteps([DEBIAN]))) return NOT_RUN;
-  const firstOther = args.findIndex((arg) => !Object.hasOwn(DEEP_PARTS, arg));
-  if (firstOther === 0) return runVitest("deep", args);
-  const named = firstOther === -1 ? args : args.slice(0, firstOther);
-  const parts = named.length > 0 ? named : Object.keys(DEEP_PARTS);
-  const open = new Set(parts);
+/** The parts of the deep tier run one after the other. A part that fails does not stop the next. */
+function runFiles(plan: Plan, files: readonly TestFile[]): Counts {
   const total = { passed: 0, failed: 0, skipped: 0 };
-  for (const part of parts) {
-    const counts = runVitest("deep", [...filesOfPart(part), ...args.slice(named.length)], `deep, ${part}`);
+  if (files.length === 0) return total;
+  if (plan.tier !== "deep" || plan.hasPaths) return runVitest(plan, files, plan.tier);
+  const byPart = Map.groupBy(files, ({ path }) => partOf(path));
+  const open = new Set(Object.keys(PARTS).filter((part) => byPart.has(part)));
+  for (const part of [...open]) {
+    console.log(`— the deep part ${part}`);
+    const counts = runVitest(plan, byPart.get(part) ?? [], `deep-${part}`);
     for (const key of ["passed", "failed", "skipped"] as const) total[key] += counts[key];
     if (counts.failed === 0) open.delete(part);
     if (open.size > 0)
@@ -80,23 +72,24 @@ async function runDeep(args: readonly string[]): Promise<Counts> {
   return total;
 }
 
-function filesOfPart(part: string): readonly string[] {
-  return testFiles("deep").flatMap(({ path }) => (deepPartOf(path) === part ? [path] : []));
+function listParts(): void {
+  const byPart = Map.groupBy(testFiles("all"), ({ path }) => partOf(path));
+  for (const [part, globs] of Object.entries(PARTS)) {
+    console.log(`${part.padEnd(13)}${globs.join("  ")}`);
+    const names = packagesOf(programsOf(byPart.get(part) ?? [])).map(({ name }) => name);
+    if (names.length > 0) console.log(`${"".padEnd(15)}needs ${names.join(", ")}`);
+  }
 }
 
-const tier = tierNamed(process.argv[2] ?? "standard");
-const args = process.argv.slice(3);
+const [tier = "standard", ...args] = process.argv.slice(2);
 Object.assign(process.env, ECONOMY);
-if (tier === "deep" && args[0] === "--list") {
-  for (const [part, globs] of Object.entries(DEEP_PARTS))
-    console.log(`${part.padEnd(12)} ${globs.join("  ")}`);
-} else {
-  const { passed, failed, skipped } =
-    tier === "deep"
-      ? await runDeep(args)
-      : tier === "standard"
-        ? await runStandard(args)
-        : runVitest(tier, args);
+if (args.includes("--help")) console.log(USAGE);
+else if (args.includes("--list")) listParts();
+else {
+  const { passed, failed, skipped } = await run(tierNamed(tier), args).catch((error: Error) => {
+    console.error(error.message);
+    return NOT_RUN;
+  });
   console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
   if (failed > 0) process.exitCode = 1;
 }

@@ -3,7 +3,6 @@
  * Documents that cannot rot: links lead somewhere, claims have tests, examples build, commands and functions
  * exist.
  */
-import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { componentEmbed } from "@bytecodealliance/jco-transpile/wasm-tools";
@@ -17,17 +16,14 @@ import { configSchemaJson } from "../host/config/schema.ts";
 import { CAPABILITIES, LIMITS } from "../protocols/table.ts";
 import { FEATURES } from "../scripts/reference/features.ts";
 import { createAppFolder } from "./support/app-folder.ts";
+import { repositoryFiles } from "./support/repository-files.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 /** Where people are sent to the documents from. */
 const CODE = ["host", "boards", "firmware", "assembly", "protocols", "scripts", "bench", "package.json"];
 const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
-const documents = execFileSync("git", ["ls-files", "-co", "--exclude-standard", "*.md"], {
-  cwd: ROOT,
-  encoding: "utf8",
-})
-  .split("\n")
-  .filter(Boolean);
+const repository = repositoryFiles();
+const documents = repository.filter((path) => path.endsWith(".md"));
 
 /** A path may be a pattern, or a record's beginning. */
 const isThere = (path: string) =>
@@ -72,10 +68,8 @@ describe("documents", () => {
   });
 
   test("what the program, its comments and its package name exists", () => {
-    const lines = execFileSync("git", ["grep", "-Ih", "docs/", "--", ...CODE], {
-      cwd: ROOT,
-      encoding: "utf8",
-    });
+    const sources = repository.filter((path) => CODE.includes(path.split("/")[0] ?? ""));
+    const lines = sources.map(read).join("\n");
     // Not what stands on a site of others.
     const named = new Set(lines.match(/(?<![/\w.-])docs\/[\w./-]*\w/g));
     expect(named.size).toBeGreaterThan(5);

@@ -1,12 +1,12 @@
 /** Repository rules that Biome cannot say. */
 
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
 import { FLEET_METRICS } from "../host/fleet/metrics.ts";
 import { METRICS, shortName } from "../host/observe/metric-table.ts";
 import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../scripts/entry-points.ts";
+import { repositoryFiles } from "./support/repository-files.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const LINES_MAX = 500;
@@ -18,6 +18,7 @@ const ENTRY_POINTS = new Set([
   FLEET_DASHBOARD,
   ...Object.values(PROGRAMS),
   "host/core/embedded-bytes.ts",
+  "scripts/apt.ts",
 ]);
 /** The one table: data, a row after the other. */
 const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
@@ -26,13 +27,7 @@ const SEAMS =
   /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;
 const NODE_FREE = /^(host\/(store|cluster|transactions|library|gateway|observe|world)|protocols)\//;
 
-const tracked = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
-  cwd: ROOT,
-  encoding: "utf8",
-})
-  .split("\n")
-  .filter(Boolean);
-const code = tracked.filter(
+const code = repositoryFiles().filter(
   (path) => /\.(ts|mjs|tsx|c|h)$/.test(path) && !/\.generated\.ts$|\.d\.ts$/.test(path),
 );
 const text = new Map(code.map((path) => [path, readFileSync(join(ROOT, path), "utf8")]));

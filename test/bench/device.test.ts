@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /**
  * The device suite runs small here, so that it cannot rot. Cycles are exact, so the compiler is held to its
  * share of gcc's.

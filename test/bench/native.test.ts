@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /**
  * The native suite runs small here, so that it cannot rot; cycles are exact, but nothing is asserted about
  * how many.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** Emulated cycles are exact, so the goals of the suite `ordinary` can be tested. */
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";

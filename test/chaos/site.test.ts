@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs namespaces
 /** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See run.ts. */
 import { randomInt } from "node:crypto";
 import { test } from "vitest";

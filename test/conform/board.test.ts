@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs gcc
 /**
  * The board suites on every board there is. TARDIGRADE_BOARD_PORT=/dev/ttyACM0 adds the one on that port,
  * with the app flashed.

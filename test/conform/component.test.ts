@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc cmake qemu-arm qemu-riscv riscv-gcc
 /** The board suites on what `tardi build --sdk cmake` exports, inside a program for two processors. */
 import { componentTarget } from "../support/boards/component-target.ts";
 import { IS_DEEP } from "../support/tier.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /** The suites on QEMU's micro:bit. They run in the wall's time, so only test:deep has them. */
 import { describe } from "vitest";
 import { MICROBIT, microbitTarget } from "../support/boards/microbit-target.ts";

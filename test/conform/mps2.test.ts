@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs qemu-arm
 /** The suites on the Cortex-M3 under QEMU. It runs in the wall's time, so the long ones are deep. */
 import { mps2Target } from "../support/boards/mps2-target.ts";
 import { IS_DEEP } from "../support/tier.ts";

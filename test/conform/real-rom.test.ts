@@ -1,4 +1,5 @@
-// @module-tag debian
+// @module-tag slow
+// @module-tag variants
 /** The images of both Picos, booted by the chips' real ROMs on an emulator that we did not write. */
 import { describe, expect, test } from "vitest";
 import { PICO_BOARDS } from "../../boards/definitions/definition.ts";

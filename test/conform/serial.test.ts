@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs socat
 /** One suite for every SerialPorts: the machine's on a pair of pseudo-terminals, and the simulated one. */
 import { afterEach, describe, expect, test } from "vitest";
 import { systemSerial } from "../../host/io/devices/serial.ts";

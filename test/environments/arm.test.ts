@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /** The installed package works on 64-bit Arm Linux, as far as QEMU can show that. */
 import { describe } from "vitest";
 import { installArm } from "../support/environments/arm.ts";

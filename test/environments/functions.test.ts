@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /**
  * The installed package in AWS's Lambda runtime client and in Google's Functions Framework. The clouds set
  * the variables by which the gateway recognises a function, so here function-host.ts sets them.

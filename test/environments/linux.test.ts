@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /**
  * The files of docs/deploy under real Kubernetes, Docker and systemd, each in a fresh QEMU guest. A meter
  * outside the guest records what the gateway acknowledges. The tests of one guest build on each other.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs gcc
 /** The ports' own arithmetic against this machine's: float-check.c compares each result bit by bit. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** The port and its emulator have one author, so the vendor's headers are the judge of the registers. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// @module-tag debian
 // @module-tag slow
+// @needs mosquitto postgresql
 /**
  * Wrong messages at every entrance of a real fleet server. It stays up, and a well-behaved site loses
  * nothing.

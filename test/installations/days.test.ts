@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs postgresql
 /** The example installations pass their own tests, and stay right for days, or years in the deep tier. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

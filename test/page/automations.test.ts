@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium
 /** An admin creates the leak automation in the browser, on a real gateway with a plug and a leak sensor. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

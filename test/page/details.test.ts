@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** Views that only some sites have: traces, raw messages, new boards, and the search of the audit log. */
 import { afterAll, expect, test, vi } from "vitest";
 import { TardigradeError } from "../../protocols/error.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** `tardi dev --web` with the weather station, in Chromium. */
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** Page and HTTP API before a real gateway and boards, whose simulated time the test moves. */
 import { expect, test } from "vitest";
 import { apiRig } from "../support/api-rig.ts";

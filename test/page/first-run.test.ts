@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium
 /**
  * An admin takes an empty gateway to a running site, using only the browser. The tests are the steps of one
  * story. Every field and button is reached with Tab and used by keyboard.

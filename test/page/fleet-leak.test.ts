@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium postgresql
 /** Head office's pages while one shop floods, a freezer thaws in another, and a third is silent. */
 import { expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";

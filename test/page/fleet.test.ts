@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium postgresql
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
 
 import { randomInt } from "node:crypto";

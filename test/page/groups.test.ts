@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** Tags on the page: given to a device, chosen in the fleet, commanded together. */
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** The view Insight, through the HTTP API. */
 import { test } from "vitest";
 import type { InsightService } from "../../host/gateway/features/insight/types.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** Somebody is called at night: the page in Chromium, on the real gateway and its alert engine. */
 import { readFileSync } from "node:fs";
 import papaparse from "papaparse";

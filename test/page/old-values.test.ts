@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** A reading whose sensor has stopped does not look fresh beside the others. */
 import { expect, onTestFinished, test } from "vitest";
 import { every } from "../../host/gateway/every.ts";

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium nginx openssl
 /**
  * The page in Chromium, on a gateway and virtual boards that are processes of their own: what a person would
  * see and do.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs chromium
 /** The page's settings in Chromium, kept in a data folder as a gateway keeps them. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

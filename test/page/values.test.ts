@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs chromium
 /** A shop's names, states and meters, in Chromium and on the command line, with a real gateway. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

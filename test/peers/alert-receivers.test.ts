@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs aiosmtpd alertmanager python
 /**
  * Alertmanager and aiosmtpd from Debian, a webhook, and two gateway processes. The one that sends is killed
  * while the second of three alerts is on its way.

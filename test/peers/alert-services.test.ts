@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs aiosmtpd openssl python
 /** What each kind of receiver gets: models of the chat services over HTTPS, and aiosmtpd with STARTTLS. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /** An app's own topics at real brokers: directly without a gateway, and relayed for a board on a cable. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

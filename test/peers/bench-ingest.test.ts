@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /** The suite ingest with mosquitto (Debian package), small. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /** The suite site beside NATS JetStream (Debian package nats-server), small. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto openssl
 /** The firmware's MQTT client on a virtual board, at real brokers and over real TLS. */
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs etcd
 /** The etcd that `tardi start` runs. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs etcd
 /** Our store's interface on real etcd: what a site's gateways ask of it. */
 
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs namespaces
 /** The command line as process 1 of a PID namespace, as it is in a container without an init program. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";

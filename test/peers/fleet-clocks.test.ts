@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** A site's clock corrections at the fleet server, on a real PostgreSQL. */
 import { afterAll, expect, test } from "vitest";
 import { applyCorrections } from "../../host/fleet/clocks.ts";

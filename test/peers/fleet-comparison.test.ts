@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** A simulated site and the fleet server's PostgreSQL compare their data, and repair it by themselves. */
 import { afterAll, expect, test } from "vitest";
 import { openPostgres } from "../../host/fleet/database.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The queries of the fleet's Grafana dashboard, on a real PostgreSQL. */
 import { expect, test } from "vitest";
 import { fleetDashboardJson } from "../../scripts/reference/fleet-dashboard.ts";

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs mosquitto postgresql
 /** A fleet whose servers, broker and database are processes that are killed in turn. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

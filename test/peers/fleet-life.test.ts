@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /** One life of an installation with real processes. lives.test.ts has the same events in simulated time. */
 import { cpSync, globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

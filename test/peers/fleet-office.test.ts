@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs mosquitto postgresql prometheus
 /** A shop's whole life under two instances, with PostgreSQL, and mosquitto with the manual's access list. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";

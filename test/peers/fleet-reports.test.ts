@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** A month with a change of summer time and an outage, at a real gateway and at its fleet server. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

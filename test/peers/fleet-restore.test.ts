@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The fleet server notices by itself that its database has gone back, and fetches what is missing. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

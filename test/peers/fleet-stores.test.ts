@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The fleet server with another store for raw readings, which refuses or forgets some of them. */
 import { once } from "node:events";
 import { createServer } from "node:http";

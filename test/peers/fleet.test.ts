@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The fleet server on a real PostgreSQL. */
 
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * The forwarder and the limits of a real mosquitto: whatever they are, what can arrive does, once, and
  * nothing else is counted.

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs mosquitto
 /**
  * Under which client id and in which version of MQTT the forwarder speaks to a real broker, and what comes of
  * it when that changes.

@@ -1,5 +1,5 @@
-// @module-tag debian
 // @module-tag own-process
+// @needs chromium
 /** docs/examples/hosts, against a service that fails every second request. */
 import { once } from "node:events";
 import { createServer } from "node:http";

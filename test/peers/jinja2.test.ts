@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs jinja2 python
 /** The template engine gives what Python's Jinja2 gives. Home Assistant's own filters have other tests. */
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /**
  * Simulated lives of an installation. A ledger checks each reading's value, name and time at every node, and
  * in the fleet server's PostgreSQL.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs etcd redis
 /** One suite for the locks of every real server. ZooKeeper, which brings Java along, is for test:deep. */
 
 import { mkdtempSync, rmSync } from "node:fs";

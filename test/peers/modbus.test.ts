@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs pymodbus python socat
 /** A gateway process polls pymodbus, over TCP and a pseudo-terminal, through a relay that adds faults. */
 import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

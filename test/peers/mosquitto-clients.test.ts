@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * Real clients: mosquitto_sub sees the retained state, mosquitto_pub changes a shadow and gets a command
  * answered.

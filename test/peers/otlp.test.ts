@@ -1,5 +1,5 @@
-// @module-tag debian
 // @module-tag own-process
+// @needs mosquitto
 /** A site of two gateway processes, boards that run firmware, mosquitto behind it, and an OTLP receiver. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @module-tag variants
 /** The package as a user gets it: packed, installed into an empty folder, run by the system's own means. */
 import { hash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs socat
 /**
  * Native firmware at a real serial port: the emulated Pico at the pace of the clock, its UART on one
  * pseudo-terminal, at the other a gateway as `tardi gateway run` puts it together. Killing socat is the

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs prometheus
 /** Each alert of docs/deploy/prometheus-rules.yaml fires for its fault, alone, and not without it. */
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

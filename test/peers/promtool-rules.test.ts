@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs prometheus
 /** Prometheus fires at the same times as the gateway does, for threshold rules with a duration. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs etcd
 /** Proxies and programs find services through real etcd. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

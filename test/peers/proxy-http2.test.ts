@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /** Callers that speak HTTP/2, in front of services that speak HTTP/1.1. */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

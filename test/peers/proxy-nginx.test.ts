@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs nginx openssl
 /** One table of HTTP exchanges through `tardi proxy` and through nginx. The manual lists each difference. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs socat
 /**
  * Real serial ports: a gateway as `tardi gateway run` puts it together, from a configuration, with serialport
  * on one pseudo-terminal; the firmware on a virtual board in real time at the other. Killing socat is the

@@ -1,5 +1,5 @@
-// @module-tag debian
 // @module-tag own-process
+// @needs mosquitto prometheus python systemd
 /**
  * One gateway process as a service, among what runs beside it: systemd's socket, Prometheus, a Sparkplug
  * host, backups.

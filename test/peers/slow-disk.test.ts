@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs gcc
 /** A disk whose syncs take long holds up what waits for it, and nothing else: the event loop goes on. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /** The edge node with several brokers, against mosquitto. */
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";

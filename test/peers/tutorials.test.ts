@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs curl namespaces
 /** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

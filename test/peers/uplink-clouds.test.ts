@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /** The presets against models of the services, which are written from their documentation. */
 import { createHmac } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";

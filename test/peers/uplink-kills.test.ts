@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto nats openssl
 /**
  * The gateway and a real upstream broker are killed in turn while a board measures. A subscriber of that
  * broker must get every reading, and exactly once after it has dropped repeated ids.

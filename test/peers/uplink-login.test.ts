@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs etcd mosquitto openssl tinyproxy
 /**
  * Logging in to real mosquitto and etcd, also through tinyproxy, and what `tardi doctor` says if that fails.
  */

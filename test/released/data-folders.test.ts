@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs namespaces
 /** The data folders of each release open whole. data-folders.ts made them, and says what they hold. */
 import { join } from "node:path";
 import { extract } from "tar";

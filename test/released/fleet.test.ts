@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** Today's fleet server opens the database of a release, and understands that release's sites. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs git namespaces
 /**
  * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken
  * back: nothing is lost and nothing comes twice. The versions are built from the repository's history.

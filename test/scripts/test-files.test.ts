@@ -1,31 +1,68 @@
-/** No test file can fall between the tiers. */
+/** No test file can fall between the tiers, or be left out without being counted. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { DEEP_PARTS, deepPartOf, type Tier, tagsOf, testFiles } from "../../scripts/test-files.ts";
+import { PARTS, partOf, readTestFile, type Tier, testFiles } from "../../scripts/test-files.ts";
+import { planOf, programsOf, withoutMissing } from "../../scripts/test-plan.ts";
+import { ALL_PROGRAMS } from "../../scripts/test-programs.ts";
+import { MUTANTS } from "../mutants/table.ts";
 import { scratchFolder } from "../support/command-line.ts";
 
 const folder = scratchFolder();
-const pathsOf = (tier: Tier) => testFiles(tier).map(({ path }) => path);
+const all = testFiles("all");
+const pathsOf = (tier: Tier, ...args: string[]) => planOf(tier, args).files.map(({ path }) => path);
 
-test("every file belongs to a deep part, and no part is empty", () => {
-  const parts = Map.groupBy(pathsOf("deep"), deepPartOf);
+test("every file belongs to a part, and no part is empty", () => {
+  const parts = Map.groupBy(pathsOf("deep"), partOf);
   expect(parts.get(undefined)).toBeUndefined();
-  expect([...parts.keys()].sort()).toEqual(Object.keys(DEEP_PARTS).sort());
+  expect([...parts.keys()].sort()).toEqual(Object.keys(PARTS).sort());
 });
 
 test("the tags of a file decide its tiers", () => {
   const samples = ["protocols/crc", "host/store/log-crash", "peers/fleet"].map(
     (name) => `test/${name}.test.ts`,
   );
-  const inTier = (tier: Tier) => new Set(pathsOf(tier).filter((path) => samples.includes(path)));
-  expect(inTier("quick")).toEqual(new Set(samples.slice(0, 1)));
-  expect(inTier("node")).toEqual(new Set(samples.slice(0, 2)));
-  expect(inTier("standard")).toEqual(new Set(samples));
+  const among = (paths: string[]) => samples.filter((path) => paths.includes(path));
+  expect(among(pathsOf("quick"))).toEqual(samples.slice(0, 1));
+  expect(among(pathsOf("standard"))).toEqual(samples.slice(0, 2));
+  expect(pathsOf("standard", "--all")).toEqual(pathsOf("deep"));
+});
+
+test("npm test has the test of every listed mutant, unless that test needs another program", () => {
+  const guarding = new Set(MUTANTS.map((mutant) => mutant.test));
+  const leftOut = all.filter(({ path, tags }) => guarding.has(path) && tags.includes("variants"));
+  expect(leftOut.map(({ path }) => path)).toEqual([]);
+});
+
+test("some file needs each program of the list", () => {
+  expect(programsOf(all)).toEqual(ALL_PROGRAMS.toSorted());
 });
 
 test("a misspelt tag is refused, also in a file with the line ends of Windows", () => {
   const file = join(folder, "one.test.ts");
-  writeFileSync(file, ["slow", "debain"].map((tag) => `// ${"@module-tag"} ${tag}\r\n`).join(""));
-  expect(() => tagsOf(file)).toThrow('has the unknown tag "debain". The tags are: slow,');
+  writeFileSync(file, ["slow", "lnog"].map((tag) => `// ${"@module-tag"} ${tag}\r\n`).join(""));
+  expect(() => readTestFile(file)).toThrow('has the unknown tag "lnog". The tags are: slow,');
+  writeFileSync(file, "// @needs nginx, mosquito\r\n");
+  expect(() => readTestFile(file)).toThrow('has the unknown program "mosquito". The programs are:');
+});
+
+test("parts and paths choose files, and the other arguments go to Vitest", () => {
+  const plan = planOf("standard", ["chaos", "--all", "./test/protocols/crc.test.ts", "-t", "store"]);
+  expect(plan).toMatchObject({ tier: "all", hasChecks: false, vitestArgs: ["-t", "store"] });
+  expect(new Set(plan.files.map(({ path }) => partOf(path)))).toEqual(new Set(["chaos", "core"]));
+  expect(pathsOf("standard", "peers/fleet.test")).toEqual(["test/peers/fleet.test.ts"]);
+  expect(() => pathsOf("standard", "store", "stroe")).toThrow('"stroe" is neither a part nor');
+});
+
+test("a missing program skips only the files that name it, and their tests are counted", () => {
+  const files = ["nginx postgresql", "nginx"].map((needs, at) => {
+    const file = join(folder, `${at}.test.ts`);
+    writeFileSync(file, `// @needs ${needs}\ntest("a", a);\ndescribe("b", () => {\n  test.each(b);\n});`);
+    return readTestFile(file);
+  });
+  expect(withoutMissing(files, (program) => (program === "postgresql" ? "a server" : undefined))).toEqual({
+    runnable: [files[1]],
+    skippedTests: 2,
+    reasons: [`${files[0]?.path} needs a server.`],
+  });
 });

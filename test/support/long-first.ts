@@ -3,7 +3,7 @@
  * and a short file that runs for a minute could end alone while a core is idle.
  */
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { tagsOf } from "../../scripts/test-files.ts";
+import { readTestFile } from "../../scripts/test-files.ts";
 
 export class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -15,9 +15,9 @@ export class LongFirst extends BaseSequencer {
 }
 
 function rankOf({ moduleId }: TestSpecification): number {
-  const tags = tagsOf(moduleId);
+  const { tags, needs } = readTestFile(moduleId);
   // A worker is kept only while the next file shares processes too, so the others must not come between.
   if (tags.includes("own-process")) return 0;
   if (tags.includes("long")) return 1;
-  return tags.length > 0 ? 2 : 3;
+  return tags.length + needs.length > 0 ? 2 : 3;
 }

@@ -2,23 +2,20 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { adviceToInstall, installWithApt } from "../../scripts/debian.ts";
 
 const BUILD = join(import.meta.dirname, "../../build");
-const APT = join(import.meta.dirname, "../../scripts/apt.ts");
 
 function isInstalled(name: string): boolean {
   const args = ["--show", "--showformat", `\${db:Status-Status}`, name];
   return spawnSync("dpkg-query", args, { encoding: "utf8" }).stdout?.startsWith("installed") ?? false;
 }
 
-/** Only root can install the packages. For other users it throws an error that names the missing ones. */
+/** Installs the packages if the user has agreed. Otherwise it throws an error that names the missing ones. */
 export function needDebianPackages(names: readonly string[]): void {
   const missing = (): string[] => names.filter((name) => !isInstalled(name));
-  if (missing().length > 0 && process.getuid?.() === 0)
-    // Test files run in parallel, and apt refuses to run twice.
-    spawnSync("flock", ["/var/lib/apt", process.execPath, APT, ...missing()], { stdio: ["ignore", 2, 2] });
-  if (missing().length > 0)
-    throw new Error(`This test needs Debian packages. Run: apt-get install ${missing().join(" ")}`);
+  installWithApt(missing());
+  if (missing().length > 0) throw new Error(adviceToInstall(missing()));
 }
 
 /**

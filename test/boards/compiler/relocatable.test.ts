@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs qemu-arm qemu-riscv
 /** The back ends for RISC-V and Thumb-2, in QEMU. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc gcc
 /** An exported component in a program for this machine: calls, drivers and compiler flags. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc gcc
 /** What `tardi build --sdk` writes into the user's folder, and what it leaves alone. */
 
 import { execFile } from "node:child_process";

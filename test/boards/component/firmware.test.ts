@@ -1,5 +1,5 @@
 // @module-tag slow
-// @module-tag debian
+// @needs cmake qemu-riscv riscv-gcc
 /** Firmware updates and deep sleep, on the model of an ESP32 in test/fixtures/component/two-firmwares.h. */
 import { expect, test } from "vitest";
 import { firmwareLabel } from "../../../boards/toolchain/component/update-sources.ts";

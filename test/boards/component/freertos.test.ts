@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs arm-gcc freertos lwip mbedtls openssl qemu-arm socat
 /** The component under the real FreeRTOS kernel, at ESP-IDF's tick and at the usual one. */
 import { describe, expect, test } from "vitest";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";

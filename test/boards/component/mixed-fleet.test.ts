@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs arm-gcc lwip mbedtls qemu-arm qemu-riscv riscv-gcc socat
 /** One `tardi update` for a virtual board, an emulated Pico, and two hosts under QEMU that speak MQTT. */
 
 import { spawn } from "node:child_process";

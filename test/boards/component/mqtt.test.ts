@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs gcc lwip mbedtls mosquitto openssl qemu-riscv riscv-gcc socat
 /** A component with MQTT, at real brokers: over lwIP and Mbed TLS under QEMU, and over sockets on Linux. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";

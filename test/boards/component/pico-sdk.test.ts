@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs arm-gcc cmake python
 /** A project of the Pico SDK with an exported component, built for both chips and run on rp2350js. */
 
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs arm-gcc cmake qemu-arm qemu-riscv riscv-gcc
 /** Signed app updates inside another program's firmware, under QEMU. */
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs gcc openssl
 /** `tardi wifi --board esp32` opposite the component's own C code for the console. No ESP-IDF takes part. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs avrdude
 /** Debian's boot loader image on the emulated ATmega328P, flashed by avrdude and by us. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { flashByStk500 } from "../../../boards/flashers/stk500.ts";
 import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
-import { AVR_BOOT_LOADERS } from "../../../scripts/debian.ts";
+import { AVR_BOOT_LOADERS } from "../../../scripts/test-programs.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { STANDARD_FIRMATA } from "../../support/uno-stream.ts";

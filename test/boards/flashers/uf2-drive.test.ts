@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /**
  * Finding a boot loader's drive, refusing others, copying; and an emulated Pico that boots from the very file
  * that was copied.

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag variants
 /**
  * Apps run on the emulated Pico, watched at every instruction, and stay within what `inspect` says of them.
  */

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs qemu-arm
 /** The user's path: `tardi build`, the HEX file on QEMU, a gateway at its serial port, and `tardi export`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

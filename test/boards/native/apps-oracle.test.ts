@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag variants
 /**
  * The example apps with their parts say the same on the virtual board and the emulated Pico, byte for byte
  * above the session, through faults of wires and buses, resets, and a power cut at any write to flash. The

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs gcc
 /**
  * Structs whose bounds are checked once: random functions over them compute what the slow model says, trap
  * where it traps, and touch nothing else. Compiled for this machine under the address and alignment

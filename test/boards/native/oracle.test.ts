@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc gcc
 /**
  * The oracle: what runs in Node decides what native code must do. The greenhouse, given the same readings,
  * says the same on every board, byte for byte above the session; random programs compute the same and trap

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /**
  * Three emulated Picos in a ring, UART to UART, with the flash image: they elect, agree, and keep what they
  * said over power cuts at any moment, in the middle of flash operations too. support/raft-ring/ring.ts says

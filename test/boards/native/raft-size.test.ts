@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** What Raft costs a Cortex-M0+, for three peers and 64 entries. A build repeats to the byte. */
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";

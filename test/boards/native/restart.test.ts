@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc gcc
 /**
  * What restarts the base: a watchdog when an app hangs, a fault of the processor. Both are told, and cost no
  * message.

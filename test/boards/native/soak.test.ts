@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag variants
 /**
  * The base under what a field does to it: an hour of greenhouse on the emulated Pico (a day in test:deep)
  * with cut links, resets, power cuts (some in the middle of a flash operation) and traps. Nothing is lost

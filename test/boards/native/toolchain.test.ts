@@ -1,5 +1,5 @@
 // @module-tag long
-// @module-tag debian
+// @needs arm-gcc
 /**
  * From an app's source to images of a Pico: sizes, same input same bytes, and what a user is told when
  * something is wrong.
@@ -18,7 +18,7 @@ import { buildApp } from "../../../boards/toolchain/build.ts";
 import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache.ts";
 import { compile } from "../../../boards/toolchain/compile.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { wasm2c } from "../../../boards/toolchain/native/tools.ts";
+import { armTools, wasm2c } from "../../../boards/toolchain/native/tools.ts";
 import { translate } from "../../../boards/toolchain/native/translate.ts";
 import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
 import { wasmFacts } from "../../../boards/toolchain/native/wasm-facts.ts";
@@ -68,13 +68,18 @@ describe("images", () => {
     expect((await bytes("bme280")) - (await bytes("least"))).toBeLessThanOrEqual(2 * KB);
   });
 
-  test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async () => {
+  test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async ({
+    skip,
+  }) => {
     // Only test:deep compiles all images. Here, the digests of their sources vouch for the others.
     const compiled = ["pico-updatable-extended", "pico-loader"];
-    const files = await prebuiltFiles((image) => !IS_DEEP && !compiled.includes(image));
+    const { compiler } = JSON.parse(readFileSync(prebuiltPath("pico-loader.json"), "utf8"));
+    const isOtherCompiler = (await armTools()).version !== compiler;
+    const files = await prebuiltFiles((image) => isOtherCompiler || (!IS_DEEP && !compiled.includes(image)));
     expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
     const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
     expect(stale.map(([file]) => file)).toEqual([]);
+    skip(isOtherCompiler, `The prebuilt images match their sources, but only ${compiler} gives their bytes.`);
   }, 600_000);
 
   test("the same app gives the same bytes from another folder, with no compiler on the PATH", async () => {

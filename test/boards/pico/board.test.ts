@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** The emulated Pico runs real images: UARTs, alarms and sleep, pins, ADC, resets, and repeats to the bit. */
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";

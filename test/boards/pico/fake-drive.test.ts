@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** The drive of a Pico in USB boot, as a folder: what it shows, what it takes, what it refuses. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

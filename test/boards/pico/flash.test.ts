@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /**
  * Flash of the emulated Pico: what the boot ROM's functions do to it, how long, and what a power cut leaves.
  */

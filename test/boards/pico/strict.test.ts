@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc
 /** What real silicon would not let pass: a strict board stops it, another counts it. */
 import { describe, expect, test } from "vitest";
 import type { ViolationKind } from "../../../boards/simulators/pico/violation.ts";

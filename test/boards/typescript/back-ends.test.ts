@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
 /** The random programs give what Node gives on RISC-V, on Thumb-2 and as exported C, in QEMU. */
 
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag variants
 /** The Pico's loader and base, as they are shipped, through an update of both base and app. */
 
 import { hash } from "node:crypto";

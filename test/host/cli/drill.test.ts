@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag variants
 /** `tardi start --drill`; its week is for test:deep. */
 
 import { readFileSync } from "node:fs";

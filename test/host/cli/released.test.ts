@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * Data folders of released versions open whole. test/fixtures/released holds them, and beside each what must
  * be found in it.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @module-tag slow
 /**
  * Boxes in network namespaces, joined by `tardi cluster invite`: a stranger is refused, and whatever becomes
  * of boxes, disks and cables, each reading is on every box once, and once at the other broker.

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag variants
 /**
  * Three real processes under load, whose leader is killed again and again: nothing that was acknowledged is
  * lost, nothing is done twice.

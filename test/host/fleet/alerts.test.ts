@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The fleet's alerts reach the right people, once. */
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { openPostgres } from "../../../host/fleet/database.ts";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** The ranges of message ids and the open hours, against a ledger. */
 
 import { afterAll, expect, onTestFinished, test } from "vitest";

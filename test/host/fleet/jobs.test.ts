@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs postgresql
 /** Rollouts across sites. The database is PostgreSQL, and the sites are real gateways in simulated time. */
 
 import { afterAll, expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs pgbouncer postgresql
 /** The fleet server with PostgreSQL as companies run it. */
 import { spawn } from "node:child_process";
 import { chmodSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto openssl postgresql
 /** The fleet server's log-ins, limits, audit log, TLS and secrets. */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

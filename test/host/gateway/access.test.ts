@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * Who may do what over MQTT: the rules as functions, the embedded broker, and mosquitto with the files that
  * we generate.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * One suite for the embedded broker and for mosquitto with the ACL file that the gateway makes: real clients,
  * real sockets.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * The forwarder against real brokers, killed at random disk operations and cut off at random moments: a
  * subscriber of the other broker gets every reading once. MQTT 3.1.1, section 4.3.3, holds only if the

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * What a broker kept while the gateway was away: stored at its own time where the payload tells it, else told
  * of as late. Nothing is lost.

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs mosquitto
 /**
  * Two gateways, three nodes of the store and mosquitto, each a process; real devices' sessions over MQTT. One
  * gateway is killed with -9, and comes back. Real time: what is asserted is where each message is stored in

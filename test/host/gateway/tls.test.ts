@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /** TLS and client certificates, on the embedded broker and on HTTP: who our authority says somebody is. */
 import { request } from "node:https";
 import { connect } from "node:tls";

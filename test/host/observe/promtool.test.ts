@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs prometheus
 /** The real /metrics of a server with traffic, read by Prometheus' own checker. */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /** `tardi proxy` in this process, between real sockets. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { Agent, type RequestListener, request, type ServerResponse } from "node:http";

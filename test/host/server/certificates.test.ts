@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /**
  * Certificates and keys as people have them: what a gateway begins with, and what its start and `tardi
  * doctor` say of the rest.

@@ -1,3 +1,4 @@
+// @needs script
 /** SIGHUP asks for a reload; with the terminal that a process was begun in gone, it is the end. */
 import { spawn } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag debian
+// @needs openssl
 /** Certificates that are renewed while a gateway runs. */
 import { X509Certificate } from "node:crypto";
 import dns from "node:dns";

@@ -1,5 +1,5 @@
-// @module-tag debian
 // @module-tag own-process
+// @needs gcc openssl
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.
  */

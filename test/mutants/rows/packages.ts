@@ -79,4 +79,25 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/boards/typescript/random-features.test.ts",
   },
+  {
+    name: "the tests install system packages without consent",
+    file: "scripts/debian.ts",
+    find: 'process.env.TARDIGRADE_INSTALL === "yes")',
+    replace: "true)",
+    test: "test/scripts/test-command.test.ts",
+  },
+  {
+    name: "files that lack a program are not counted as skipped",
+    file: "scripts/test.ts",
+    find: "counts.skipped + skippedTests",
+    replace: "counts.skipped",
+    test: "test/scripts/test-command.test.ts",
+  },
+  {
+    name: "CI passes although a program is missing",
+    file: "scripts/test.ts",
+    find: 'process.env.CI === "true"',
+    replace: "false",
+    test: "test/scripts/test-command.test.ts",
+  },
 ];

@@ -12,7 +12,7 @@ import type { Sdk } from "../../../boards/toolchain/component/sdks.ts";
 import type { FlashPart } from "../../../boards/toolchain/native/slot.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { LWIP_SOURCES, MBEDTLS_SOURCES } from "../../../scripts/debian.ts";
+import { LWIP_SOURCES, MBEDTLS_SOURCES } from "../../../scripts/test-programs.ts";
 import { type QemuBoard, qemuBoard } from "../boards/qemu-board.ts";
 import { KEY } from "../updates/releases.ts";
 import { FIXTURES, keyOf, MACHINES, STRICT } from "./programs.ts";

@@ -6,7 +6,7 @@ shift
 
 mmdebstrap --variant=essential --include=passwd,libstdc++6,libatomic1 --dpkgopt=force-unsafe-io \
   --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
-  bookworm root "$@"
+  "$(. /etc/os-release && echo "$VERSION_CODENAME")" root "$@"
 chroot root useradd --uid 1000 --create-home node
 install -D "$node" root/usr/local/bin/node
 npm install --global --prefix "$PWD/root/usr/local" npm@11.19.1

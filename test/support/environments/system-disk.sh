@@ -6,7 +6,7 @@ shift 2
 mmdebstrap --variant=apt --dpkgopt=force-unsafe-io \
   --include=linux-image-amd64,systemd-sysv,udev,dbus,zstd,iproute2,iptables,procps,e2fsprogs,fdisk,dmsetup \
   --include=containerd,runc,containernetworking-plugins,docker.io,apparmor,libatomic1 \
-  bookworm root "$@"
+  "$(. /etc/os-release && echo "$VERSION_CODENAME")" root "$@"
 mv root/boot/vmlinuz-* vmlinuz
 mv root/boot/initrd.img-* initrd.img
 cp "$kubernetes/kubelet" "$kubernetes/kube-proxy" root/usr/bin/

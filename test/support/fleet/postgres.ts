@@ -2,13 +2,15 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { chownSync, globSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { openPostgres } from "../../../host/fleet/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { PROGRAMS } from "../../../scripts/test-programs.ts";
 import { ended } from "../processes.ts";
 import { until } from "../until.ts";
 
-export const POSTGRES_BIN = globSync("/usr/lib/postgresql/*/bin")[0] ?? "";
+/** A machine may have only the client programs of another version. */
+export const POSTGRES_BIN = dirname(globSync(PROGRAMS.postgresql[0].proof).sort().at(-1) ?? "");
 const NOBODY = 65_534;
 /** It refuses to run as root. */
 export const USER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
