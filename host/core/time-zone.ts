@@ -7,6 +7,9 @@ const DAY_MS = 86_400_000;
 /** A formatter takes a millisecond to make, so the last one is kept. */
 let last: { readonly zone: string; readonly format: Intl.DateTimeFormat } | undefined;
 
+/** In the order of Date's getUTCDay(). */
+export const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;
+
 /** Returns whether the name is one of the IANA database, such as Europe/Berlin. */
 export function isTimeZone(name: string): boolean {
   try {

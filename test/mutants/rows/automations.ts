@@ -88,7 +88,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "automations: a stale reading still counts",
-    file: "host/gateway/features/alerts/expressions/source.ts",
+    file: "host/gateway/features/expressions/source.ts",
     find: "timeMs - sample.timeMs < maxAgeMs",
     replace: "true",
     test: "test/host/gateway/automations/computed.test.ts",
@@ -116,7 +116,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a moving window ignores a late reading",
-    file: "host/gateway/features/alerts/expressions/moving-window.ts",
+    file: "host/gateway/features/expressions/moving-window.ts",
     find: "this.#revision !== this.#source.revision || ",
     replace: "",
     test: "test/host/gateway/automations/moving-window.test.ts",

@@ -92,7 +92,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "installations: a state is unknown in 1970",
-    file: "host/gateway/features/alerts/expressions/source.ts",
+    file: "host/gateway/features/expressions/source.ts",
     find: "?? 0) > toMs)",
     replace: "?? 0) < 0)",
     test: REGRESSIONS,

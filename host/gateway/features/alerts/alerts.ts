@@ -8,12 +8,12 @@
 
 import type { MachineResources } from "../../machine.ts";
 import { codeOf, reportError } from "../../ports.ts";
+import { Sources } from "../expressions/sources.ts";
 import type { Feature } from "../feature.ts";
 import { AlertLog } from "./alert-log.ts";
 import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
-import { Sources } from "./expressions/sources.ts";
 import { FileRecords } from "./file-records.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { occurrences } from "./recurring.ts";

@@ -1,7 +1,7 @@
 /** The section `alerts` of tardigrade.yaml, and what one of its keys means for another. */
 import { type Static, Type } from "typebox";
 import { ERRORS, type ErrorCode, SEVERITIES, type Severity } from "../../../../protocols/table.ts";
-import { isTimeZone } from "../../../core/time-zone.ts";
+import { isTimeZone, WEEKDAYS } from "../../../core/time-zone.ts";
 import { CLIENT_TLS_KEYS } from "../../../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../../../io/yaml/path.ts";
 import {
@@ -16,10 +16,11 @@ import {
   text,
   whole,
 } from "../../../io/yaml/schema-parts.ts";
+import { MAX_AGE_SECONDS } from "../expressions/sample.ts";
 import { KINDS } from "./kinds.ts";
 import { receiverProblem } from "./receiver-config.ts";
 import { expressionProblemsOf } from "./rules/rule-expressions.ts";
-import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS, MAX_AGE_SECONDS, WEEKDAYS } from "./settings.ts";
+import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "./settings.ts";
 import { RECEIVER_TYPES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };

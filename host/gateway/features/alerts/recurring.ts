@@ -1,6 +1,6 @@
 /** Turns the recurring maintenance windows into silences: for each, the present occurrence or the next. */
-import { timeOfLocal, zoneOffsetMs } from "../../../core/time-zone.ts";
-import { type RecurringWindow, WEEKDAYS } from "./settings.ts";
+import { timeOfLocal, WEEKDAYS, zoneOffsetMs } from "../../../core/time-zone.ts";
+import type { RecurringWindow } from "./settings.ts";
 import type { Silence } from "./types.ts";
 
 const DAY_MS = 86_400_000;

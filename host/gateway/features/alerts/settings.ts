@@ -2,17 +2,13 @@
 
 import type { ErrorCode, Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
+import type { WEEKDAYS } from "../../../core/time-zone.ts";
 import type { KINDS } from "./kinds.ts";
 import type { AlertLabels, AlertMatch, AlertUpdate, AlertView, DeviceMatch, Rule } from "./types.ts";
 
 export type { DeviceMatch, Rule };
 
 export const EVENT_HOLD_SECONDS = 300;
-/** An older reading is unknown to expressions. Many battery sensors report about once an hour. */
-export const MAX_AGE_SECONDS = 3900;
-
-/** In the order of Date's getUTCDay(). */
-export const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;
 
 /** A maintenance window that comes back every day or week. */
 export interface RecurringWindow extends DeviceMatch, Pick<AlertMatch, "code"> {

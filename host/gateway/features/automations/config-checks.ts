@@ -3,9 +3,9 @@ import { LIMITS } from "../../../../protocols/table.ts";
 import { dotted, type Path } from "../../../io/yaml/path.ts";
 import { MODEL_VALUES_MAX } from "../../device-model.ts";
 import { problemOf } from "../../outside-values.ts";
-import { compile, expressionProblem } from "../alerts/expressions/expression.ts";
-import { type Input, keyOfName } from "../alerts/expressions/translation.ts";
 import { hasSelector } from "../alerts/match.ts";
+import { compile, expressionProblem } from "../expressions/expression.ts";
+import { type Input, keyOfName } from "../expressions/translation.ts";
 import { outputOf, typeOf, virtualDeviceOf } from "./computed/entry.ts";
 import { templatesIn } from "./templates.ts";
 import {

@@ -1,9 +1,9 @@
 /** The sections `computed` and `automations` of tardigrade.yaml. */
 import { Type } from "typebox";
 import { SEVERITIES } from "../../../../protocols/table.ts";
+import { WEEKDAYS } from "../../../core/time-zone.ts";
 import { closed, FAR, oneOf, TIME_OF_DAY, text, whole } from "../../../io/yaml/schema-parts.ts";
 import { MaxAgeSeconds } from "../alerts/config.ts";
-import { WEEKDAYS } from "../alerts/settings.ts";
 import { DEFAULTS } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };

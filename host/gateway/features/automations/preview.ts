@@ -1,13 +1,13 @@
 /** Finds when a trigger would have fired in the last seven days. It runs no step. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { compile } from "../alerts/expressions/expression.ts";
-import { Formula } from "../alerts/expressions/formula.ts";
-import type { Sources } from "../alerts/expressions/sources.ts";
 import { shownInputs } from "../alerts/rules/checks.ts";
 import { DEVICES_MAX, LISTED_MAX, SPAN_MS } from "../alerts/rules/preview.ts";
 import type { Signal } from "../alerts/rules/signals.ts";
-import { storedSamples } from "../alerts/rules/stored-samples.ts";
 import { ConditionTrack } from "../alerts/rules/tracks.ts";
+import { compile } from "../expressions/expression.ts";
+import { Formula } from "../expressions/formula.ts";
+import type { Sources } from "../expressions/sources.ts";
+import { storedSamples } from "../expressions/stored-samples.ts";
 import type { Firing, RulePreview } from "../rule-preview/types.ts";
 import { checkTrigger } from "./config-checks.ts";
 import { isWanted } from "./triggers/event.ts";

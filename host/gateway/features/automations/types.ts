@@ -1,7 +1,7 @@
 /** The settings of computed values and automations, and what a gateway answers about them. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Severity } from "../../../../protocols/table.ts";
-import type { WEEKDAYS } from "../alerts/settings.ts";
+import type { WEEKDAYS } from "../../../core/time-zone.ts";
 import type { DeviceMatch } from "../alerts/types.ts";
 import type { CommandTicket } from "../commands/types.ts";
 import type { RulePreview } from "../rule-preview/types.ts";

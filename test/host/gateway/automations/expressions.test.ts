@@ -2,12 +2,9 @@
 import { expect, test } from "vitest";
 import type { Member } from "../../../../host/cluster/members/member.ts";
 import { loadConfig } from "../../../../host/config/load.ts";
-import {
-  compile,
-  expressionProblem,
-} from "../../../../host/gateway/features/alerts/expressions/expression.ts";
-import { aggregate } from "../../../../host/gateway/features/alerts/expressions/functions.ts";
 import { timesAfter } from "../../../../host/gateway/features/automations/triggers/schedule.ts";
+import { compile, expressionProblem } from "../../../../host/gateway/features/expressions/expression.ts";
+import { aggregate } from "../../../../host/gateway/features/expressions/functions.ts";
 import { settingsFor } from "../../../../host/server/site/settings/common-keys.ts";
 
 const VALUES: Record<string, boolean | number | string> = {

@@ -1,8 +1,8 @@
 /** A moving window keeps running sums, which must not outlast the samples that they were made from. */
 import { expect, test } from "vitest";
-import { compile } from "../../../../host/gateway/features/alerts/expressions/expression.ts";
-import { Formula } from "../../../../host/gateway/features/alerts/expressions/formula.ts";
 import type { WatchParts } from "../../../../host/gateway/features/alerts/watches/watch.ts";
+import { compile } from "../../../../host/gateway/features/expressions/expression.ts";
+import { Formula } from "../../../../host/gateway/features/expressions/formula.ts";
 import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import { GatewayWorld } from "../../../support/gateway-world.ts";
 import { plainSources } from "../../../support/plain-world.ts";

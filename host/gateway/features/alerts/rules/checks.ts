@@ -2,15 +2,15 @@
 import { crc32 } from "../../../../../protocols/crc.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { comparableOf, type Worded, wordOfValue, wordsOfState } from "../../../value-words.ts";
+import type { Sample, Subject } from "../../expressions/sample.ts";
 import { EVENT_HOLD_SECONDS, type Rule } from "../settings.ts";
 import type { Finding } from "../watches/findings.ts";
 import { duration, quantity } from "../wording.ts";
 import { BurnSignal, fits, judgeLevel, type Signal, SlopeSignal } from "./signals.ts";
-import type { Breach, Sample, Track } from "./track.ts";
+import type { Breach, Track } from "./track.ts";
 import { ConditionTrack, CountTrack, GapTrack } from "./tracks.ts";
 
 export const SUBJECTS = ["metric", "state", "event"] as const;
-export type Subject = (typeof SUBJECTS)[number];
 
 export interface Check {
   /** The group of its conditions. */

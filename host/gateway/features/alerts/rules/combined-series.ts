@@ -1,15 +1,15 @@
 /** The samples of a rule with `when` or `unless`, which come from several series. */
 import { type DeviceRow, newRow } from "../../../state/device-row.ts";
-import { compile, type Expression } from "../expressions/expression.ts";
-import { Formula } from "../expressions/formula.ts";
-import { findSeries } from "../expressions/source.ts";
-import type { Sources } from "../expressions/sources.ts";
-import { keyOfName } from "../expressions/translation.ts";
+import { compile, type Expression } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import type { Sample, Subject } from "../../expressions/sample.ts";
+import { findSeries } from "../../expressions/source.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import type { SeriesName, Stored } from "../../expressions/stored-samples.ts";
+import { keyOfName } from "../../expressions/translation.ts";
 import { hasSelector } from "../match.ts";
 import type { Rule } from "../settings.ts";
-import { type Check, checksOf, conditionCheck, type Subject } from "./checks.ts";
-import type { SeriesName, Stored } from "./stored-samples.ts";
-import type { Sample } from "./track.ts";
+import { type Check, checksOf, conditionCheck } from "./checks.ts";
 
 /** The groups of these rules' conditions begin with this. */
 export const COMBINED_GROUP = "when ";

@@ -1,10 +1,11 @@
 /** Finds the checks of a series. Series with the same checks share one plan. */
 import type { DeviceRow } from "../../../state/device-row.ts";
 import type { Meanings } from "../../../state/meanings.ts";
+import type { Subject } from "../../expressions/sample.ts";
 import { matches } from "../match.ts";
 import type { AlertSettings } from "../settings.ts";
 import { batteryLevelCheck, builtInStateCheck, hasStateCheck } from "./built-in-checks.ts";
-import { type Check, checksOf, isCombined, SUBJECTS, type Subject, watchedName } from "./checks.ts";
+import { type Check, checksOf, isCombined, SUBJECTS, watchedName } from "./checks.ts";
 
 export interface Plan {
   /** Plans with equal keys have equal checks, whatever else differs in the settings. */

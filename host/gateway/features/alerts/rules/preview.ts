@@ -1,14 +1,14 @@
 /** Finds when a rule would have fired, with the same checks and the same replay that raise its alerts. */
 import { TardigradeError } from "../../../../../protocols/error.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import { type Stored, storedSamples } from "../../expressions/stored-samples.ts";
 import type { Firing, RulePreview } from "../../rule-preview/types.ts";
-import type { Sources } from "../expressions/sources.ts";
 import { DEFAULT_SETTINGS, type Rule } from "../settings.ts";
 import { isCombined, SUBJECTS } from "./checks.ts";
 import { CombinedSeries, seriesOfRule } from "./combined-series.ts";
 import { Plans } from "./plans.ts";
 import { Replay } from "./replay.ts";
 import { expressionProblemsOf } from "./rule-expressions.ts";
-import { type Stored, storedSamples } from "./stored-samples.ts";
 import { unitOf } from "./verdicts.ts";
 
 export const SPAN_MS = 7 * 86_400_000;

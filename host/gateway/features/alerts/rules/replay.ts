@@ -2,8 +2,9 @@
  * Rebuilds a track from stored samples. It reads back to a time at which the track was at rest, so the result
  * is that of a track which has seen the whole series.
  */
+
+import type { Stored } from "../../expressions/stored-samples.ts";
 import { type Check, METRIC_CALM_MS } from "./checks.ts";
-import type { Stored } from "./stored-samples.ts";
 import type { Breach, Track } from "./track.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,5 +1,5 @@
 /** Checks the keys `when` and `unless` of a rule. */
-import { expressionProblem } from "../expressions/expression.ts";
+import { expressionProblem } from "../../expressions/expression.ts";
 import { hasSelector } from "../match.ts";
 import type { Rule } from "../settings.ts";
 

@@ -1,16 +1,4 @@
-/**
- * The terms of the rule engine. A track follows one rule on one series. It has no clock, and does not change
- * when it is asked, so the same samples always give the same breaches.
- */
-import type { Value } from "../../../../../protocols/messages.generated.ts";
-
-/** A reading, a change of a state, or an event. A reading or state without a value is unknown. */
-export interface Sample {
-  readonly timeMs: number;
-  readonly value?: Value | undefined;
-  /** The rule's `unless` is true, so the value does not count. */
-  readonly isExcused?: boolean;
-}
+import type { Sample } from "../../expressions/sample.ts";
 
 export type Limit = "above" | "below" | "risesPerMinute" | "fallsPerMinute";
 

@@ -1,6 +1,8 @@
 /** The three ways in which samples become breaches: by a lasting condition, by a gap, and by a count. */
+
+import type { Sample } from "../../expressions/sample.ts";
 import type { Signal } from "./signals.ts";
-import type { Breach, Sample, Track } from "./track.ts";
+import type { Breach, Track } from "./track.ts";
 
 export interface Timing {
   /** The condition must hold for this long without a break. */

@@ -1,11 +1,12 @@
 /** Brings the stored conditions into line with the breaches that a track has found. */
+
+import type { SeriesName } from "../../expressions/stored-samples.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import type { Condition } from "../records.ts";
 import { type Finding, type Findings, nameOf, valuesOf } from "../watches/findings.ts";
 import { isImpossible } from "../watches/sensor-check.ts";
 import type { Check } from "./checks.ts";
-import type { SeriesName } from "./stored-samples.ts";
 import type { Breach } from "./track.ts";
 
 export interface Found {

@@ -4,14 +4,15 @@
  */
 
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
+import type { Sample, Subject } from "../../expressions/sample.ts";
+import { type SeriesName, type Stored, storedSamples } from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
 import type { Condition } from "../records.ts";
-import type { Check, Subject } from "./checks.ts";
+import type { Check } from "./checks.ts";
 import type { Plan } from "./plans.ts";
 import { Replay, type Replayed } from "./replay.ts";
-import { type SeriesName, type Stored, storedSamples } from "./stored-samples.ts";
-import type { Breach, Sample } from "./track.ts";
+import type { Breach } from "./track.ts";
 import type { Verdicts } from "./verdicts.ts";
 
 /** The samples since `fromMs` may not have been judged. They count for rules that existed at `storedMs`. */

@@ -3,13 +3,13 @@ import type { Dispose } from "../../../../io/seams.ts";
 import { isOld } from "../../../old-values.ts";
 import { reportError } from "../../../ports.ts";
 import { LATE_PERIOD_MS } from "../../../state/late-data.ts";
-import { BlindSpots, COORDINATOR, missingValueOf } from "../expressions/blind-spots.ts";
+import type { SeriesName } from "../../expressions/stored-samples.ts";
 import { isCombined } from "../rules/checks.ts";
 import { COMBINED_GROUP, CombinedSeries, expressionsOf, seriesOfRule } from "../rules/combined-series.ts";
-import type { SeriesName } from "../rules/stored-samples.ts";
 import { conditionIdOf, Verdicts } from "../rules/verdicts.ts";
 import { WatchedSeries } from "../rules/watched-series.ts";
 import type { Rule } from "../settings.ts";
+import { BlindSpots, COORDINATOR, missingValueOf } from "./blind-spots.ts";
 import { ARRIVAL_MS, CATCH_UP_MS, SLICE } from "./rules.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 

@@ -4,9 +4,9 @@
  */
 import type { MachineResources } from "../../../machine.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { GatewayHost, OpenFeature } from "../../feature.ts";
 import type { Alerting } from "../alerting.ts";
-import type { Sources } from "../expressions/sources.ts";
 import type { AlertSettings, AlertsOptions, SiteAlerts } from "../settings.ts";
 import type { Findings } from "./findings.ts";
 

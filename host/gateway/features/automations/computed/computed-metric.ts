@@ -8,11 +8,11 @@
 
 import { isOld } from "../../../old-values.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
-import type { Formula } from "../../alerts/expressions/formula.ts";
-import type { Source } from "../../alerts/expressions/source.ts";
-import { storedSamples } from "../../alerts/rules/stored-samples.ts";
-import type { Sample } from "../../alerts/rules/track.ts";
 import { CATCH_UP_MS } from "../../alerts/watches/rules.ts";
+import type { Formula } from "../../expressions/formula.ts";
+import type { Sample } from "../../expressions/sample.ts";
+import type { Source } from "../../expressions/source.ts";
+import { storedSamples } from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { type Computed, DEFAULTS, INTEGRAL_MS } from "../types.ts";
 import { outputOf } from "./entry.ts";

@@ -1,13 +1,13 @@
 /** Computes the values of the devices that this node serves. It decides only when each one is updated. */
 import type { Dispose } from "../../../../io/seams.ts";
 import { codeOf, reportError } from "../../../ports.ts";
-import { BlindSpots, missingValueOf } from "../../alerts/expressions/blind-spots.ts";
-import { compile } from "../../alerts/expressions/expression.ts";
-import { Formula } from "../../alerts/expressions/formula.ts";
-import { declaredMetricsOf } from "../../alerts/expressions/source.ts";
-import { VIRTUAL_APP } from "../../alerts/expressions/sources.ts";
-import { keyOfName } from "../../alerts/expressions/translation.ts";
+import { BlindSpots, missingValueOf } from "../../alerts/watches/blind-spots.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import { declaredMetricsOf } from "../../expressions/source.ts";
+import { VIRTUAL_APP } from "../../expressions/sources.ts";
+import { keyOfName } from "../../expressions/translation.ts";
 import { type Computed, INSTANCES_MAX } from "../types.ts";
 import { ComputedMetric } from "./computed-metric.ts";
 import { outputOf, typeOf, virtualDeviceOf } from "./entry.ts";

@@ -1,6 +1,7 @@
 /** What follows from the settings of a computed value. */
-import type { ValueType } from "../../alerts/expressions/translation.ts";
+
 import { hasSelector } from "../../alerts/match.ts";
+import type { ValueType } from "../../expressions/translation.ts";
 import { type Computed, DEFAULTS } from "../types.ts";
 
 export function outputOf({ name, metric, state }: Computed): string {

@@ -1,8 +1,8 @@
 /** A device that exists only for the computed values which belong to no real one. It reports their states. */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { VirtualPort } from "../../../ports.ts";
-import type { Formula } from "../../alerts/expressions/formula.ts";
-import { VIRTUAL_APP } from "../../alerts/expressions/sources.ts";
+import type { Formula } from "../../expressions/formula.ts";
+import { VIRTUAL_APP } from "../../expressions/sources.ts";
 import type { GatewayHost } from "../../feature.ts";
 import type { Computed } from "../types.ts";
 import type { Progress } from "./computed-metric.ts";

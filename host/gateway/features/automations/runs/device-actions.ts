@@ -3,8 +3,8 @@ import { isTardigradeError, TardigradeError } from "../../../../../protocols/err
 import { codeOf } from "../../../ports.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import { isSameValue } from "../../../value-words.ts";
-import { keyOfName } from "../../alerts/expressions/translation.ts";
 import type { CommandTicket } from "../../commands/types.ts";
+import { keyOfName } from "../../expressions/translation.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { refusalOf } from "../../shadows/refusals.ts";
 import { ATTEMPT_MS } from "../operations.ts";

@@ -5,9 +5,9 @@
 import type { Dispose } from "../../../../io/seams.ts";
 import type { Audit } from "../../../access/audit.ts";
 import { reportError } from "../../../ports.ts";
-import { compile } from "../../alerts/expressions/expression.ts";
-import { Formula } from "../../alerts/expressions/formula.ts";
-import type { Sources } from "../../alerts/expressions/sources.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { Firing, Memory } from "../triggers/trigger.ts";
 import { type Automation, DEFAULTS, type RunView } from "../types.ts";
 import {

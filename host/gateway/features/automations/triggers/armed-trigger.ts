@@ -2,7 +2,7 @@
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { CLOCK_TOLERANCE_MS } from "../../../copies/site-clock.ts";
 import { UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
-import type { Sources } from "../../alerts/expressions/sources.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Automation, DEFAULTS } from "../types.ts";
 import { ConditionTrigger } from "./condition.ts";

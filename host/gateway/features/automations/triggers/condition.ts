@@ -4,10 +4,10 @@
  */
 
 import { isOld, OLD_MS } from "../../../old-values.ts";
-import { compile } from "../../alerts/expressions/expression.ts";
-import { Formula } from "../../alerts/expressions/formula.ts";
-import type { Sample } from "../../alerts/rules/track.ts";
 import { CATCH_UP_MS } from "../../alerts/watches/rules.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import type { Sample } from "../../expressions/sample.ts";
 import { triggerText } from "../wording.ts";
 import { type Memory, oldestSince, type Trigger, type TriggerParts } from "./trigger.ts";
 

@@ -2,9 +2,8 @@
  * Fires at local times. A time that daylight saving time skips comes an hour later, and one that it repeats
  * counts once.
  */
-import { timeOfLocal, zoneOffsetMs } from "../../../../core/time-zone.ts";
+import { timeOfLocal, WEEKDAYS, zoneOffsetMs } from "../../../../core/time-zone.ts";
 import { UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
-import { WEEKDAYS } from "../../alerts/settings.ts";
 import type { TriggerSettings } from "../types.ts";
 import { triggerText } from "../wording.ts";
 import { type Memory, type Trigger, type TriggerParts, withId } from "./trigger.ts";

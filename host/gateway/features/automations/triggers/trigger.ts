@@ -2,8 +2,8 @@
 import type { Applied } from "../../../state/apply-message.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import { LATE_MS } from "../../../state/late-data.ts";
-import type { Formula } from "../../alerts/expressions/formula.ts";
-import type { Sources } from "../../alerts/expressions/sources.ts";
+import type { Formula } from "../../expressions/formula.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { RunView, TriggerSettings } from "../types.ts";
 
 /** What a trigger must remember so that it never fires twice. It is stored together with the run. */

@@ -3,7 +3,7 @@ import type { Dispose } from "../../../../io/seams.ts";
 import { passedMs, WallSteps } from "../../../ingest/wall-steps.ts";
 import { reportError } from "../../../ports.ts";
 import type { Applied } from "../../../state/apply-message.ts";
-import type { Sources } from "../../alerts/expressions/sources.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Arming, armTrigger } from "./armed-trigger.ts";
 import type { Trigger } from "./trigger.ts";

@@ -1,12 +1,12 @@
 /** Raises alerts for expressions that cannot work: no device has a value, or a result stays unknown. */
 import { nearest } from "../../../../../protocols/nearest.ts";
+import { type Expression, isOwn } from "../../expressions/expression.ts";
+import type { Formula } from "../../expressions/formula.ts";
+import { findSeries } from "../../expressions/source.ts";
+import type { Sources } from "../../expressions/sources.ts";
 import type { DeviceMatch } from "../types.ts";
-import type { Finding } from "../watches/findings.ts";
-import { MINUTE_MS, type WatchParts } from "../watches/watch.ts";
-import { type Expression, isOwn } from "./expression.ts";
-import type { Formula } from "./formula.ts";
-import { findSeries } from "./source.ts";
-import type { Sources } from "./sources.ts";
+import type { Finding } from "./findings.ts";
+import { MINUTE_MS, type WatchParts } from "./watch.ts";
 
 /** The id under which one node of a site does what belongs to no device. */
 export const COORDINATOR = "bridge";

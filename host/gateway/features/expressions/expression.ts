@@ -3,9 +3,9 @@
  * CEL, whose logic then gives the right results: `false && unknown` is false, and `1 + unknown` is unknown.
  */
 import type { Environment } from "@marcbachmann/cel-js";
-import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { loadCel } from "../../../../io/cel.ts";
-import { comparableOf, isSameValue, truthOfWord, type Worded } from "../../../value-words.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { loadCel } from "../../../io/cel.ts";
+import { comparableOf, isSameValue, truthOfWord, type Worded } from "../../value-words.ts";
 import { MATH } from "./functions.ts";
 import { type Input, Translation, type ValueType } from "./translation.ts";
 

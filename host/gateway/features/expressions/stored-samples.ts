@@ -1,12 +1,11 @@
 /** Reads the stored readings, states or events of one series as samples. */
-import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { RollupPoint } from "../../../../store/history/history.ts";
-import type { Span } from "../../../../store/history/streams.ts";
-import type { DeviceRow } from "../../../state/device-row.ts";
-import { searchLogs } from "../../../state/log-index.ts";
-import { changesBefore, type StateHistorySource } from "../../../state/state-history.ts";
-import type { Subject } from "./checks.ts";
-import type { Sample } from "./track.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { RollupPoint } from "../../../store/history/history.ts";
+import type { Span } from "../../../store/history/streams.ts";
+import type { DeviceRow } from "../../state/device-row.ts";
+import { searchLogs } from "../../state/log-index.ts";
+import { changesBefore, type StateHistorySource } from "../../state/state-history.ts";
+import type { Sample, Subject } from "./sample.ts";
 
 /** One read takes this many samples. Older readings come from the minutes, and older states are left out. */
 const SAMPLES_MAX = 20_000;

@@ -6,7 +6,7 @@
  *   temperature > 5 && !defrosting   ─►   ((asNumber(input(0.0)) > 5.0) && !asTruth(input(1.0), 1.0))
  */
 import type { ASTNode } from "@marcbachmann/cel-js";
-import { nearest } from "../../../../../protocols/nearest.ts";
+import { nearest } from "../../../../protocols/nearest.ts";
 import {
   AGGREGATES,
   type Aggregate,

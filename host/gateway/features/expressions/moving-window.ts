@@ -1,6 +1,7 @@
 /** A window over one source. While it moves forward, each sample enters and leaves it once. */
-import type { Sample } from "../rules/track.ts";
+
 import { numberOf } from "./expression.ts";
+import type { Sample } from "./sample.ts";
 import type { Source } from "./source.ts";
 import type { Input } from "./translation.ts";
 

@@ -1,14 +1,14 @@
 /**
  * One metric or state that expressions read. It is a cache of the stored samples, which new samples extend.
  */
-import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { CLOCK_TOLERANCE_MS } from "../../../copies/site-clock.ts";
-import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
-import { declaredStatesOf } from "../../../state/meanings.ts";
-import type { Worded } from "../../../value-words.ts";
-import type { GatewayHost } from "../../feature.ts";
-import { type SeriesName, storedSamples } from "../rules/stored-samples.ts";
-import type { Sample } from "../rules/track.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { CLOCK_TOLERANCE_MS } from "../../copies/site-clock.ts";
+import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
+import { declaredStatesOf } from "../../state/meanings.ts";
+import type { Worded } from "../../value-words.ts";
+import type { GatewayHost } from "../feature.ts";
+import type { Sample } from "./sample.ts";
+import { type SeriesName, storedSamples } from "./stored-samples.ts";
 import { keyOfName } from "./translation.ts";
 
 export interface SourceReader {

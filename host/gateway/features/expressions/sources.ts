@@ -1,9 +1,9 @@
 /** The sources that this node's expressions read. It passes each stored sample to its source. */
-import type { Applied } from "../../../state/apply-message.ts";
-import type { DeviceRow } from "../../../state/device-row.ts";
-import type { GatewayHost } from "../../feature.ts";
-import { matches } from "../match.ts";
-import type { DeviceMatch } from "../types.ts";
+import type { Applied } from "../../state/apply-message.ts";
+import type { DeviceRow } from "../../state/device-row.ts";
+import { matches } from "../alerts/match.ts";
+import type { DeviceMatch } from "../alerts/types.ts";
+import type { GatewayHost } from "../feature.ts";
 import { Source, type SourceReader } from "./source.ts";
 import { keyOfName } from "./translation.ts";
 

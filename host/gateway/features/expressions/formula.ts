@@ -2,18 +2,18 @@
  * A formula is an expression that is bound to devices. Its value at any time follows from the stored samples,
  * so live decisions, replays and previews all use it.
  */
-import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { zoneOffsetMs } from "../../../../core/time-zone.ts";
-import { AHEAD_MS_MAX } from "../../../state/device-row.ts";
-import type { Worded } from "../../../value-words.ts";
-import type { Stored } from "../rules/stored-samples.ts";
-import type { Sample } from "../rules/track.ts";
-import { MAX_AGE_SECONDS, WEEKDAYS } from "../settings.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { WEEKDAYS, zoneOffsetMs } from "../../../core/time-zone.ts";
+import { AHEAD_MS_MAX } from "../../state/device-row.ts";
+import type { Worded } from "../../value-words.ts";
 import { type Expression, numberOf, type Scope } from "./expression.ts";
 import { aggregate } from "./functions.ts";
 import { MovingWindow } from "./moving-window.ts";
+import type { Sample } from "./sample.ts";
+import { MAX_AGE_SECONDS } from "./sample.ts";
 import type { Source, SourceReader } from "./source.ts";
 import { type Sources, VIRTUAL_APP } from "./sources.ts";
+import type { Stored } from "./stored-samples.ts";
 import type { Input } from "./translation.ts";
 
 export interface FormulaOptions {
