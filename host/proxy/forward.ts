@@ -1,5 +1,6 @@
 /** A request through a service's policies: rate limit, bulkhead, then attempts within the retry budget. */
 import type { IncomingMessage } from "node:http";
+import { growingDelayMs } from "../core/policy/growing-delay.ts";
 import { timersOf } from "../core/policy/timers.ts";
 import { attempt, isUnavailable, type Result } from "./attempt.ts";
 import { type Exchange, isRepeatable } from "./exchange.ts";
@@ -12,8 +13,8 @@ import type { ProxyParts } from "./settings.ts";
 
 /** Bodies up to it are held, so that they can be sent again. */
 export const HELD_BYTES_MAX = 64 * 1024;
-/** Before the same instance is asked again: up to so long, twice that the next time. */
-const BACKOFF_MS = 50;
+/** The longest wait before the same instance is asked again. It doubles until the attempts run out. */
+const BACKOFF_MS = { first: 50, most: Number.POSITIVE_INFINITY };
 
 export interface ForwardOptions {
   /** Hears how each attempt fared. The first one's time includes its wait in the queue. */
@@ -174,7 +175,7 @@ async function attempts(
     refusal = result.refusal;
     if (refusal === undefined || !(isRetried || mayRetry())) return refusal;
     if (hasUntried()) continue;
-    const waitMs = BACKOFF_MS * 2 ** (tried.length - 1) * (parts.random.u32() / 2 ** 32);
+    const waitMs = growingDelayMs(BACKOFF_MS, tried.length - 1) * (parts.random.u32() / 2 ** 32);
     await new Promise<void>((resolve) => timers.start(waitMs, resolve));
   }
   return undefined;

@@ -1,6 +1,7 @@
 /** Waits, retries and time-outs of one coordinator or participant, all ended by its close(). */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Store } from "../cluster/records/store.ts";
+import { growingDelayMs } from "../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Random } from "../io/seams.ts";
 import { isDecision, type Reply, type Request, type Send } from "./messages.ts";
 
@@ -64,7 +65,7 @@ export class Runtime {
 
   /** Until it resolves, or `goesOn` says no: then it rejects with the last failure. */
   async retry<T>(attempt: () => Promise<T>, goesOn: (error: unknown) => boolean = () => true): Promise<T> {
-    const { retryMsMax = RETRY_MS.most } = this.#options;
+    const retryMs = { first: RETRY_MS.first, most: this.#options.retryMsMax ?? RETRY_MS.most };
     for (let failures = 0; ; failures += 1) {
       if (this.isClosed) throw closed();
       try {
@@ -74,7 +75,7 @@ export class Runtime {
         if (!goesOn(error)) throw error;
         this.report(error);
       }
-      const waitMs = Math.min(RETRY_MS.first * 2 ** failures, retryMsMax) * (0.5 + this.random.unit() / 2);
+      const waitMs = growingDelayMs(retryMs, failures) * (0.5 + this.random.unit() / 2);
       await new Promise<void>((resolve) => this.#alarm(waitMs, resolve));
     }
   }

@@ -3,12 +3,12 @@
  * addresses, so this works below the store: whoever dials a recorded address is connected to where the box
  * with that key was found. With the majority back, each box records its address as after any move.
  */
+import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import type { Clock, Logger, Random } from "../../io/seams.ts";
 import type { Member } from "./member.ts";
 
 /** Between searches; doubled while a box stays missing. */
-const PAUSE_MS = 2000;
-const PAUSE_MS_MAX = 30_000;
+const PAUSE_MS = { first: 2000, most: 30_000 };
 /** Clients keep the addresses that they were opened with. Beyond it the oldest is forgotten. */
 const FORMER_MAX = 256;
 
@@ -35,7 +35,7 @@ export class Locator {
   /** Fingerprints by the addresses that were recorded for them. */
   readonly #former = new Map<string, string>();
   readonly #missing = new Set<string>();
-  #pauseMs = PAUSE_MS;
+  #searches = 0;
   #searchedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LocatorOptions) {
@@ -52,7 +52,7 @@ export class Locator {
       this.#missing.delete(fingerprint);
       return connection;
     } catch (error) {
-      if (!this.#missing.has(fingerprint)) this.#pauseMs = PAUSE_MS;
+      if (!this.#missing.has(fingerprint)) this.#searches = 0;
       this.#missing.add(fingerprint);
       void this.#search();
       throw error;
@@ -81,12 +81,12 @@ export class Locator {
 
   async #search(): Promise<void> {
     const { clock, hints, members } = this.#options;
-    if (clock.monotonicMs() - this.#searchedMs < this.#pauseMs) return;
+    if (clock.monotonicMs() - this.#searchedMs < growingDelayMs(PAUSE_MS, this.#searches)) return;
     this.#searchedMs = Number.POSITIVE_INFINITY;
     const addresses = new Set([...members().map(({ address }) => address), ...(await hints())]);
     await Promise.allSettled([...addresses].map((address) => this.#probe(address)));
     this.#searchedMs = clock.monotonicMs();
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#searches += 1;
   }
 
   async #probe(address: string): Promise<void> {

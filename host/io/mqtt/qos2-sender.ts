@@ -20,6 +20,7 @@
  *   anew.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Hold, PacketRefusal, PacketStore } from "../seams.ts";
 import type { Ack } from "./acknowledgements.ts";
 import type { PointQuota } from "./point-quota.ts";
@@ -307,7 +308,7 @@ export class OutgoingFlows {
 
   #wait(): void {
     if (this.#pause !== undefined) return;
-    const ms = Math.min(PAUSE_MS.first * 2 ** this.#pauses, PAUSE_MS.most);
+    const ms = growingDelayMs(PAUSE_MS, this.#pauses);
     this.#pauses += 1;
     this.#pause = this.#options.clock.alarm(
       ms,

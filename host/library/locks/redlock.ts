@@ -8,6 +8,7 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Lock, LockOptions } from "../../cluster/coordination/coordination.ts";
+import { growingDelayMs } from "../../core/policy/growing-delay.ts";
 import { Leases, type LockSeams } from "./leased.ts";
 import type { LockSource } from "./locks.ts";
 
@@ -63,7 +64,7 @@ export class Redlock implements LockSource {
       }
       // At random, and longer than an attempt: else those who split the servers between them do so again.
       const tookMs = clock.monotonicMs() - beganMs;
-      const waitMs = Math.min(RETRY_MS.first * 2 ** attempt, RETRY_MS.most) + Math.min(4 * tookMs, ttlMs);
+      const waitMs = growingDelayMs(RETRY_MS, attempt) + Math.min(4 * tookMs, ttlMs);
       await this.#leases.wait(waitMs * random.unit(), signal);
     }
   }

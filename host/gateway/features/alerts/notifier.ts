@@ -3,6 +3,7 @@
  * taken. How far each has come is stored after each, so the next leader goes on there. One that a receiver
  * took in the moment when its sender died comes again, under the same id.
  */
+import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Logger, Meter } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
 import { isOpen, type KeptAlert, type KeptStep, type Records, viewOf } from "./records.ts";
@@ -171,9 +172,7 @@ export class Notifier {
       this.wake();
     };
     const askedMs = Math.min(Number(Object(error).retryAfterMs) || 0, RETRY_AFTER_MS_MAX);
-    const waitMs = Math.max(askedMs, Math.min(RETRY_MS.first * 2 ** count, RETRY_MS.most));
-    line.stopRetry = clock.alarm(waitMs, again, {
-      background: true,
-    });
+    const waitMs = Math.max(askedMs, growingDelayMs(RETRY_MS, count));
+    line.stopRetry = clock.alarm(waitMs, again, { background: true });
   }
 }

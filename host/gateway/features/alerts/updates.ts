@@ -3,11 +3,12 @@
  * growing pause if another device joins it or its event happens again.
  */
 import { crc32 } from "../../../../protocols/crc.ts";
+import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 import { rankOf } from "./match.ts";
 import type { Condition, KeptAlert, Notified } from "./records.ts";
 import type { AlertUpdate, AlertView } from "./types.ts";
 
-/** Each pause between two updates of an alert is four times the one before. */
+/** Each pause between two updates of an alert is four times the one before, which is two doublings. */
 const PAUSE_MS = { first: 5_000, most: 900_000 };
 /** An alert with more conditions than this grows only when their number does. */
 const MEMBERS_MAX = 256;
@@ -31,7 +32,7 @@ export function notifiedOf(members: readonly Condition[], timeMs: number, update
 
 /** Returns how long after the last notification an alert may be sent again, unless it has worsened. */
 export function pauseMsAfter({ updates }: Notified): number {
-  return Math.min(PAUSE_MS.first * 4 ** updates, PAUSE_MS.most);
+  return growingDelayMs(PAUSE_MS, 2 * updates);
 }
 
 /** Returns what the receivers do not know yet. Whoever has acknowledged an alert knows that it repeats. */

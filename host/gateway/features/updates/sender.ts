@@ -4,13 +4,13 @@
  */
 import type { Update, UpdateStatus } from "../../../../protocols/messages.generated.ts";
 import { UPDATE_ACTIONS } from "../../../../protocols/table.ts";
+import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import type { Plan, Request } from "./plans.ts";
 import type { UpdateOptions, UpdateOutcome, UpdateProgress } from "./types.ts";
 
 /** Doubled with each silence, so that the slowest line gets its answer through. */
-const ASK_MS = 2000;
-const ASK_MS_MAX = 32_000;
+const ASK_MS = { first: 2000, most: 32_000 };
 const REQUESTS = 0xffff_ffff;
 
 export interface SenderOptions extends UpdateOptions {
@@ -28,7 +28,7 @@ export class UpdateSender {
   #progress: UpdateProgress | undefined;
   #number: number;
   #unanswered: Request | undefined;
-  #waitMs = ASK_MS;
+  #silences = 0;
   #cancel: Dispose | undefined;
   #isOver = false;
   readonly #aborted = (): void => this.fail(this.#options.signal?.reason);
@@ -51,7 +51,7 @@ export class UpdateSender {
     if (this.#isOver || answered === undefined || status.request !== this.#number) return;
     this.#unanswered = undefined;
     // A board that is quick to say where it is may still need long for a signature.
-    if (answered.action !== "ask") this.#waitMs = ASK_MS;
+    if (answered.action !== "ask") this.#silences = 0;
     const step = this.#options.plan.next(status, answered);
     if ("outcome" in step) return this.end(step);
     this.#tell(step);
@@ -80,7 +80,7 @@ export class UpdateSender {
     this.#unanswered = request;
     this.#number = (this.#number % REQUESTS) + 1;
     this.#cancel?.();
-    this.#cancel = clock.alarm(this.#waitMs, () => this.#wake());
+    this.#cancel = clock.alarm(growingDelayMs(ASK_MS, this.#silences), () => this.#wake());
     send({
       ...{ ...request, kind: "update", request: this.#number, sequence: plan.sequence },
       action: UPDATE_ACTIONS.indexOf(request.action),
@@ -90,8 +90,8 @@ export class UpdateSender {
 
   #wake(): void {
     if (this.#unanswered !== undefined) {
-      if (this.#waitMs > ASK_MS) this.#tell({ phase: "waiting" });
-      this.#waitMs = Math.min(2 * this.#waitMs, ASK_MS_MAX);
+      if (this.#silences > 0) this.#tell({ phase: "waiting" });
+      this.#silences += 1;
     }
     this.ask();
   }

@@ -4,18 +4,15 @@
  * doubles, and a day has a bound where one is set.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 
 /** Shadows repeat what is desired every five seconds. */
-const FIRST_PAUSE_MS = 4500;
-const PAUSE_MS_MAX = 3_600_000;
+const PAUSE_MS = { first: 4500, most: 3_600_000 };
 const DAY_MS = 86_400_000;
 
 export class Downlinks {
   readonly #perDay: number;
-  readonly #told = new Map<
-    string,
-    { readonly value: Value; readonly againMs: number; readonly pauseMs: number }
-  >();
+  readonly #told = new Map<string, Readonly<{ value: Value; againMs: number; repeats: number }>>();
   /** When those of the last day were sent, the oldest first. */
   readonly #sentMs: number[] = [];
 
@@ -28,8 +25,8 @@ export class Downlinks {
     const told = this.#told.get(state);
     const isNew = told === undefined || told.value !== value;
     if (!isNew && nowMs < told.againMs) return false;
-    const pauseMs = isNew ? FIRST_PAUSE_MS : Math.min(told.pauseMs * 2, PAUSE_MS_MAX);
-    this.#told.set(state, { value, againMs: nowMs + pauseMs, pauseMs });
+    const repeats = isNew ? 0 : told.repeats + 1;
+    this.#told.set(state, { value, againMs: nowMs + growingDelayMs(PAUSE_MS, repeats), repeats });
     return true;
   }
 

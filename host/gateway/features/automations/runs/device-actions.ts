@@ -1,5 +1,6 @@
 /** Makes one attempt at a step, on the node that owns the step's device. */
 import { isTardigradeError, TardigradeError } from "../../../../../protocols/error.ts";
+import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import { codeOf } from "../../../ports.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import { isSameValue } from "../../../value-words.ts";
@@ -74,8 +75,10 @@ async function switchDirectly(
 
 async function confirmed({ clock }: GatewayHost, isDone: () => boolean): Promise<boolean> {
   const endMs = clock.monotonicMs() + ATTEMPT_MS;
-  for (let ms = LOOK_MS.first; !isDone() && clock.monotonicMs() < endMs; ms = Math.min(2 * ms, LOOK_MS.most))
-    await new Promise<void>((resolve) => clock.alarm(ms, resolve, { background: true }));
+  for (let looks = 0; !isDone() && clock.monotonicMs() < endMs; looks += 1)
+    await new Promise<void>((wake) =>
+      clock.alarm(growingDelayMs(LOOK_MS, looks), wake, { background: true }),
+    );
   return isDone();
 }
 

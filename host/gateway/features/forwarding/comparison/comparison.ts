@@ -9,6 +9,7 @@
  * The server keeps all progress, so that a restore takes the progress back together with the data.
  */
 import type { Confirmation } from "../../../../../protocols/uplink.ts";
+import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
 import { DAY_MS, HOUR_MS } from "../../../../store/history/streams.ts";
 import { LARGE_STEP_MS, UNSET_MS_MAX, WallSteps } from "../../../ingest/wall-steps.ts";
@@ -119,7 +120,7 @@ export class FleetComparison {
   #failed(error: unknown): void {
     if (error instanceof Interrupted) return this.#dueIn(SOON_MS);
     this.#failures += 1;
-    this.#dueIn(Math.min(SOON_MS * 2 ** this.#failures, HOUR_MS));
+    this.#dueIn(growingDelayMs({ first: SOON_MS, most: HOUR_MS }, this.#failures));
     if (this.#failures >= FAILURES_REPORTED) this.#parts.forwarder.alerts.uncompared(Object(error).message);
   }
 

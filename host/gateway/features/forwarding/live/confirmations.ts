@@ -3,6 +3,7 @@
  * them, so neither the broker nor the server has to keep anything.
  */
 import type { Confirmation } from "../../../../../protocols/uplink.ts";
+import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Hold } from "../../../../io/seams.ts";
 import { parseObject } from "../../../outside-values.ts";
 
@@ -17,7 +18,7 @@ export class Confirmations {
     readonly sentMs: number;
     readonly done: Parameters<Hold>[1];
   }>();
-  #waitMs = WAIT_MS.first;
+  #timeouts = 0;
   #stop: Dispose | undefined;
 
   constructor(clock: Clock, digestOf: (payload: Uint8Array) => string) {
@@ -41,8 +42,8 @@ export class Confirmations {
     const digests = new Set(Array.isArray(body.digests) ? body.digests : []);
     for (const one of [...this.#waiting])
       if (digests.has(one.digest) && this.#waiting.delete(one)) one.done("accepted");
-    if (this.#waitMs > WAIT_MS.first) {
-      this.#waitMs = WAIT_MS.first;
+    if (this.#timeouts > 0) {
+      this.#timeouts = 0;
       this.#watch();
     }
     return body;
@@ -58,12 +59,12 @@ export class Confirmations {
 
   #watch(): void {
     const beganMs = this.#clock.monotonicMs();
+    const waitMs = growingDelayMs(WAIT_MS, this.#timeouts);
     const look = (): void => {
-      if (this.expire(beganMs + this.#waitMs / 2)) this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS.most);
+      if (this.expire(beganMs + waitMs / 2)) this.#timeouts += 1;
       this.#watch();
     };
     this.#stop?.();
-    this.#stop =
-      this.#waiting.size === 0 ? undefined : this.#clock.alarm(this.#waitMs, look, { background: true });
+    this.#stop = this.#waiting.size === 0 ? undefined : this.#clock.alarm(waitMs, look, { background: true });
   }
 }

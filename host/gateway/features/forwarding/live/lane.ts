@@ -3,11 +3,12 @@
  * makes each message when the link can send it. So it never sends an outdated value, and cannot grow beyond
  * the number of keys.
  */
+import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { Clock, LiveMessage } from "../../../../io/seams.ts";
 import { bytesOf, type UplinkFormat } from "../format.ts";
 import type { UplinkMessage } from "../forwarder-message.ts";
 
-/** A refusal may cost a connection, so the pauses grow quickly. */
+/** A refusal may cost a connection, so each retry doubles the pause twice. */
 const RETRY_MS = { first: 60_000, most: 3_600_000 };
 
 export interface LaneOptions {
@@ -107,7 +108,7 @@ export class Lane {
         this.#refused.add(key);
       }
       if (this.#retryMs === undefined) {
-        this.#retryMs = clock.monotonicMs() + Math.min(RETRY_MS.first * 4 ** this.#retries, RETRY_MS.most);
+        this.#retryMs = clock.monotonicMs() + growingDelayMs(RETRY_MS, 2 * this.#retries);
         this.#retries += 1;
       }
       onOutcome(topic, outcome.refused);
