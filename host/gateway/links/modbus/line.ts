@@ -4,6 +4,8 @@
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { type CircuitBreaker, createCircuitBreaker } from "../../../core/policy/circuit-breaker.ts";
+import { threadCore } from "../../../core/thread-core.ts";
 import { type FailureReports, guarded } from "../../../io/boundary.ts";
 import type { ModbusAnswer, ModbusDriver, ModbusRequest } from "../../../io/devices/modbus-driver.ts";
 import type { ByteStream, Clock, Dispose, Meter } from "../../../io/seams.ts";
@@ -37,8 +39,8 @@ interface Connection {
 }
 
 const CONNECT_MS = 5000;
-/** Requests fail at once for so long after the line could not be opened. */
-const REOPEN_MS = 1000;
+/** Requests fail at once for a second after the line could not be opened, with the same error. */
+const BREAKER = { consecutiveFailures: 1, openMs: 1000 } as const;
 /** A TCP connection may be dead without being closed. It is replaced after so many timeouts in a row. */
 const TIMEOUTS_MAX = 3;
 /** A character has a start bit, eight data bits, a parity bit and a stop bit. */
@@ -56,11 +58,12 @@ export class ModbusLine {
   readonly #clock: Clock;
   readonly #meter: Meter;
   readonly #reports: FailureReports;
+  readonly #breaker: CircuitBreaker;
   readonly #turns = new Turns();
   readonly #users = new Set<string>();
   #connection: Connection | undefined;
   #waiting: PromiseWithResolvers<Uint8Array> | undefined;
-  #failed: { readonly error: TardigradeError; readonly atMs: number } | undefined;
+  #openError: TardigradeError | undefined;
   #heardMs = Number.NEGATIVE_INFINITY;
   #strayBytes = 0;
   #timeouts = 0;
@@ -75,6 +78,7 @@ export class ModbusLine {
     this.#clock = clock;
     this.#meter = meter;
     this.#reports = monitor;
+    this.#breaker = createCircuitBreaker({ core: threadCore(), clock }, BREAKER);
   }
 
   /** The line is closed when no device uses it, because many servers allow only one connection. */
@@ -100,6 +104,10 @@ export class ModbusLine {
         return this.#send(connection, frame, limitMs);
       });
     });
+  }
+
+  close(): void {
+    this.#breaker.close();
   }
 
   get #characterMs(): number {
@@ -142,14 +150,15 @@ export class ModbusLine {
   }
 
   async #connect(): Promise<Connection> {
-    const failed = this.#failed;
-    if (failed !== undefined && this.#clock.monotonicMs() - failed.atMs < REOPEN_MS) throw failed.error;
     if (this.#users.size === 0) throw this.#lost("the gateway stopped polling");
+    const permit = this.#breaker.tryAcquire();
+    if (permit < 0) throw this.#openError;
     const stream = await this.#open().catch((cause: Error) => {
-      const error = new TardigradeError("MODBUS_CONNECTION", cause.message, { cause });
-      this.#failed = { error, atMs: this.#clock.monotonicMs() };
-      throw error;
+      this.#openError = new TardigradeError("MODBUS_CONNECTION", cause.message, { cause });
+      this.#breaker.report(permit, "failure");
+      throw this.#openError;
     });
+    this.#breaker.report(permit, "success");
     const onStray = (count: number): void => {
       this.#strayBytes += count;
       this.#meter.count("tardigrade_modbus_stray_bytes_total", { line: this.settings.name }, count);

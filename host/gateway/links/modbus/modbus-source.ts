@@ -61,6 +61,7 @@ export class ModbusSource implements ProxySource {
   close(): void {
     this.#stopLooking();
     for (const { device } of this.#slots) device?.stop();
+    for (const { line } of this.#slots) line.close();
   }
 
   #look(slot: Slot, isOverdue: boolean): void {
