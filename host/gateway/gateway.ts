@@ -9,7 +9,6 @@ import { isSite } from "../../protocols/topic.ts";
 import { isTimeZone } from "../core/time-zone.ts";
 import { guardedBroker } from "../io/boundary.ts";
 import type { Dispose } from "../io/seams.ts";
-import { SiteClock } from "./copies/site-clock.ts";
 import { featuresOf } from "./core-features.ts";
 import { every } from "./every.ts";
 import type { Feature, GatewayHost } from "./features/feature.ts";
@@ -27,11 +26,12 @@ import type { GatewayService } from "./service.ts";
 import { appliedEnd } from "./state/checkpoint.ts";
 import { sessionOf } from "./state/device-row.ts";
 import { subscribe } from "./subscribe.ts";
+import { SiteClock } from "./time/site-clock.ts";
+import { STEP_MS_MIN } from "./time/wall-clock.ts";
 
 export type { Gateway, GatewayLimits, GatewayOptions } from "./options.ts";
 
 const TICK_MS = 10_000;
-const CLOCK_STEP_MS = 1_000;
 /** A node that retires gives up when no other node has copied any more of its log for this long. */
 const RETIRE_MS = 20_000;
 const RETIRE_LOOK_MS = 50;
@@ -102,7 +102,7 @@ async function start(
   const beforeMs = clock.wallMs();
   await layers.stamps.renew();
   // Or it learnt it just now, and the new bound is passed already.
-  if (clock.wallMs() - beforeMs > CLOCK_STEP_MS) await layers.stamps.renew();
+  if (clock.wallMs() - beforeMs > STEP_MS_MIN) await layers.stamps.renew();
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.

@@ -11,7 +11,6 @@ import { guarded } from "../io/boundary.ts";
 import { History } from "../store/history/history.ts";
 import { RecentReadings } from "../store/history/recent.ts";
 import { Copies } from "./copies/copies.ts";
-import type { SiteClock } from "./copies/site-clock.ts";
 import { COMPACT_RECORDS_VERSION, DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
 import { Ingest } from "./ingest/ingest.ts";
@@ -43,6 +42,7 @@ import { accountedThrough } from "./state/stated-losses.ts";
 import { storedThrough } from "./state/stored-numbers.ts";
 import { Discards } from "./storing/discards.ts";
 import { Storing } from "./storing/storing.ts";
+import type { SiteClock } from "./time/site-clock.ts";
 import { Tracer } from "./tracing/tracer.ts";
 
 /** Older readings that arrive from another node are history, which alert rules must not take for news. */

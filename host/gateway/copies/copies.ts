@@ -25,6 +25,7 @@ import { originOf, type RecordBody } from "../ingest/record.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import { isWaitedFor } from "../state/gathering.ts";
 import { pastOf, type SiteRuns } from "../state/site-runs.ts";
+import type { SiteClock } from "../time/site-clock.ts";
 import { Backfill, type BackfillParts } from "./backfill.ts";
 import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
 import { Comparison, type ComparisonParts } from "./comparison.ts";
@@ -35,7 +36,6 @@ import { Mirrors } from "./mirrors.ts";
 import { NO_REPLICA, ONE_COPY_ALERT, STILL_COPYING } from "./one-copy-alert.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
-import type { SiteClock } from "./site-clock.ts";
 import { DIGESTS_VERSION, FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */

@@ -11,7 +11,7 @@
  *   pullState  4, JSON: send me a page of your state
  *   state      5, then (length u32, bytes) to the end: the page as JSON, and the chunk of each slice
  *   6 to 9     pullDigests, digests, pullPoints, points (comparison.ts): as `state`; points follow their JSON
- *   pullTime   10, askedMs f64, 0 f64: what time is it? (site-clock.ts)
+ *   pullTime   10, askedMs f64, 0 f64: what time is it? (time/site-clock.ts)
  *   time       11, askedMs f64, wallMs f64
  *   packedState  12, then all of a `state` behind its first byte, as raw DEFLATE
  * ```

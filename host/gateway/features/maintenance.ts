@@ -15,7 +15,7 @@ import type { SegmentLog } from "../../store/segment-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { every } from "../every.ts";
 import { reportError } from "../ports.ts";
-import { RetentionTime } from "../state/retention-time.ts";
+import { RetentionTime } from "../time/retention-time.ts";
 import type { Feature } from "./feature.ts";
 
 export const TICK_MS = 10_000;

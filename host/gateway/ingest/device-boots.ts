@@ -6,11 +6,11 @@
 import type { Hello } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
+import { isSetTime } from "../time/wall-clock.ts";
 import { SAME_ORIGIN_MS } from "./boot-origins.ts";
 import type { IngestOptions } from "./ingest-options.ts";
 import { checksumOfNames, type MetricNames, OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import type { Numbered, Session } from "./session.ts";
-import { UNSET_MS_MAX } from "./wall-steps.ts";
 
 /** Beyond this many boots of a device, the one that was added first is forgotten. */
 const BOOTS_MAX = 8;
@@ -140,7 +140,7 @@ export class DeviceBoots {
       later.length === 0 && device.cutBoot !== boot - 1 ? this.#find(session, boot - 1) : undefined;
     if (before !== undefined && before.lastUs >= 0) {
       const endMs = before.originMs + before.lastUs / 1000 + 1;
-      if (endMs < originMs || (next.originMs < UNSET_MS_MAX && endMs >= UNSET_MS_MAX))
+      if (endMs < originMs || (!isSetTime(next.originMs) && isSetTime(endMs)))
         [originMs, isOwnClock] = [endMs, before.isOwnClock];
     }
     return remember(device, {
@@ -158,11 +158,11 @@ export class DeviceBoots {
     // A board has its time from a gateway, and may have missed the later corrections.
     const agrees = (ms: number): boolean =>
       Math.abs(statedMs + ms - (known?.originMs ?? Number.NaN)) <= SAME_ORIGIN_MS;
-    if (statedMs >= UNSET_MS_MAX)
+    if (isSetTime(statedMs))
       return [...this.#correctionsMs, this.#lastStepMs()].some(agrees) ? known : statedStart(statedMs);
     if (known !== undefined || statedMs === 0) return known;
     const [firstMs = 0] = this.#correctionsMs;
-    const wasUnset = this.#clock.wallMs() - firstMs < UNSET_MS_MAX;
+    const wasUnset = !isSetTime(this.#clock.wallMs() - firstMs);
     return wasUnset ? { originMs: statedMs + firstMs, isOwnClock: true, isEstimated: true } : undefined;
   }
 
@@ -204,8 +204,8 @@ export class DeviceBoots {
     if (stored === undefined) return undefined;
     const { originMs, metrics, isEstimated = false } = stored;
     // A run that never learnt the time is continued by the next one (state/run-clocks.ts).
-    const isOwnClock = originMs < UNSET_MS_MAX;
-    if (isOwnClock && this.#clock.wallMs() >= UNSET_MS_MAX) return undefined;
+    const isOwnClock = !isSetTime(originMs);
+    if (isOwnClock && isSetTime(this.#clock.wallMs())) return undefined;
     return remember(device, { boot, originMs, metrics, isEstimated, isOwnClock, lastUs: -1 });
   }
 

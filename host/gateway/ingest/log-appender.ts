@@ -12,12 +12,12 @@ import type { Clock, Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import { SharedSyncs } from "../../store/shared-syncs.ts";
 import type { Stamps } from "../ports.ts";
+import { isDrift, WallSteps } from "../time/wall-clock.ts";
 import type { LogFormat } from "./log-format.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { RecordContext } from "./record-context.ts";
 import type { Session } from "./session.ts";
 import { AHEAD_MS, COUNT_MS, DEVICE_AHEAD_MS } from "./stamps.ts";
-import { isDrift, WallSteps } from "./wall-steps.ts";
 
 /** Records written and not yet on disk. */
 export const ENTRIES_MAX = 50_000;

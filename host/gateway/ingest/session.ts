@@ -10,9 +10,9 @@
 import type { LaterMessage } from "../../../protocols/message.ts";
 import type { Drop, Hello, Message } from "../../../protocols/messages.generated.ts";
 import { LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { isSetTime } from "../time/wall-clock.ts";
 import { DeviceUptime } from "./device-uptime.ts";
 import type { Gap } from "./record.ts";
-import { UNSET_MS_MAX } from "./wall-steps.ts";
 
 /** Hellos whose repetition is recognised: a broker may deliver one again after a reconnect. */
 export const RECENT_SESSIONS_MAX = 8;
@@ -383,5 +383,5 @@ const DELAY_MS_MAX = 60_000;
  * board would write that start to its flash as a huge number, and could then never send its backlog.
  */
 export function timeToTell({ originMs }: Session, wallMs: number): number {
-  return wallMs < UNSET_MS_MAX && originMs < DELAY_MS_MAX ? 0 : wallMs;
+  return !isSetTime(wallMs) && originMs < DELAY_MS_MAX ? 0 : wallMs;
 }

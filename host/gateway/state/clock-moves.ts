@@ -5,7 +5,7 @@
  *   gateway/moved-clocks/OFFSET   JSON: what the clock record at that offset has corrected
  */
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import { LARGE_STEP_MS } from "../ingest/wall-steps.ts";
+import { isLargeStep } from "../time/wall-clock.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 
 const PREFIX = "gateway/moved-clocks/";
@@ -76,7 +76,7 @@ export class ClockMoves {
   #note(move: ClockMove): void {
     for (const clock of move.clocks) this.#corrections.set(clock.id, clock);
     this.last = move;
-    if (move.isOwn && Math.abs(move.stepMs) >= LARGE_STEP_MS) this.lastLarge = move;
+    if (move.isOwn && isLargeStep(move.stepMs)) this.lastLarge = move;
   }
 }
 

@@ -11,7 +11,7 @@
 
 import type { History } from "../../store/history/history.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import { LARGE_STEP_MS, UNSET_MS_MAX } from "../ingest/wall-steps.ts";
+import { isLargeStep, isSetTime, UNSET_MS_MAX } from "../time/wall-clock.ts";
 import type { ClockCorrection, ClockMove } from "./clock-moves.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "./device-row.ts";
 
@@ -138,11 +138,11 @@ export class RunClocks {
     if (undone !== undefined) return this.step(transaction, -undone, now);
     const { beganMs, number } = this.#run;
     const lastMs = Math.max(
-      ...now.rows.map(({ lastSeenMs }) => lastSeenMs).filter((ms) => ms >= beganMs && ms < UNSET_MS_MAX),
+      ...now.rows.map(({ lastSeenMs }) => lastSeenMs).filter((ms) => ms >= beganMs && !isSetTime(ms)),
     );
     const isLost = lastMs >= 0;
     const moved = isLost ? this.#move(transaction, now.wallMs - lastMs, lastMs, now) : undefined;
-    const goesOn = isLost && now.wallMs < UNSET_MS_MAX;
+    const goesOn = isLost && !isSetTime(now.wallMs);
     const next = this.#next(transaction, now);
     this.#run = goesOn
       ? { beganMs: this.#run.beganMs, clocks: [...this.#run.clocks, next] }
@@ -156,7 +156,7 @@ export class RunClocks {
   step(transaction: StateTransaction, stepMs: number, now: Now): Moved {
     const moved = this.#move(transaction, stepMs, now.wallMs - stepMs, now);
     this.#run.clocks.push(this.#next(transaction, now));
-    if (Math.abs(stepMs) >= LARGE_STEP_MS) this.#run.lastStep = { stepMs, wallMs: now.wallMs };
+    if (isLargeStep(stepMs)) this.#run.lastStep = { stepMs, wallMs: now.wallMs };
     this.#save(transaction);
     return moved;
   }
@@ -168,7 +168,7 @@ export class RunClocks {
    */
   #undoneStepMs({ wallMs, rows }: Now): number | undefined {
     const { lastStep, number } = this.#run;
-    if (lastStep === undefined || number !== undefined || wallMs < UNSET_MS_MAX) return undefined;
+    if (lastStep === undefined || number !== undefined || !isSetTime(wallMs)) return undefined;
     const { stepMs } = lastStep;
     const lastMs = rows.reduce((latest, { lastSeenMs }) => Math.max(latest, lastSeenMs), lastStep.wallMs);
     const pauseMs = wallMs - (lastMs - stepMs);
@@ -196,7 +196,7 @@ export class RunClocks {
     if (this.#run.clocks.length >= CLOCKS_MAX) this.#run.clocks.shift();
     // An unset clock can give times before 1970, which the history cannot hold. So it stores them ten years
     // later.
-    const next = { number: this.#draw(), offMs: wallMs < UNSET_MS_MAX ? -UNSET_MS_MAX : 0 };
+    const next = { number: this.#draw(), offMs: isSetTime(wallMs) ? 0 : -UNSET_MS_MAX };
     if (next.offMs !== 0) history.correctClock(transaction, next.number, next.offMs);
     return next;
   }

@@ -9,6 +9,7 @@ import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import { HOST_NAME } from "../../config/sections/authority.ts";
+import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
 import { FOR_EVER_MS, type Issued, issueCertificate } from "../../io/tls/issue.ts";
@@ -20,8 +21,6 @@ const DAY_MS = 86_400_000;
  */
 const VALID_MS = 365 * DAY_MS;
 const RENEW_MS = VALID_MS / 2;
-/** A clock that shows less has not been set. */
-const SET_MS = Date.UTC(2026, 0, 1);
 /** A board has little memory for a certificate, and a machine with containers has many addresses. */
 const ADDRESSES_MAX = 8;
 
@@ -71,8 +70,9 @@ export function renewIfDue(config: Config, nowMs: number): void {
     replaceWithoutSync(authorityPath(data), authority.cert);
   const hosts = hostsOf(config);
   const current = pairIn(serverKeyPath(data))?.parsed;
-  const issuedMs = current === undefined ? SET_MS : current.validToDate.getTime() - VALID_MS;
-  const trustedMs = nowMs < SET_MS ? issuedMs : nowMs;
+  const issuedMs =
+    current === undefined ? BELIEVED_FROM_MS.certificate : current.validToDate.getTime() - VALID_MS;
+  const trustedMs = nowMs < BELIEVED_FROM_MS.certificate ? issuedMs : nowMs;
   const named = current?.subjectAltName?.split(", ") ?? [];
   const isGood =
     current?.verify(authority.parsed.publicKey) && hosts.every((host) => named.includes(`DNS:${host}`));

@@ -5,8 +5,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { EXPIRE_MS } from "../../../host/gateway/features/maintenance.ts";
-import { RetentionTime } from "../../../host/gateway/state/retention-time.ts";
 import { RunClocks } from "../../../host/gateway/state/run-clocks.ts";
+import { RetentionTime } from "../../../host/gateway/time/retention-time.ts";
 import { History } from "../../../host/store/history/history.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";

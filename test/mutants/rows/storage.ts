@@ -163,7 +163,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "retention believes any clock",
-    file: "host/gateway/state/retention-time.ts",
+    file: "host/gateway/time/retention-time.ts",
     find: "wallMs - expectedMs <= AHEAD_MS_MAX",
     replace: "wallMs > 0",
     test: "test/host/gateway/wall-clock.test.ts",

@@ -2,9 +2,9 @@
  * One metric or state that expressions read. It is a cache of the stored samples, which new samples extend.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { CLOCK_TOLERANCE_MS } from "../../copies/site-clock.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
 import { declaredStatesOf } from "../../state/meanings.ts";
+import { isInFuture } from "../../time/wall-clock.ts";
 import type { Worded } from "../../value-words.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { Sample } from "./sample.ts";
@@ -161,7 +161,7 @@ export class Source {
         samples = samples.with(-1, { ...samples.at(-1), timeMs: samples.at(-2)?.timeMs ?? 0 });
       const spare = samples.findLastIndex((sample) => sample.timeMs <= fromMs) - PERIOD_SAMPLES;
       // Readings from the future would hide the new ones after the clock was set back.
-      this.isAhead = !this.isState && (samples.at(-1)?.timeMs ?? 0) > clock.wallMs() + CLOCK_TOLERANCE_MS;
+      this.isAhead = !this.isState && isInFuture(samples.at(-1)?.timeMs ?? 0, clock);
       const end = this.isAhead ? samples.findIndex((sample) => sample.timeMs > clock.wallMs()) : -1;
       this.samples = samples.slice(Math.max(spare, 0), end < 0 ? undefined : end);
       if (spare >= 0 || this.isState) break;

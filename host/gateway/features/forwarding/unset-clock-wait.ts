@@ -4,8 +4,8 @@
  */
 import type { Clock } from "../../../io/seams.ts";
 import type { LogRecord } from "../../ingest/record.ts";
-import { UNSET_MS_MAX } from "../../ingest/wall-steps.ts";
 import type { Interpreter } from "../../state/interpreter.ts";
+import { isSetTime } from "../../time/wall-clock.ts";
 
 /** After this long, records go out with the times that they have, because the clock may never be set. */
 export const UNSET_WAIT_MS = 600_000;
@@ -31,12 +31,12 @@ export class UnsetClockWait {
   /** Returns whether the record, which is the next to be sent, must wait. */
   holds(record: LogRecord): boolean {
     const correction = this.#interpreter.correctionOf(record);
-    return this.holdsTime(correction === undefined ? UNSET_MS_MAX : record.wallMs + correction.correctionMs);
+    return this.holdsTime(correction && record.wallMs + correction.correctionMs);
   }
 
-  /** Returns whether something that has this time must wait. */
-  holdsTime(wallMs: number): boolean {
-    if (wallMs >= UNSET_MS_MAX) {
+  /** Returns whether something that has this time must wait. Undefined stands for a final time. */
+  holdsTime(wallMs: number | undefined): boolean {
+    if (wallMs === undefined || isSetTime(wallMs)) {
       // The wait has helped, so the next unset clock gets a whole one.
       if (this.#isHolding) this.#lastMs = Number.NEGATIVE_INFINITY;
       this.#isHolding = false;

@@ -1,6 +1,6 @@
 /** Decides when the values of a third-party message were measured. */
 import { timeOfLocal } from "../../../core/time-zone.ts";
-import { UNSET_MS_MAX } from "../../ingest/wall-steps.ts";
+import { BELIEVED_FROM_MS, isSetTime } from "../../time/wall-clock.ts";
 import { BACKFILL_DAYS } from "../proxy-port.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
@@ -10,8 +10,6 @@ import type { PayloadTime } from "./payload-time.ts";
 const LIVE_MS = 2000;
 /** A time further ahead than this comes from a wrong clock. */
 export const CLOCK_SLACK_MS = 120_000;
-/** Clocks that were never set start in 1970 or 2000. */
-const SET_CLOCK_MS = Date.UTC(2010, 0, 1);
 const QUARTER_MS = 900_000;
 const ZONE_MS_MAX = 14 * 3_600_000;
 const BACKFILL_MS = BACKFILL_DAYS * 86_400_000;
@@ -62,9 +60,10 @@ export function timeOfMessage(
 }
 
 function checked(timeMs: number, arrivedMs: number): MessageTime {
-  if (timeMs < SET_CLOCK_MS) return { note: "The device's clock is not set, so the time of arrival counts." };
+  if (timeMs < BELIEVED_FROM_MS.device)
+    return { note: "The device's clock is not set, so the time of arrival counts." };
   // A gateway that does not know the time cannot judge that of a device.
-  if (arrivedMs < UNSET_MS_MAX) return { timeMs };
+  if (!isSetTime(arrivedMs)) return { timeMs };
   if (timeMs > arrivedMs + CLOCK_SLACK_MS)
     return { note: "The payload's time is in the future, so the time of arrival counts." };
   if (timeMs < arrivedMs - BACKFILL_MS) return { isTooOld: true, note: TOO_OLD };

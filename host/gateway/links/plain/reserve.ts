@@ -8,7 +8,7 @@
  */
 import type { Dispose } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
-import { WallSteps } from "../../ingest/wall-steps.ts";
+import { WallSteps } from "../../time/wall-clock.ts";
 import type { ProxyHost } from "../proxy-port.ts";
 
 /** Beyond either limit the oldest message leaves the reserve, and an alert reports it. */

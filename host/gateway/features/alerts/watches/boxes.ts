@@ -115,7 +115,7 @@ function members(
   };
 }
 
-/** Nodes that copy their logs compare their clocks themselves, and correct them (copies/site-clock.ts). */
+/** Nodes that copy their logs compare their clocks themselves, and correct them (time/site-clock.ts). */
 function ownClock({ host: { copies: log }, findings }: WatchParts): () => void {
   return () => {
     const summary = log?.clockProblem;

@@ -9,8 +9,8 @@
  */
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { passedMs, UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
 import { codeOf } from "../../../ports.ts";
+import { isSetTime, passedMs } from "../../../time/wall-clock.ts";
 import { duration } from "../../alerts/wording.ts";
 import type { CommandTicket } from "../../commands/types.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -84,7 +84,7 @@ export class Run {
     this.#parts = parts;
     // The wall clock is asked only for the time since the last node stored the run.
     this.#originMs = passedMs(clock) - record.ageMs - Math.max(clock.wallMs() - record.savedMs, 0);
-    this.#isAgeUnknown = clock.wallMs() < UNSET_MS_MAX && record.savedMs >= UNSET_MS_MAX;
+    this.#isAgeUnknown = !isSetTime(clock.wallMs()) && isSetTime(record.savedMs);
   }
 
   get ageMs(): number {

@@ -1,7 +1,6 @@
 /** Connects a runner to the trigger that its settings name, and keeps the trigger's memory usable. */
 import { crc32 } from "../../../../../protocols/crc.ts";
-import { CLOCK_TOLERANCE_MS } from "../../../copies/site-clock.ts";
-import { UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
+import { isInFuture, isSetTime } from "../../../time/wall-clock.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Automation, DEFAULTS } from "../types.ts";
@@ -48,8 +47,7 @@ export function armTrigger(
       ? adjusted(known.memory, arming, sources.host.clock.wallMs(), isSchedule)
       : { ...known.memory, armedMs: arming.armedMs, markMs: arming.armedMs };
   if (memory !== known.memory) runner.tell(version, memory);
-  const isAhead =
-    arming.stepMs === undefined && known.memory.markMs > sources.host.clock.wallMs() + CLOCK_TOLERANCE_MS;
+  const isAhead = arming.stepMs === undefined && isInFuture(known.memory.markMs, sources.host.clock);
   const isUnwatched = known.version === version && (arming.wasClockSet || isAhead);
   const parts: TriggerParts = {
     clockStep: isUnwatched ? "unwatched" : arming.stepMs === undefined ? undefined : "watched",
@@ -73,7 +71,7 @@ function adjusted(
   nowMs: number,
   isSchedule: boolean,
 ): Memory {
-  if (isSchedule && nowMs < UNSET_MS_MAX) return memory;
+  if (isSchedule && !isSetTime(nowMs)) return memory;
   if (stepMs !== undefined && !isSchedule)
     return {
       ...memory,

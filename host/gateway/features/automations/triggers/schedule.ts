@@ -3,7 +3,7 @@
  * counts once.
  */
 import { timeOfLocal, WEEKDAYS, zoneOffsetMs } from "../../../../core/time-zone.ts";
-import { UNSET_MS_MAX } from "../../../ingest/wall-steps.ts";
+import { isSetTime } from "../../../time/wall-clock.ts";
 import type { TriggerSettings } from "../types.ts";
 import { triggerText } from "../wording.ts";
 import { type Memory, type Trigger, type TriggerParts, withId } from "./trigger.ts";
@@ -54,10 +54,10 @@ export class ScheduleTrigger implements Trigger {
     this.#times = timesAfter(
       parts.settings,
       timeZone,
-      markMs < UNSET_MS_MAX ? nowMs : Math.max(markMs, nowMs - SPAN_MS),
+      isSetTime(markMs) ? Math.max(markMs, nowMs - SPAN_MS) : nowMs,
     );
     // Triggers begin again when the clock is set.
-    this.#nextMs = nowMs < UNSET_MS_MAX ? Number.POSITIVE_INFINITY : this.#times.next().value;
+    this.#nextMs = isSetTime(nowMs) ? this.#times.next().value : Number.POSITIVE_INFINITY;
   }
 
   look(): number {

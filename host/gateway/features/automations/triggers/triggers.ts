@@ -1,8 +1,8 @@
 /** The armed triggers of a site. It decides when each of them looks at the data. */
 import type { Dispose } from "../../../../io/seams.ts";
-import { passedMs, WallSteps } from "../../../ingest/wall-steps.ts";
 import { reportError } from "../../../ports.ts";
 import type { Applied } from "../../../state/apply-message.ts";
+import { passedMs, WallSteps } from "../../../time/wall-clock.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Arming, armTrigger } from "./armed-trigger.ts";

@@ -12,8 +12,8 @@ import type { Confirmation } from "../../../../../protocols/uplink.ts";
 import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
 import { DAY_MS, HOUR_MS } from "../../../../store/history/streams.ts";
-import { LARGE_STEP_MS, UNSET_MS_MAX, WallSteps } from "../../../ingest/wall-steps.ts";
 import type { Applied } from "../../../state/apply-message.ts";
+import { isLargeStep, isSetTime, WallSteps } from "../../../time/wall-clock.ts";
 import { keyOf } from "../../alerts/records.ts";
 import type { GatewayHost } from "../../feature.ts";
 import type { Forwarder } from "../forwarder.ts";
@@ -93,7 +93,7 @@ export class FleetComparison {
   look(): void {
     const { host, forwarder } = this.#parts;
     const { clock, random, history } = host;
-    const hasStepped = Math.abs(this.#steps.look()) >= LARGE_STEP_MS;
+    const hasStepped = isLargeStep(this.#steps.look());
     if (hasStepped || forwarder.alerts.losses !== this.#losses.seen) this.#dueIn(SOON_MS);
     this.#losses.seen = forwarder.alerts.losses;
     if (this.#talk !== undefined || this.#epoch === undefined || clock.monotonicMs() < this.#dueMs) return;
@@ -196,7 +196,7 @@ export class FleetComparison {
     const { host, forwarder } = this.#parts;
     const { clock, projection, meter, logger } = host;
     // A node that is still copying another's history does not have everything yet.
-    await talk.until(() => clock.wallMs() >= UNSET_MS_MAX && projection.holes.progress === undefined);
+    await talk.until(() => isSetTime(clock.wallMs()) && projection.holes.progress === undefined);
     await talk.until(() => host.appender.clockIsKnown(projection.applied));
     const { clockSteps } = projection;
     const untilMs = terms.isByHour ? hourOf(clock.wallMs()) : Math.floor(clock.wallMs());

@@ -7,10 +7,8 @@
  * other.
  */
 import type { Clock } from "../../io/seams.ts";
-import { passedMs, STEP_MS_MIN, UNSET_MS_MAX, WallSteps } from "../ingest/wall-steps.ts";
+import { CLOCK_TOLERANCE_MS, isSetTime, passedMs, STEP_MS_MIN, WallSteps } from "./wall-clock.ts";
 
-/** Clocks that are closer than this agree. */
-export const CLOCK_TOLERANCE_MS = 5_000;
 /** A slower answer says too little about the time. */
 const ROUND_TRIP_MS_MAX = 1_000;
 const SAMPLE_KEPT_MS = 3_000;
@@ -75,7 +73,7 @@ export class SiteClock implements Clock {
       .filter(({ takenMs }) => nowMs - takenMs < SAMPLE_KEPT_MS)
       .map(({ node, baseMs }) => ({ node, aheadMs: baseMs + passedMs(this.#machine) - machineMs }));
     // A machine that has not learnt the time since it started has no say.
-    const votes = [0, ...others.map(({ aheadMs }) => aheadMs)].filter((ms) => machineMs + ms >= UNSET_MS_MAX);
+    const votes = [0, ...others.map(({ aheadMs }) => aheadMs)].filter((ms) => isSetTime(machineMs + ms));
     const voters = nodeCount - (others.length + 1 - votes.length);
     const agreedMs = votes.find(
       (one) => votes.filter((other) => Math.abs(other - one) <= CLOCK_TOLERANCE_MS).length > voters / 2,

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../io/seams.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import { passedMs } from "../ingest/wall-steps.ts";
+import { BELIEVED_FROM_MS, passedMs } from "./wall-clock.ts";
 
 /** Ahead by less is taken at once: a restart, a summer of drift. */
 const AHEAD_MS_MAX = 3_600_000;
@@ -14,8 +14,6 @@ const AHEAD_MS_MAX = 3_600_000;
 const STEADY_MS = 86_400_000;
 /** Off for longer, a weekend among them, the day begins anew. */
 const OFF_MS_MAX = 4 * 86_400_000;
-/** A clock that says less has not been set since the machine started. */
-const UNSET_MS_MAX = Date.UTC(2025, 0);
 const KEY = "gateway/retention-time";
 
 /** What a clock said, and when by the monotonic one. */
@@ -44,7 +42,7 @@ export class RetentionTime {
 
   nowMs(): number {
     const look = { wallMs: this.#clock.wallMs(), atMs: passedMs(this.#clock) };
-    if (look.wallMs < UNSET_MS_MAX) return look.wallMs;
+    if (look.wallMs < BELIEVED_FROM_MS.retention) return look.wallMs;
     const expectedMs = this.#known && this.#known.wallMs + look.atMs - this.#known.atMs;
     if (expectedMs === undefined || look.wallMs - expectedMs <= AHEAD_MS_MAX || this.#isSteady(look)) {
       this.#known = look;
