@@ -42,6 +42,7 @@ import { accountedThrough } from "./state/stated-losses.ts";
 import { storedThrough } from "./state/stored-numbers.ts";
 import { Discards } from "./storing/discards.ts";
 import { Storing } from "./storing/storing.ts";
+import { GatewayTime } from "./time/gateway-time.ts";
 import type { SiteClock } from "./time/site-clock.ts";
 import { Tracer } from "./tracing/tracer.ts";
 
@@ -148,8 +149,34 @@ export function layersOf(
     if (watched.length > 0) features.copied(watched);
   };
 
+  const projection: Projection = new Projection({
+    log,
+    history,
+    clock,
+    meter,
+    logger,
+    store: options.state,
+    recent: new RecentReadings(),
+    checkpointMs: limits.checkpointMs,
+    onFull: (full) => storageAlerts.full("state", full),
+    onApplied: (applied: readonly Applied[]) => {
+      for (const { type, row } of applied) if (type === "edited" && row.isRemoved) presence.leave(row.id);
+      dispatch(applied, true);
+    },
+    onCopied: (applied) => dispatch(applied, false),
+    onBehind: (behind) => {
+      appender.hold = behind;
+    },
+    onFailed: ended,
+    duplicatesOf: (device) => ingest.duplicatesOf(device),
+  });
+  const time: GatewayTime = new GatewayTime(clock, {
+    moves: projection.interpreter.moves,
+    isSettled: () => appender.clockIsKnown(projection.applied),
+  });
   const appender: LogAppender = new LogAppender({
     ...{ log, stamps, clock },
+    time,
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
     format: new LogFormat(
       stamps,
@@ -197,30 +224,9 @@ export function layersOf(
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,
-    lastStepMs: () => projection.interpreter.moves.lastLarge?.stepMs ?? 0,
+    lastStepMs: () => time.lastLargeMove?.stepMs ?? 0,
     stored: (device, life) => storedDevice(row(device), life),
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
-  });
-  const projection: Projection = new Projection({
-    log,
-    history,
-    clock,
-    meter,
-    logger,
-    store: options.state,
-    recent: new RecentReadings(),
-    checkpointMs: limits.checkpointMs,
-    onFull: (full) => storageAlerts.full("state", full),
-    onApplied: (applied: readonly Applied[]) => {
-      for (const { type, row } of applied) if (type === "edited" && row.isRemoved) presence.leave(row.id);
-      dispatch(applied, true);
-    },
-    onCopied: (applied) => dispatch(applied, false),
-    onBehind: (behind) => {
-      appender.hold = behind;
-    },
-    onFailed: ended,
-    duplicatesOf: (device) => ingest.duplicatesOf(device),
   });
   const { state } = projection;
   if (tracer !== undefined) {
@@ -267,7 +273,7 @@ export function layersOf(
     discards,
     appender,
     rows: projection.rows,
-    lastMove: () => projection.interpreter.moves.last,
+    time,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
@@ -282,5 +288,6 @@ export function layersOf(
     discards,
     state,
     meanings,
+    time,
   };
 }

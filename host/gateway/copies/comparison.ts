@@ -86,7 +86,7 @@ interface Round {
   readonly untilMs: number;
   /** What this node had applied when it last looked. The other node must have it too. */
   places: readonly (readonly [run: number, place: number])[];
-  readonly clockSteps: number;
+  readonly moveCount: number;
   /** The readings of the current series that only one side has. */
   open: { readonly device: string; readonly metric: string; own: RawPoint[]; theirs: RawPoint[] } | undefined;
   added: number;
@@ -192,13 +192,12 @@ export class Comparison {
   async #compare(peer: CopyPeer): Promise<Round> {
     const { clock, history, projection } = this.#parts;
     const [sinceMs, untilMs] = [oldestKeptMs(clock, history), clock.wallMs() - SETTLED_MS];
-    const { clockSteps } = projection;
     const places = this.#places();
     const round: Round = {
       peer,
       untilMs,
       places,
-      clockSteps,
+      moveCount: projection.interpreter.moves.count,
       open: undefined,
       added: 0,
       misplaced: new Map(),
@@ -326,7 +325,7 @@ export class Comparison {
       await this.#sleep(POLL_MS);
       const isCatchingUp = peer.hasHoles || projection.holes.progress !== undefined;
       // A clock that was set has moved readings since the first ranges were compared.
-      const hasMoved = projection.clockSteps !== round.clockSteps;
+      const hasMoved = projection.interpreter.moves.count !== round.moveCount;
       if (this.#isClosed || isCatchingUp || hasMoved || clock.monotonicMs() > endMs) throw new Interrupted();
     };
     for (;;) {
@@ -337,7 +336,7 @@ export class Comparison {
       while (asked.answer === undefined) await wait();
       const { places } = asked.answer;
       while (!covers(this.#places(), places)) await wait();
-      if (projection.clockSteps !== round.clockSteps) throw new Interrupted();
+      if (projection.interpreter.moves.count !== round.moveCount) throw new Interrupted();
       if (covers(places, round.places)) return asked.answer as Wanted;
     }
   }

@@ -27,6 +27,7 @@ import type { EventHub } from "../state/events.ts";
 import type { Meanings } from "../state/meanings.ts";
 import type { Projection } from "../state/projection.ts";
 import type { Storing } from "../storing/storing.ts";
+import type { GatewayTime } from "../time/gateway-time.ts";
 import type { Tracer } from "../tracing/tracer.ts";
 import type { DeviceState } from "./devices/types.ts";
 
@@ -36,6 +37,8 @@ export interface GatewayHost {
   readonly timeZone?: string | undefined;
   readonly disk: Disk;
   readonly clock: Clock;
+  /** Says whether the wall clock is set, and reports its steps. */
+  readonly time: GatewayTime;
   readonly random: Random;
   readonly broker: Broker;
   readonly meter: Meter;

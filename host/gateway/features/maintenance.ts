@@ -34,7 +34,7 @@ export function maintenance({
   logBytesMax,
   historyBytesMax,
 }: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">): Feature {
-  return ({ clock, log, state, history, projection, appender, monitor, logger, broker }) => {
+  return ({ clock, time, log, state, history, projection, appender, monitor, logger, broker }) => {
     const open = new Maintenance({
       ...{ clock, log, state, history, logBytesMax, historyBytesMax },
       mayPack: () => appender.format.isCompact(),
@@ -51,7 +51,7 @@ export function maintenance({
       applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
       firstClock: () => projection.firstClock,
       saveThrough: (offset) => projection.saveThrough(offset),
-      clockIsKnown: () => appender.clockIsKnown(projection.applied),
+      clockIsKnown: () => time.isSettled(),
       onError: (error) => reportError(monitor, "maintenance", error),
     });
     return { name: "maintenance", close: () => open.close() };

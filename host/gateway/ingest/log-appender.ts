@@ -12,7 +12,8 @@ import type { Clock, Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import { SharedSyncs } from "../../store/shared-syncs.ts";
 import type { Stamps } from "../ports.ts";
-import { isDrift, WallSteps } from "../time/wall-clock.ts";
+import type { GatewayTime, TakeStep } from "../time/gateway-time.ts";
+import { isDrift } from "../time/wall-clock.ts";
 import type { LogFormat } from "./log-format.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { RecordContext } from "./record-context.ts";
@@ -80,7 +81,7 @@ export class LogAppender {
 
   readonly syncs: SharedSyncs;
   readonly format: LogFormat;
-  readonly #steps: WallSteps;
+  readonly #takeStep: TakeStep;
   /** The id of the wall clock since it was last set, and when that was. */
   #clockId: number | undefined;
   #setMs: number;
@@ -106,6 +107,7 @@ export class LogAppender {
     readonly log: SegmentLog;
     readonly stamps: Stamps;
     readonly clock: Clock;
+    readonly time: GatewayTime;
     readonly introductions: Introducer;
     readonly format: LogFormat;
     readonly floors?: Floors;
@@ -117,7 +119,7 @@ export class LogAppender {
       this.log.commit();
       this.#cover?.committed();
     });
-    this.#steps = new WallSteps(options.clock);
+    this.#takeStep = options.time.follow();
     this.#setMs = options.clock.monotonicMs();
     this.format = options.format;
     this.#onStep = options.onStep;
@@ -190,7 +192,7 @@ export class LogAppender {
 
   /** Writes a step of the wall clock to the log, before any record that has a time from after the step. */
   #lookAtClock(): void {
-    const stepMs = this.#steps.look();
+    const { stepMs } = this.#takeStep();
     this.#stepMs += stepMs;
     if (stepMs !== 0) this.#onStep(stepMs);
     if (this.#stepMs === 0) return;

@@ -54,7 +54,7 @@ export interface ProxiesOptions {
   readonly storing: Storing;
   readonly discards: ProxyHost["discards"];
   readonly history: ProxyHost["history"];
-  readonly lastMove: ProxyHost["lastMove"];
+  readonly time: ProxyHost["time"];
   /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
   readonly slot: () => number;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
@@ -202,7 +202,7 @@ export class Proxies {
   #host(): ProxyHost {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
-    const { storing, discards, history, lastMove } = this.#options;
+    const { storing, discards, history, time } = this.#options;
     const guarded = (call: () => void): void => {
       try {
         call();
@@ -214,7 +214,7 @@ export class Proxies {
       storing,
       discards,
       history,
-      lastMove,
+      time,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),

@@ -13,6 +13,7 @@ import type { ErrorReports } from "../ports.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../raw-messages.ts";
 import type { Discards } from "../storing/discards.ts";
 import type { Storing } from "../storing/storing.ts";
+import type { GatewayTime } from "../time/gateway-time.ts";
 
 /** Metrics of an earlier description keep their places, and new ones come after them. */
 export interface ProxyDescription extends DeviceModel {
@@ -110,8 +111,7 @@ export interface ProxyHost {
   readonly discards: Pick<Discards, "add">;
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
-  /** Returns the last step of any node's clock that has moved stored readings. */
-  lastMove(): { readonly stepMs: number } | undefined;
+  readonly time: GatewayTime;
   /**
    * What is stored of a device: the label is empty where its hello had none. Undefined for one that never
    * said hello.

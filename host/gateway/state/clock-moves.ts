@@ -30,6 +30,8 @@ export interface ClockMove {
 }
 
 export class ClockMoves {
+  /** Counts the records that have moved stored readings in this process. */
+  count = 0;
   /** The last move of this gateway's readings that deserves an alert. */
   lastLarge: ClockMove | undefined;
   /** The last move of any node's readings. */
@@ -62,6 +64,7 @@ export class ClockMoves {
 
   /** Adds a move, and forgets the oldest of those whose records retention has deleted. */
   add(transaction: StateTransaction, offset: number, move: ClockMove): void {
+    this.count += 1;
     if (move.clocks.length === 0) return;
     const old = [...transaction.range({ from: PREFIX, to: keyOf(this.#logStart()) })];
     for (const [key, value] of old.slice(0, -KEPT_MAX)) {

@@ -79,8 +79,6 @@ export class DerivedState {
   alerts: AlertView[] = [];
   /** Offset of the last record applied; -1 before the first. */
   applied = -1;
-  /** Counts the records that have moved stored readings in time. */
-  clockSteps = 0;
   unsavedRecords = 0;
   unsavedHellos = 0;
   /** From now on, checkpoints save rows in the form that version 0.2.0 reads. */
@@ -295,7 +293,6 @@ export class DerivedState {
     this.interpreter.moves.add(transaction, record.offset, { ...moved, wallMs, isOwn: !isCopy });
     for (const row of this.rows.values())
       if (moveEstimated(row, moved.clocks, moved.stepMs)) touched.add(row);
-    this.clockSteps += 1;
     for (const row of rows) touched.add(row);
     if (source === undefined || body.stepMs === undefined) return;
     for (const row of this.rows.values()) if (moveOrigins(row, source, body.stepMs)) touched.add(row);

@@ -98,10 +98,6 @@ export class Projection {
     return this.#derived.applied;
   }
 
-  get clockSteps(): number {
-    return this.#derived.clockSteps;
-  }
-
   /** The readings of earlier clocks are all in chunks, and their corrections are final. */
   get firstClock(): number {
     return Math.min(this.#derived.clocks.first, this.#derived.recent.firstClock(this.state));

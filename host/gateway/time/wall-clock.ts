@@ -43,25 +43,25 @@ export function isDrift(stepMs: number, ageMs: number): boolean {
 
 /** Detects that the wall clock was set, by comparing it with the monotonic clock. */
 export class WallSteps {
+  /** How long the machine had slept at the last look. Sleep is no step. */
+  sleptMs = 0;
   readonly #clock: Clock;
-  #offsetMs: number;
+  #offsetMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#offsetMs = offsetOf(clock);
+    this.look();
   }
 
   /** Returns how far the wall clock was set since the last call, which is usually 0. */
   look(): number {
-    const offsetMs = offsetOf(this.#clock);
+    const aheadMs = this.#clock.wallMs() - this.#clock.monotonicMs();
+    this.sleptMs = this.#clock.sleptMs?.() ?? 0;
+    const offsetMs = aheadMs - this.sleptMs;
     const stepMs = offsetMs - this.#offsetMs;
     this.#offsetMs = offsetMs;
     return Math.abs(stepMs) < STEP_MS_MIN ? 0 : Math.round(stepMs);
   }
-}
-
-function offsetOf(clock: Clock): number {
-  return clock.wallMs() - passedMs(clock);
 }
 
 /** Returns the monotonic time plus the time in which the machine slept, because its devices kept running. */

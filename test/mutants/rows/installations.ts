@@ -177,7 +177,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a restart announces a step of the clock again",
     file: "host/gateway/features/alerts/watches/clock.ts",
-    find: "const beforeStart = projection.interpreter.moves.lastLarge;",
+    find: "const beforeStart = time.lastLargeMove;",
     replace: "const beforeStart = undefined;",
     test: REGRESSIONS,
   },

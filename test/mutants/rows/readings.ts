@@ -34,6 +34,13 @@ export const ROWS: readonly Mutant[] = [
     test: "test/host/gateway/identity-and-time.test.ts",
   },
   {
+    name: "readings: only the first follower learns of a step",
+    file: "host/gateway/time/gateway-time.ts",
+    find: "this.#look() - steppedMs",
+    replace: "this.#steps.look()",
+    test: "test/host/gateway/time/gateway-time.test.ts",
+  },
+  {
     name: "readings: corrections are forgotten at a restart",
     file: "host/gateway/state/derived-state.ts",
     find: "this.interpreter.moves.load();",

@@ -54,7 +54,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a start in 1970 issues a certificate for 1970",
     file: "host/server/setup/authority.ts",
-    find: "nowMs < SET_MS ? issuedMs : nowMs",
+    find: "nowMs < BELIEVED_FROM_MS.certificate ? issuedMs : nowMs",
     replace: "nowMs",
     test: "test/host/server/secure-setup.test.ts",
   },

@@ -5,7 +5,6 @@ import type { Store } from "../../../cluster/records/store.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
 import { SiteRecord } from "../../site-record.ts";
-import { WallSteps } from "../../time/wall-clock.ts";
 import type { WatchParts } from "../alerts/watches/watch.ts";
 import { Records } from "./runs/records.ts";
 import { Term } from "./term.ts";
@@ -69,7 +68,7 @@ export class Coordinator {
 
   /** Begins a term if this node should have one. */
   lead(): void {
-    const { ownership, clock } = this.#parts.host;
+    const { ownership, clock, time } = this.#parts.host;
     this.#isUnused &&= ownership.isSpokesman && this.automations.length === 0;
     if (
       this.#isUnused ||
@@ -80,10 +79,10 @@ export class Coordinator {
       !ownership.isSpokesman
     )
       return;
-    const steps = new WallSteps(clock);
+    const takeStep = time.follow();
     const begin = (): void => {
       this.#stopRest = undefined;
-      if (steps.look() !== 0 || !ownership.isCaughtUp) return this.lead();
+      if (takeStep().stepMs !== 0 || !ownership.isCaughtUp) return this.lead();
       this.#beginning = this.#begin().then(
         () => this.#begun(undefined),
         (error: Error) =>

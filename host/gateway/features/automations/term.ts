@@ -52,7 +52,7 @@ export class Term {
   }
 
   plan({ automations, paused, changedMs }: Plan): void {
-    const move = this.#parts.sources.host.projection.interpreter.moves.last;
+    const move = this.#parts.sources.host.time.lastMove;
     const wasClockSet =
       move !== undefined &&
       this.#seenMs !== undefined &&

@@ -1,6 +1,7 @@
 /** The sources that this node's expressions read. It passes each stored sample to its source. */
 import type { Applied } from "../../state/apply-message.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
+import type { TakeStep } from "../../time/gateway-time.ts";
 import { matches } from "../alerts/match.ts";
 import type { DeviceMatch } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
@@ -18,12 +19,12 @@ export class Sources {
   readonly #byDevice = new Map<string, Source[]>();
   #byTag: Map<string, DeviceRow[]> | undefined;
   #deviceCount = 0;
-  #clockSteps: number;
+  readonly #takeStep: TakeStep;
   #trimmedMs = 0;
 
   constructor(host: GatewayHost) {
     this.host = host;
-    this.#clockSteps = host.projection.clockSteps;
+    this.#takeStep = host.time.follow();
   }
 
   open(device: string, key: string, reader: SourceReader): Source {
@@ -87,8 +88,7 @@ export class Sources {
 
   /** Empties the caches if a correction of a clock has moved stored samples. */
   followClock(): void {
-    if (this.#clockSteps === this.host.projection.clockSteps) return;
-    this.#clockSteps = this.host.projection.clockSteps;
+    if (!this.#takeStep().hasMoved) return;
     for (const sources of this.#byDevice.values()) for (const source of sources) source.reset();
   }
 

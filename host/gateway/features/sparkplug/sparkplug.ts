@@ -29,7 +29,7 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
       // A birth has the time and the newest values.
       if (unset.holdsTime(clock.wallMs()))
         throw new Error("The gateway's clock is not set. Check its time server with `timedatectl`.");
-      if (!host.appender.clockIsKnown(host.projection.applied)) return;
+      if (!host.time.isSettled()) return;
       session = new NodeSession(host, options, await cursor.beginSession(), unset);
       const connect = options.servers[attempts++ % options.servers.length] as ConnectOnce;
       await session.run(

@@ -8,7 +8,7 @@
  */
 import type { Dispose } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
-import { WallSteps } from "../../time/wall-clock.ts";
+import type { TakeStep } from "../../time/gateway-time.ts";
 import type { ProxyHost } from "../proxy-port.ts";
 
 /** Beyond either limit the oldest message leaves the reserve, and an alert reports it. */
@@ -36,7 +36,7 @@ export class Reserve {
   readonly #host: ProxyHost;
   #messages: (Reserved & {
     readonly arrivedMs: number;
-    readonly steps: WallSteps;
+    readonly takeStep: TakeStep;
     readonly move: unknown;
   })[] = [];
   #stop: Dispose | undefined;
@@ -46,14 +46,14 @@ export class Reserve {
   }
 
   add(message: Reserved): void {
-    const { clock } = this.#host;
+    const { clock, time } = this.#host;
     if (this.#messages.length >= RESERVE_MESSAGES_MAX)
       for (const oldest of this.#messages.splice(0, RESERVE_MESSAGES_MAX / 10)) this.#giveUp(oldest);
     this.#messages.push({
       ...message,
       arrivedMs: clock.monotonicMs(),
-      steps: new WallSteps(clock),
-      move: this.#host.lastMove(),
+      takeStep: time.follow(),
+      move: time.lastMove,
     });
     this.#stop ??= every(TICK_MS, clock, () => this.#tick());
   }
@@ -63,16 +63,16 @@ export class Reserve {
   }
 
   #tick(): void {
-    const { clock, storing } = this.#host;
+    const { clock, storing, time } = this.#host;
     const nowMs = clock.monotonicMs();
     const matched = new Set<string>();
     this.#messages = this.#messages.filter((message) => {
       const { device, arrivedMs, isLate, readings, store } = message;
       const fate = storing.fateOf(device, arrivedMs, isLate);
       if (fate === "store") {
-        const stepMs = message.steps.look();
+        const { stepMs } = message.takeStep();
         // A step of the other node's clock has moved what that node has stored.
-        const move = this.#host.lastMove();
+        const move = time.lastMove;
         const movedMs = move === message.move ? 0 : (move?.stepMs ?? 0);
         const isStored = (one: TimedValue): boolean =>
           [...new Set([movedMs, stepMs, 0])].some((ms) =>

@@ -9,15 +9,15 @@ const SHOWN_MS = 60 * MINUTE_MS;
 /** A move that is older than this at a start has been reported before. */
 const REPORTED_MS = 2 * MINUTE_MS;
 
-export function clockWatch({ host: { clock, projection }, findings }: WatchParts): Watch {
-  const beforeStart = projection.interpreter.moves.lastLarge;
+export function clockWatch({ host: { clock, time }, findings }: WatchParts): Watch {
+  const beforeStart = time.lastLargeMove;
   let shown: { readonly move: ClockMove; readonly untilMs: number } | undefined;
   const look = (): void => {
-    const [move, nowMs] = [projection.interpreter.moves.lastLarge, clock.monotonicMs()];
+    const move = time.lastLargeMove;
     if (move === undefined || move === shown?.move) return;
     // After a restart, only the wall clock says how old the move is. A move in its future is no news.
     const ageMs = Math.abs(clock.wallMs() - move.wallMs);
-    shown = { move, untilMs: nowMs + SHOWN_MS - ageMs };
+    shown = { move, untilMs: clock.monotonicMs() + SHOWN_MS - ageMs };
     if (ageMs >= (move === beforeStart ? REPORTED_MS : SHOWN_MS)) return;
     const step = `${duration(Math.abs(move.stepMs))} ${move.stepMs > 0 ? "ahead" : "back"}`;
     const summary = `The clock was set ${step}, and the readings that it had timed were moved with it`;

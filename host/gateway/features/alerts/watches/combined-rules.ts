@@ -3,6 +3,7 @@ import type { Dispose } from "../../../../io/seams.ts";
 import { isOld } from "../../../old-values.ts";
 import { reportError } from "../../../ports.ts";
 import { LATE_PERIOD_MS } from "../../../state/late-data.ts";
+import type { TakeStep } from "../../../time/gateway-time.ts";
 import type { SeriesName } from "../../expressions/stored-samples.ts";
 import { isCombined } from "../rules/checks.ts";
 import { COMBINED_GROUP, CombinedSeries, expressionsOf, seriesOfRule } from "../rules/combined-series.ts";
@@ -34,14 +35,14 @@ class CombinedRulesWatch implements Watch {
   readonly #urgent = new Set<Followed>();
   /** By the rule's JSON, and then by device. */
   #followed = new Map<string, Map<string, Followed>>();
-  #clockSteps: number;
+  readonly #takeStep: TakeStep;
   #stopSlice: Dispose | undefined;
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
     this.#verdicts = new Verdicts(parts.findings, parts.alerting.site);
     this.#blindSpots = new BlindSpots(parts, "alert rule");
-    this.#clockSteps = parts.host.projection.clockSteps;
+    this.#takeStep = parts.host.time.follow();
   }
 
   applied(): void {
@@ -144,10 +145,9 @@ class CombinedRulesWatch implements Watch {
   }
 
   #judgeDue(): void {
-    const { clock, projection, appender, monitor, ownership } = this.#parts.host;
-    if (this.#stopSlice !== undefined || !appender.clockIsKnown(projection.applied)) return;
-    if (projection.clockSteps !== this.#clockSteps) {
-      this.#clockSteps = projection.clockSteps;
+    const { clock, time, monitor, ownership } = this.#parts.host;
+    if (this.#stopSlice !== undefined || !time.isSettled()) return;
+    if (this.#takeStep().hasMoved) {
       this.#parts.sources.followClock();
       for (const { series } of this.#all())
         series.invalidate([{ fromMs: clock.wallMs() - LATE_PERIOD_MS }], true);

@@ -87,7 +87,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
 
   /** Boards take their time from the gateway, so they are ahead after its own clock was set back. */
   const wasSetBack = (): boolean => {
-    const { stepMs = 0, wallMs = 0 } = host.projection.interpreter.moves.lastLarge ?? {};
+    const { stepMs = 0, wallMs = 0 } = host.time.lastLargeMove ?? {};
     const leadMs = host.appender.highestStampMs - clock.wallMs();
     return leadMs > RUN_MS || (stepMs < 0 && clock.wallMs() < wallMs - stepMs + TOLD_MS);
   };

@@ -7,6 +7,7 @@ import { reportError } from "../../../ports.ts";
 import type { Applied } from "../../../state/apply-message.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import { LATE_PERIOD_MS } from "../../../state/late-data.ts";
+import type { TakeStep } from "../../../time/gateway-time.ts";
 import type { Sample, Subject } from "../../expressions/sample.ts";
 import { sampleOf } from "../../expressions/stored-samples.ts";
 import { SUBJECTS } from "../rules/checks.ts";
@@ -21,7 +22,7 @@ export const ARRIVAL_MS = 30_000;
 /** A verdict waits until no late sample has come for `quiet`, but no longer than `most`. */
 export const CATCH_UP_MS = { quiet: 5000, most: MINUTE_MS };
 /** After a step of the clock, verdicts wait this long for the stored times to follow. */
-const STEP_MS = 15_000;
+const PAUSE_MS = 15_000;
 /** Replays pause after this many samples, so that devices are served. Each series counts as some more. */
 export const SLICE = { samples: 40_000, perSeries: 200 };
 /** A device that has restarted may need this long to report a state again. Then the state is gone. */
@@ -53,8 +54,7 @@ class RulesWatch implements Watch {
   readonly #urgent = new Set<WatchedSeries>();
   #plans: Plans;
   #settingsJson = "";
-  #clockSteps: number;
-  #clockOffsetMs: number;
+  readonly #takeStep: TakeStep;
   #pausedUntilMs = 0;
   /** The last time in which this node had no lease, so that perhaps no node judged anything. */
   #leaseless: Required<Unjudged> | undefined;
@@ -68,8 +68,7 @@ class RulesWatch implements Watch {
     const verdicts = new Verdicts(findings, alerting.site);
     this.#seriesParts = { host, verdicts, inForceMs: ({ version }) => this.#ages.sinceMs(version) };
     this.#plans = new Plans(settings(), host.meanings);
-    this.#clockSteps = host.projection.clockSteps;
-    this.#clockOffsetMs = host.clock.wallMs() - host.clock.monotonicMs();
+    this.#takeStep = host.time.follow();
     this.#followSettings();
     if (!host.ownership.isShared) this.ownershipGained();
   }
@@ -281,13 +280,9 @@ class RulesWatch implements Watch {
   }
 
   #followClock(): void {
-    const { clock, projection } = this.#parts.host;
-    const offsetMs = clock.wallMs() - clock.monotonicMs();
-    if (Math.abs(offsetMs - this.#clockOffsetMs) > STEP_MS)
-      this.#pausedUntilMs = clock.monotonicMs() + STEP_MS;
-    this.#clockOffsetMs = offsetMs;
-    if (projection.clockSteps === this.#clockSteps) return;
-    this.#clockSteps = projection.clockSteps;
+    const { hasJumped, hasMoved } = this.#takeStep();
+    if (hasJumped) this.#pausedUntilMs = this.#parts.host.clock.monotonicMs() + PAUSE_MS;
+    if (!hasMoved) return;
     for (const device of this.#devices.values())
       for (const series of allSeriesOf(device)) this.#invalidate(series, true);
   }

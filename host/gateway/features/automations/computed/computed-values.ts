@@ -1,6 +1,7 @@
 /** Computes the values of the devices that this node serves. It decides only when each one is updated. */
 import type { Dispose } from "../../../../io/seams.ts";
 import { codeOf, reportError } from "../../../ports.ts";
+import type { TakeStep } from "../../../time/gateway-time.ts";
 import { BlindSpots, missingValueOf } from "../../alerts/watches/blind-spots.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -36,7 +37,7 @@ export class ComputedValues {
   /** By device and name of the value. */
   #instances = new Map<string, Instance>();
   #generation = -1;
-  #clockSteps: number;
+  readonly #takeStep: TakeStep;
   #stopSlice: Dispose | undefined;
   #stopWaiting: Dispose | undefined;
 
@@ -44,7 +45,7 @@ export class ComputedValues {
     this.#parts = parts;
     this.#writer = new ReadingWriter(parts.host);
     this.#blindSpots = new BlindSpots(parts, "computed value");
-    this.#clockSteps = parts.host.projection.clockSteps;
+    this.#takeStep = parts.host.time.follow();
   }
 
   /** To be called when the settings or the ownership have changed. */
@@ -82,12 +83,10 @@ export class ComputedValues {
   /** Updates the values whose inputs have changed. */
   update(): void {
     if (this.#due.size === 0 || this.#stopSlice !== undefined) return;
-    const { appender, clock, projection } = this.#parts.host;
+    const { appender, clock, time } = this.#parts.host;
     // Older nodes cannot read the records, and a step of the clock must move the inputs first.
-    if (!appender.accepts || !appender.format.isCompact() || !appender.clockIsKnown(projection.applied))
-      return;
-    if (this.#clockSteps !== projection.clockSteps) {
-      this.#clockSteps = projection.clockSteps;
+    if (!appender.accepts || !appender.format.isCompact() || !time.isSettled()) return;
+    if (this.#takeStep().hasMoved) {
       this.#parts.sources.followClock();
       for (const { value } of this.#instances.values()) value.reset();
     }

@@ -79,12 +79,12 @@ export class Run {
   #awaited: Formula | undefined;
 
   constructor(record: RunRecord, parts: RunParts) {
-    const { clock } = parts.sources.host;
+    const { clock, time } = parts.sources.host;
     this.record = record;
     this.#parts = parts;
     // The wall clock is asked only for the time since the last node stored the run.
     this.#originMs = passedMs(clock) - record.ageMs - Math.max(clock.wallMs() - record.savedMs, 0);
-    this.#isAgeUnknown = !isSetTime(clock.wallMs()) && isSetTime(record.savedMs);
+    this.#isAgeUnknown = !time.isSet && isSetTime(record.savedMs);
   }
 
   get ageMs(): number {

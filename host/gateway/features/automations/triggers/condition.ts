@@ -9,7 +9,7 @@ import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sample } from "../../expressions/sample.ts";
 import { triggerText } from "../wording.ts";
-import { type Memory, oldestSince, type Trigger, type TriggerParts } from "./trigger.ts";
+import { type Firing, type Memory, oldestSince, type Trigger, type TriggerParts } from "./trigger.ts";
 
 /**
  * A value that is older than the memory and contradicts it is believed after this time. Until then, this node
@@ -78,12 +78,13 @@ export class ConditionTrigger implements Trigger {
       : againMs;
   }
 
+  /** Distrusts the stored samples after a step of a clock, and reports a rise that the step may hide. */
   #doubtHistory(nowMs: number): void {
-    const [{ formula }, { clockStep, emit, settings }] = [this, this.#parts];
-    this.#needsSample = formula.sources.some(
-      ({ isState, isAhead }) => isAhead || (clockStep !== undefined && !isState),
-    );
-    if (clockStep !== "unwatched" && !formula.sources.some(({ isAhead }) => isAhead)) return;
+    const { formula } = this;
+    const { clockStep } = this.#parts;
+    const isAhead = formula.sources.some((source) => source.isAhead);
+    this.#needsSample = isAhead || (clockStep !== undefined && formula.sources.some((one) => !one.isState));
+    if (!isAhead && clockStep !== "unwatched") return;
     const { samples } = formula.samples(this.#replayFromMs, nowMs);
     const rises = samples.filter(
       ({ value }, at) => at > 0 && value === true && samples[at - 1]?.value !== true,
@@ -91,13 +92,7 @@ export class ConditionTrigger implements Trigger {
     // The latch accounts for one of them.
     const dueMs = rises.length > (this.#memory.latch ? 1 : 0) ? rises[0]?.timeMs : undefined;
     if (dueMs !== undefined && dueMs <= this.#memory.markMs)
-      emit(this.#memory, {
-        dueMs,
-        isMissed: true,
-        isDoubtful: true,
-        cause: triggerText(settings),
-        values: formula.inputsAt(dueMs),
-      });
+      this.#report({ dueMs, isMissed: true, isDoubtful: true });
   }
 
   #replay(nowMs: number): void {
@@ -152,13 +147,12 @@ export class ConditionTrigger implements Trigger {
   }
 
   #fire(change: Pick<Memory, "latch" | "markMs">, isMissed: boolean): void {
-    const [{ emit, settings }, dueMs] = [this.#parts, change.markMs];
     this.#memory = { ...this.#memory, ...change };
-    emit(this.#memory, {
-      dueMs,
-      isMissed,
-      cause: triggerText(settings),
-      values: this.formula.inputsAt(dueMs),
-    });
+    this.#report({ dueMs: change.markMs, isMissed });
+  }
+
+  #report(firing: Omit<Firing, "cause" | "values">): void {
+    const cause = triggerText(this.#parts.settings);
+    this.#parts.emit(this.#memory, { ...firing, cause, values: this.formula.inputsAt(firing.dueMs) });
   }
 }

@@ -2,7 +2,8 @@
 import type { Dispose } from "../../../../io/seams.ts";
 import { reportError } from "../../../ports.ts";
 import type { Applied } from "../../../state/apply-message.ts";
-import { passedMs, WallSteps } from "../../../time/wall-clock.ts";
+import type { TakeStep } from "../../../time/gateway-time.ts";
+import { passedMs } from "../../../time/wall-clock.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Arming, armTrigger } from "./armed-trigger.ts";
@@ -31,8 +32,7 @@ export class Triggers {
   readonly #armed = new Map<Runner, Armed>();
   readonly #ofEvents = new Map<string, Set<Trigger>>();
   readonly #due = new Set<Armed>();
-  readonly #steps: WallSteps;
-  #clockSteps: number;
+  readonly #takeStep: TakeStep;
   /** `sinceMs` is by passedMs(). */
   #rest:
     | { readonly sinceMs: number; readonly stepMs: number | undefined; readonly stop: Dispose }
@@ -42,8 +42,7 @@ export class Triggers {
   constructor(sources: Sources, runners: () => Iterable<Runner>) {
     this.#sources = sources;
     this.#runners = runners;
-    this.#steps = new WallSteps(sources.host.clock);
-    this.#clockSteps = sources.host.projection.clockSteps;
+    this.#takeStep = sources.host.time.follow();
   }
 
   get isResting(): boolean {
@@ -132,11 +131,9 @@ export class Triggers {
 
   /** Begins a rest and returns false if a clock has been set. */
   #isSteady(): boolean {
-    const { projection, appender } = this.#sources.host;
-    const stepMs = this.#steps.look();
-    if (stepMs === 0 && projection.clockSteps === this.#clockSteps) return true;
-    this.#clockSteps = projection.clockSteps;
-    appender.noticeStep();
+    const { stepMs, hasMoved } = this.#takeStep();
+    if (stepMs === 0 && !hasMoved) return true;
+    this.#sources.host.appender.noticeStep();
     this.#sources.followClock();
     this.rest(stepMs);
     return false;

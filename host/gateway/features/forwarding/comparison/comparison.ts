@@ -13,7 +13,8 @@ import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
 import { DAY_MS, HOUR_MS } from "../../../../store/history/streams.ts";
 import type { Applied } from "../../../state/apply-message.ts";
-import { isLargeStep, isSetTime, WallSteps } from "../../../time/wall-clock.ts";
+import type { TakeStep } from "../../../time/gateway-time.ts";
+import { isLargeStep } from "../../../time/wall-clock.ts";
 import { keyOf } from "../../alerts/records.ts";
 import type { GatewayHost } from "../../feature.ts";
 import type { Forwarder } from "../forwarder.ts";
@@ -53,13 +54,13 @@ export class FleetComparison {
   /** The forwarder's count of losses at the last look, and at the start of the last complete round. */
   #losses = { seen: 0, compared: 0 };
   /** A round that ran before a large step of the clock may have compared the wrong span. */
-  readonly #steps: WallSteps;
+  readonly #takeStep: TakeStep;
   /** The running round compares the readings before `untilMs`. The last of them is at `offset`. */
   #compared = { untilMs: 0, offset: 0 };
 
   constructor(parts: ComparisonParts) {
     this.#parts = parts;
-    this.#steps = new WallSteps(parts.host.clock);
+    this.#takeStep = parts.host.time.follow();
   }
 
   /** The position before which the server has confirmed everything, if that is known. */
@@ -93,7 +94,7 @@ export class FleetComparison {
   look(): void {
     const { host, forwarder } = this.#parts;
     const { clock, random, history } = host;
-    const hasStepped = isLargeStep(this.#steps.look());
+    const hasStepped = isLargeStep(this.#takeStep().stepMs);
     if (hasStepped || forwarder.alerts.losses !== this.#losses.seen) this.#dueIn(SOON_MS);
     this.#losses.seen = forwarder.alerts.losses;
     if (this.#talk !== undefined || this.#epoch === undefined || clock.monotonicMs() < this.#dueMs) return;
@@ -194,11 +195,11 @@ export class FleetComparison {
   /** Resolves with the time up to which it has compared. */
   async #compareReadings(talk: Conversation, terms: Answers["begin"], fromMs: number): Promise<number> {
     const { host, forwarder } = this.#parts;
-    const { clock, projection, meter, logger } = host;
+    const { clock, time, projection, meter, logger } = host;
     // A node that is still copying another's history does not have everything yet.
-    await talk.until(() => isSetTime(clock.wallMs()) && projection.holes.progress === undefined);
-    await talk.until(() => host.appender.clockIsKnown(projection.applied));
-    const { clockSteps } = projection;
+    await talk.until(() => time.isSet && projection.holes.progress === undefined);
+    await talk.until(() => time.isSettled());
+    const takeStep = time.follow();
     const untilMs = terms.isByHour ? hourOf(clock.wallMs()) : Math.floor(clock.wallMs());
     const sinceMs = Math.max(terms.sinceMs, hourOf(untilMs - SPAN_MS_MAX));
     const span = { fromMs: Math.max(sinceMs, hourOf(Math.min(fromMs, untilMs - OVERLAP_MS))), toMs: untilMs };
@@ -206,7 +207,7 @@ export class FleetComparison {
     this.#compared = { untilMs, offset: projection.applied };
     const delivered = async (): Promise<void> => {
       await talk.until(() => (forwarder.confirmedEnd ?? -1) > this.#compared.offset);
-      if (projection.clockSteps !== clockSteps) throw new Interrupted();
+      if (takeStep().hasMoved) throw new Interrupted();
     };
     await delivered();
     // The records of these corrections may be among those that were lost.
