@@ -1,3 +1,7 @@
+/**
+ * The terms of the rule engine. A track follows one rule on one series. It has no clock, and does not change
+ * when it is asked, so the same samples always give the same breaches.
+ */
 import type { Sample } from "../../expressions/sample.ts";
 
 export type Limit = "above" | "below" | "risesPerMinute" | "fallsPerMinute";
