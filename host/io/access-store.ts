@@ -5,8 +5,7 @@
  * within that time and a flood of log-ins reads no file.
  */
 
-import { readFileSync, statSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -48,7 +47,7 @@ export async function changeText<T>(
   path: string,
   change: (text: string | undefined) => Promise<{ readonly text: string; readonly result: T }>,
 ): Promise<T> {
-  await mkdir(dirname(path), { recursive: true });
+  mkdirSync(dirname(path), { recursive: true });
   return whileLocked(path, async () => {
     await mendFile(path).catch(() => undefined);
     const { text, result } = await change(readText(path));
@@ -62,7 +61,19 @@ export function mendText(path: string): Promise<void> {
   return whileLocked(path, () => mendFile(path));
 }
 
-async function whileLocked<T>(path: string, work: () => Promise<T>): Promise<T> {
+/** For each file, the last change that this process has begun. */
+const lastChanges = new Map<string, Promise<unknown>>();
+
+/** The changes of one process keep their order. If they competed for the lock, an older one could win last. */
+function whileLocked<T>(path: string, work: () => Promise<T>): Promise<T> {
+  const change = Promise.allSettled([lastChanges.get(path)]).then(() => withLock(path, work));
+  lastChanges.set(path, change);
+  return change.finally(() => {
+    if (lastChanges.get(path) === change) lastChanges.delete(path);
+  });
+}
+
+async function withLock<T>(path: string, work: () => Promise<T>): Promise<T> {
   const lock = await takeTurn(`${path}.lock`);
   try {
     giveToFolder(`${path}.lock${KERNEL_LOCK}`);
