@@ -1,4 +1,4 @@
-/** Opens one node of the replicated key-value store on the real clock, disk and network. */
+/** Opens one node of the replicated key-value store. */
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -14,14 +14,12 @@ import { openTcpTransport, REDIAL } from "../cluster/transport/tcp-transport.ts"
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { createBackoff } from "../core/policy/backoff.ts";
-import { systemClock } from "../io/clock.ts";
-import { nodeDisk } from "../io/disk.ts";
 import { nodeNetwork } from "../io/network.ts";
-import { systemRandom } from "../io/random.ts";
 import type { Logger, Network } from "../io/seams.ts";
 import { distrust } from "./data/checked-lmdb.ts";
 import { keepPrivate } from "./data/private-files.ts";
 import { openReplicaState, REPLACE_NODE } from "./data/replica-state.ts";
+import { type Machine, systemMachine } from "./node/machine.ts";
 
 /** Leases change the state several times a second. The log has those changes, so the state can wait. */
 const STATE_BEHIND_MS = 60_000;
@@ -60,7 +58,10 @@ export interface ClusterNode {
 
 const PAYLOAD_BYTES_AN_ENTRY = 256;
 
-export async function openClusterNode(options: ClusterNodeOptions): Promise<ClusterNode> {
+export async function openClusterNode(
+  options: ClusterNodeOptions,
+  machine: Machine = systemMachine(),
+): Promise<ClusterNode> {
   const { id, nodes, data, electionMs, heartbeatMs, entries, logger, consensus = "raft" } = options;
   const own = nodes.get(id);
   if (own === undefined)
@@ -79,7 +80,7 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
           ...{ network: options.network ?? nodeNetwork(), clientNetwork: options.clientNetwork },
           protocol: await PROTOCOLS[consensus].load(),
         };
-  const [clock, random] = [systemClock(), systemRandom()];
+  const { clock, random } = machine;
   const core = openCore(readCoreBytes());
   const closers: (() => Promise<unknown>)[] = [];
   const close = async (): Promise<void> => {
@@ -89,7 +90,7 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
     await mkdir(data, { recursive: true });
     keepPrivate(data);
     const log = await openRaftLog({
-      disk: nodeDisk(data),
+      disk: machine.disk(data),
       folder,
       clock,
       random,
@@ -104,7 +105,11 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
       );
     });
     closers.push(() => log.close());
-    const { store, close: closeState } = await openReplicaState(join(data, "state"), logger);
+    const { store, close: closeState } = await openReplicaState(
+      join(data, "state"),
+      logger,
+      machine.openDatabase,
+    );
     closers.push(closeState);
     await markFolder(log, store);
     const transport = await openTcpTransport({

@@ -6,7 +6,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { EtcdLogin, EtcdTls } from "../../io/http/etcd.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
-import type { Network } from "../../io/seams.ts";
+import type { Clock, Network, Random } from "../../io/seams.ts";
 import { readClusterKey } from "../../io/tls/cluster-keys.ts";
 import { QuorumRequests } from "../pbft/quorum-requests.ts";
 import { EtcdStore } from "./etcd-store.ts";
@@ -16,19 +16,25 @@ import { streamChannels } from "./stream-channel.ts";
 /** An election takes some hundreds of milliseconds: who waits longer between two tries adds to them. */
 const RETRY = { baseMs: 10, capMs: 80 } as const;
 
+interface ClientParts {
+  /** Returns the address of the leader, if the caller knows it. */
+  readonly leader?: () => string | undefined;
+  readonly clock?: Clock;
+  readonly random?: Random;
+}
+
 /** `endpoints`: where nodes serve clients, HOST:PORT; any of them will do. */
 export function openClient(
   endpoints: readonly string[],
   timeoutMs = 10_000,
   network: Network = nodeNetwork(),
-  leader?: () => string | undefined,
+  { leader, clock = systemClock(), random = systemRandom() }: ClientParts = {},
 ): KvClient {
-  const random = systemRandom();
   return new KvClient({
     endpoints,
     timeoutMs,
     leader,
-    clock: systemClock(),
+    clock,
     open: streamChannels(network),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
   });

@@ -10,12 +10,10 @@
  *   join ──────► TLS, the server's known ───────────────► whoever takes in new boxes
  * ```
  */
-import type { AddressInfo } from "node:net";
-import { connect, createServer, type Server, type TLSSocket } from "node:tls";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { connectionError, listenError, probedStreamOf } from "../network.ts";
 import type { ByteStream, Logger, Network } from "../seams.ts";
-import { fingerprintOf, type Identity } from "./identity.ts";
+import type { Identity } from "./identity.ts";
+import { type MutualTls, SYSTEM_TLS, type TlsConnection, type TlsListener } from "./mutual-tls.ts";
 
 /** Of the site's own boxes. */
 export const MEMBER_PROTOCOLS = [
@@ -35,16 +33,14 @@ type GuestProtocol = typeof JOIN_PROTOCOL | typeof REMOVAL_PROTOCOL;
 export const CARD_PROTOCOL = "tardigrade-card";
 
 const LOOPBACK = /^127\.|^::1$/;
-const HANDSHAKE_MS = 10_000;
-const CONNECTIONS_MAX = 512;
 /** Strangers are told of once each, and of so many. */
 const STRANGERS_MAX = 100;
 
 export interface Known {
   readonly identity: Identity;
   readonly isMember: (fingerprint: string) => boolean;
-  /** Told of each connection that was dialled. */
-  readonly onConnected?: (socket: TLSSocket) => void;
+  /** The default is the real network. */
+  readonly tls?: MutualTls | undefined;
 }
 
 export interface Guest {
@@ -71,49 +67,33 @@ export function memberNetwork(known: Known, protocol: MemberProtocol): Network {
  * Resolves when both sides have seen each other's certificate. Rejects with CONNECTION_FAILED, or
  * NODE_FOREIGN where another box answers.
  */
-export function dial(
+export async function dial(
   address: Address,
-  { identity, isMember, protocol, onConnected }: Known & { readonly protocol: string },
+  known: Known & { readonly protocol: string },
 ): Promise<ByteStream> {
-  return new Promise((resolve, reject) => {
-    const socket = connect({
-      ...{ host: address.host, port: address.port, cert: identity.cert, key: identity.key },
-      ...{ minVersion: "TLSv1.3", ALPNProtocols: [protocol], timeout: HANDSHAKE_MS },
-      // No authority signs these certificates: the fingerprint counts.
-      rejectUnauthorized: false,
-    });
-    const refuse = (error: Error): void => {
-      socket.destroy();
-      reject(error);
-    };
-    const failed = (cause: Error): void => refuse(connectionError(address, cause));
-    socket.once("error", failed);
-    socket.once("timeout", () => failed(new Error("no answer in time")));
-    socket.once("secureConnect", () => {
-      if (!isMember(shownBy(socket))) {
-        refuse(
-          new TardigradeError(
-            "NODE_FOREIGN",
-            `The server at ${address.host}:${address.port} is not the expected node.`,
-            { context: { component: "member-port", ...address } },
-          ),
-        );
-        return;
-      }
-      socket.off("error", failed);
-      socket.setTimeout(0);
-      onConnected?.(socket);
-      resolve(probedStreamOf(socket));
-    });
-  });
+  return (await connectToMember(address, known)).stream;
+}
+
+async function connectToMember(
+  address: Address,
+  { identity, isMember, protocol, tls = SYSTEM_TLS }: Known & { readonly protocol: string },
+): Promise<TlsConnection> {
+  const connection = await tls.connect(address, identity, protocol);
+  if (isMember(connection.fingerprint)) return connection;
+  connection.destroy();
+  throw new TardigradeError(
+    "NODE_FOREIGN",
+    `The server at ${address.host}:${address.port} is not the expected node.`,
+    { context: { component: "member-port", ...address } },
+  );
 }
 
 export class MemberPort {
   readonly #known: Known;
   readonly #logger: Logger | undefined;
-  readonly #server: Server;
-  readonly #sockets = new Map<TLSSocket, string>();
-  readonly #dialled = new Map<TLSSocket, string>();
+  #listener: TlsListener | undefined;
+  readonly #accepted = new Set<TlsConnection>();
+  readonly #dialled = new Set<TlsConnection>();
   readonly #listeners = new Map<unknown, (stream: ByteStream) => void>();
   readonly #strangers = new Set<string>();
   /** This machine's address, as the other boxes saw it last; undefined until it has reached one. */
@@ -128,22 +108,8 @@ export class MemberPort {
   readonly #guestListeners = new Map<unknown, (stream: ByteStream, guest: Guest) => void>();
 
   private constructor(known: Known, logger: Logger | undefined) {
-    const { cert, key } = known.identity;
     this.#known = known;
     this.#logger = logger;
-    this.#server = createServer(
-      {
-        ...{ cert, key, requestCert: true, rejectUnauthorized: false, minVersion: "TLSv1.3" },
-        ...{
-          ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, REMOVAL_PROTOCOL, CARD_PROTOCOL],
-          handshakeTimeout: HANDSHAKE_MS,
-        },
-      },
-      (socket) => this.#take(socket),
-    );
-    this.#server.maxConnections = CONNECTIONS_MAX;
-    // Whoever does not get through the handshake is nobody.
-    this.#server.on("tlsClientError", (_, socket) => socket.destroy());
   }
 
   /** On all addresses of the machine; port 0 takes a free one. Rejects with PORT_IN_USE. */
@@ -151,26 +117,27 @@ export class MemberPort {
     options: Known & { readonly port: number; readonly logger?: Logger },
   ): Promise<MemberPort> {
     const port = new MemberPort(options, options.logger);
-    await new Promise<void>((resolve, reject) => {
-      port.#server.once("error", (cause) => reject(listenError({ host: "*", port: options.port }, cause)));
-      port.#server.listen(options.port, resolve);
-    });
+    const { identity, tls = SYSTEM_TLS } = options;
+    const protocols = [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, REMOVAL_PROTOCOL, CARD_PROTOCOL];
+    port.#listener = await tls.listen({ port: options.port, identity, protocols }, (one) => port.#take(one));
     return port;
   }
 
   get port(): number {
-    return (this.#server.address() as AddressInfo).port;
+    return this.#listener?.port ?? 0;
   }
 
   /** Whoever listens there listens on this port, whatever address it names. */
   network(protocol: MemberProtocol | typeof REMOVAL_PROTOCOL): Network {
-    const { identity } = this.#known;
-    const connectTo: Connect = (address, fingerprint) =>
-      dial(address, {
-        ...{ identity, protocol },
+    const connectTo: Connect = async (address, fingerprint) => {
+      const connection = await connectToMember(address, {
+        ...this.#known,
+        protocol,
         isMember: (shown) => this.#admits(shown, protocol) && shown === (fingerprint ?? shown),
-        onConnected: (socket) => this.#reached(socket),
       });
+      this.#reached(connection);
+      return connection.stream;
+    };
     return {
       isProven: true,
       connect: (address) => this.locate(address, connectTo),
@@ -188,8 +155,8 @@ export class MemberPort {
 
   /** Ends the connections of boxes that are members no longer. */
   review(): void {
-    for (const [socket, fingerprint] of this.#sockets)
-      if (!this.#admits(fingerprint, socket.alpnProtocol)) socket.destroy();
+    for (const { fingerprint, protocol, destroy } of this.#accepted)
+      if (!this.#admits(fingerprint, protocol)) destroy();
   }
 
   /** Ends connections with other machines; TCP takes minutes to notice that an address is gone. */
@@ -200,17 +167,16 @@ export class MemberPort {
       readonly remote: string;
     }) => boolean,
   ): void {
-    for (const [socket, fingerprint] of [...this.#sockets, ...this.#dialled]) {
-      const [local, remote] = [plain(socket.localAddress ?? ""), plain(socket.remoteAddress ?? "")];
-      if (!LOOPBACK.test(local) && isStale({ fingerprint, local, remote })) socket.destroy();
+    for (const connection of [...this.#accepted, ...this.#dialled]) {
+      const { fingerprint, localHost: local, remoteHost: remote } = connection;
+      if (!LOOPBACK.test(local) && isStale({ fingerprint, local, remote })) connection.destroy();
     }
   }
 
-  close(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve());
-      for (const socket of this.#sockets.keys()) socket.destroy();
-    });
+  async close(): Promise<void> {
+    const closed = this.#listener?.close();
+    for (const connection of this.#accepted) connection.destroy();
+    await closed;
   }
 
   #admits(fingerprint: string, protocol: unknown): boolean {
@@ -219,40 +185,38 @@ export class MemberPort {
     );
   }
 
-  #reached(socket: TLSSocket): void {
-    const host = plain(socket.localAddress ?? "::1");
-    // To itself.
-    if (LOOPBACK.test(host)) return;
-    this.localHost = host;
-    this.#dialled.set(socket, shownBy(socket));
-    socket.once("close", () => this.#dialled.delete(socket));
+  #reached(connection: TlsConnection): void {
+    // A connection of this node to itself says nothing about its address.
+    if (LOOPBACK.test(connection.localHost)) return;
+    this.localHost = connection.localHost;
+    this.#dialled.add(connection);
+    connection.stream.onClose(() => this.#dialled.delete(connection));
   }
 
-  #take(socket: TLSSocket): void {
-    const fingerprint = shownBy(socket);
-    const host = plain(socket.remoteAddress ?? "");
-    socket.on("error", () => undefined);
-    if (socket.alpnProtocol === CARD_PROTOCOL) {
-      socket.end(`${this.card()}\n`, () => socket.destroy());
+  #take(connection: TlsConnection): void {
+    const { stream, fingerprint, protocol, remoteHost: host } = connection;
+    if (protocol === CARD_PROTOCOL) {
+      stream.write(Buffer.from(`${this.card()}\n`));
+      stream.close();
       return;
     }
-    if (socket.alpnProtocol === JOIN_PROTOCOL || socket.alpnProtocol === REMOVAL_PROTOCOL) {
-      const onGuest = this.#guestListeners.get(socket.alpnProtocol);
-      if (onGuest === undefined || fingerprint === "") socket.destroy();
-      else onGuest(probedStreamOf(socket), { fingerprint, host });
+    if (protocol === JOIN_PROTOCOL || protocol === REMOVAL_PROTOCOL) {
+      const onGuest = this.#guestListeners.get(protocol);
+      if (onGuest === undefined || fingerprint === "") connection.destroy();
+      else onGuest(stream, { fingerprint, host });
       return;
     }
-    const listener = this.#listeners.get(socket.alpnProtocol);
-    const isAdmitted = this.#admits(fingerprint, socket.alpnProtocol);
+    const listener = this.#listeners.get(protocol);
+    const isAdmitted = this.#admits(fingerprint, protocol);
     if (!isAdmitted) this.#refuse(fingerprint, host);
     if (listener === undefined || !isAdmitted) {
-      socket.destroy();
+      connection.destroy();
       return;
     }
     this.callers.set(fingerprint, host);
-    this.#sockets.set(socket, fingerprint);
-    socket.once("close", () => this.#sockets.delete(socket));
-    listener(probedStreamOf(socket));
+    this.#accepted.add(connection);
+    stream.onClose(() => this.#accepted.delete(connection));
+    listener(stream);
   }
 
   #refuse(fingerprint: string, host: string): void {
@@ -263,15 +227,4 @@ export class MemberPort {
       host,
     });
   }
-}
-
-/** An address of IPv4 may come as one of IPv6. */
-function plain(address: string): string {
-  return address.replace(/^::ffff:/, "");
-}
-
-/** Empty when it showed none. */
-function shownBy(socket: TLSSocket): string {
-  const { raw } = socket.getPeerCertificate() as { readonly raw?: Buffer };
-  return raw === undefined ? "" : fingerprintOf(raw);
 }

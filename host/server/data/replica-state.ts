@@ -3,13 +3,17 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Logger } from "../../io/seams.ts";
-import { type CheckedLmdb, openCheckedLmdb, replaceLmdb } from "./checked-lmdb.ts";
+import { type CheckedLmdb, type openCheckedLmdb, replaceLmdb } from "./checked-lmdb.ts";
 
 export const REPLACE_NODE =
   "the other nodes have its data, so check the disk, remove this node with `tardi cluster remove` on another one, and add it again with an empty data folder";
 
 /** Repairs damage that has lost no entry, and rejects with STATE_CORRUPT for any other. */
-export function openReplicaState(path: string, logger: Logger): Promise<CheckedLmdb> {
+export function openReplicaState(
+  path: string,
+  logger: Logger,
+  openDatabase: typeof openCheckedLmdb,
+): Promise<CheckedLmdb> {
   const onDamaged = async (): Promise<void> => {
     const { DamagedState, inBatches } = await import("./damaged-state.ts");
     const setAside = await replaceLmdb(path, async (repaired) => {
@@ -26,5 +30,5 @@ export function openReplicaState(path: string, logger: Logger): Promise<CheckedL
       { code: "STATE_CORRUPT", setAside },
     );
   };
-  return openCheckedLmdb(path, { logger, onDamaged });
+  return openDatabase(path, { logger, onDamaged });
 }

@@ -38,6 +38,7 @@ export function guardReading(path: string): () => void {
 export async function openState(
   data: string,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  openDatabase = openCheckedLmdb,
 ): Promise<OpenedState> {
   const path = join(data, "state");
   let damage: Damage = {};
@@ -45,7 +46,7 @@ export async function openState(
     logger.error("the state database is damaged, and is being repaired", { code: "STATE_CORRUPT" });
     damage = await repair(data, path);
   };
-  const below = await openCheckedLmdb(path, { logger, onDamaged });
+  const below = await openDatabase(path, { logger, onDamaged });
   const store = writeBehind({ store: below.store, clock, ...STATE_BEHIND });
   const close = async (): Promise<void> => {
     await store.close().catch((error: unknown) => {

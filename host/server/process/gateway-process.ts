@@ -5,8 +5,10 @@
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import { codeOf } from "../../gateway/ports.ts";
+import { systemClock } from "../../io/clock.ts";
 import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { note, progress } from "../../terminal/output.ts";
+import { whenSiteChanged } from "../node/site-change.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
 import { SettingsKeeper } from "../settings/keeper.ts";
 import { isMember } from "../site/membership-file.ts";
@@ -15,8 +17,6 @@ import { type Hangups, listenForHangups } from "./hangup.ts";
 import { endWithStarter } from "./lifeline.ts";
 import { becomeCommand } from "./restart-in-place.ts";
 import { type Supervised, systemd } from "./systemd.ts";
-
-const SITE_LOOK_MS = 500;
 
 interface GatewayRunOptions extends ConfigPlace {
   readonly announce?: boolean;
@@ -78,7 +78,7 @@ async function serve(
     process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
   supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
   hangups.reload = running.reload;
-  const changed = whenSiteChanged(config.data, wasAlone);
+  const changed = whenSiteChanged(config.data, wasAlone, systemClock());
   const followed = settings.follow(running);
   const how = await Promise.race([
     running.failed,
@@ -132,21 +132,6 @@ function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
   const place = [...(config ? ["--config", config] : []), ...(data ? ["--data", data] : [])];
   leaveLocks();
   becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
-}
-
-/**
- * Resolves when `tardi cluster invite` has made a gateway that was alone a box of its site, or `tardi cluster
- * alone` a box a gateway that is alone.
- */
-function whenSiteChanged(
-  data: string,
-  wasAlone: boolean,
-): { readonly promise: Promise<"changed">; stop(): void } {
-  const { promise, resolve: begin } = Promise.withResolvers<"changed">();
-  const timer = setInterval(() => {
-    if (isMember(data) === wasAlone) begin("changed");
-  }, SITE_LOOK_MS);
-  return { promise, stop: () => clearInterval(timer) };
 }
 
 const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");

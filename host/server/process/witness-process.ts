@@ -7,11 +7,10 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
-import { systemClock } from "../../io/clock.ts";
-import { nodeDisk } from "../../io/disk.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { note } from "../../terminal/output.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
+import { systemMachine } from "../node/machine.ts";
 import type { BoxOptions } from "../site/inviting.ts";
 import { takeUp } from "../site/joining.ts";
 import { readMembership } from "../site/membership-file.ts";
@@ -33,13 +32,16 @@ export async function witnessCommand(
       "This folder does not belong to a witness yet: run `tardi cluster invite` on a node, and pass the " +
         "invitation to this command.",
     );
-  const clock = systemClock();
-  const lock = await nodeDisk(resolve(config.data)).lock("lock");
+  const machine = systemMachine();
+  const { clock } = machine;
+  const lock = await machine.disk(resolve(config.data)).lock("lock");
   const failed = Promise.withResolvers<Error>();
   const ended = Promise.withResolvers<undefined>();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => ended.resolve(undefined));
   const box = await openSiteBox(config.data, membership, {
-    ...{ core: openCore(readCoreBytes()), clock, onFatal: failed.resolve },
+    core: openCore(readCoreBytes()),
+    machine,
+    onFatal: failed.resolve,
     discovery: config.discovery,
     logger: createLogger({ level: config.log.level, clock }),
   });

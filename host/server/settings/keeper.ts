@@ -22,11 +22,12 @@ import {
   withoutOrphans,
 } from "../../config/versions.ts";
 import { changeVersions, readVersions, stampOf } from "../../config/versions-file.ts";
+import { every } from "../../gateway/every.ts";
 import type { Gateway } from "../../gateway/options.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
-import { nodeDisk } from "../../io/disk.ts";
 import { note } from "../../terminal/output.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
+import { type Machine, systemMachine } from "../node/machine.ts";
 import { changesBetween } from "./edit.ts";
 import { isLive } from "./live.ts";
 import { unwell, wellNow } from "./reachability.ts";
@@ -53,6 +54,7 @@ export interface Followed {
 
 export class SettingsKeeper {
   readonly #place: ConfigPlace;
+  readonly #machine: Machine;
   readonly #times: TrialTimes;
   #trial: Version | undefined;
   #file: ConfigFile | undefined;
@@ -64,7 +66,8 @@ export class SettingsKeeper {
   #started: () => void = () => undefined;
   #unguard: () => void = () => undefined;
 
-  constructor(place: ConfigPlace, times: TrialTimes = TIMES) {
+  constructor(place: ConfigPlace, times: TrialTimes = TIMES, machine: Machine = systemMachine()) {
+    this.#machine = machine;
     this.#place = place;
     this.#times = times;
   }
@@ -101,7 +104,7 @@ export class SettingsKeeper {
   async begin(): Promise<{ readonly config: Config; readonly source: string }> {
     const file = (this.#isBack ? this.#proven : undefined) ?? openConfig(this.#place);
     this.#isBack = false;
-    this.#begunMs = performance.now();
+    this.#begunMs = this.#machine.clock.monotonicMs();
     this.#file = file;
     await mendSmallFiles(file.data);
     const all = await this.#mark(file);
@@ -119,7 +122,7 @@ export class SettingsKeeper {
     this.#trial = undefined;
     if (!all.versions.some(({ state }) => state === "waiting" || state === "trial")) return all;
     // The marks are those of the gateway that has the folder.
-    const lock = await nodeDisk(resolve(data)).lock("lock");
+    const lock = await this.#machine.disk(resolve(data)).lock("lock");
     try {
       return await changeVersions(data, (found) => {
         const rest = withoutOrphans(found);
@@ -154,18 +157,17 @@ export class SettingsKeeper {
   /** Resolves when the gateway has to begin anew. */
   follow(running: Followed): { readonly promise: Promise<"settings">; stop(): void } {
     const { promise, resolve: begin } = Promise.withResolvers<"settings">();
-    const began = performance.now();
+    const began = this.#machine.clock.monotonicMs();
     this.#startMs = began - this.#begunMs;
     let wellSince = began;
     let seen: string | undefined;
     let isBusy = false;
-    let isStopped = false;
     this.#started();
     this.#alert(running);
     if (this.#trial === undefined) this.#proven = this.#file;
     const look = async (): Promise<void> => {
       if (this.#trial !== undefined) {
-        const nowMs = performance.now();
+        const nowMs = this.#machine.clock.monotonicMs();
         const problem = unwell(running.gateway, this.#trial);
         if (problem !== undefined) wellSince = nowMs;
         if (nowMs - wellSince >= this.#times.settledMs) await this.#confirm(this.#trial, running);
@@ -180,27 +182,18 @@ export class SettingsKeeper {
       seen = stamp;
       if (await this.#takeUp(running)) begin("settings");
     };
-    const timer = setInterval(
-      () => {
-        if (isBusy || isStopped) return;
-        isBusy = true;
-        look()
-          .catch((error: Error) => {
-            note(`Could not check for new settings: ${error.message}`);
-          })
-          .finally(() => {
-            isBusy = false;
-          });
-      },
-      Math.min(LOOK_MS, this.#times.settledMs),
-    );
-    return {
-      promise,
-      stop: () => {
-        isStopped = true;
-        clearInterval(timer);
-      },
-    };
+    const stop = every(Math.min(LOOK_MS, this.#times.settledMs), this.#machine.clock, () => {
+      if (isBusy) return;
+      isBusy = true;
+      look()
+        .catch((error: Error) => {
+          note(`Could not check for new settings: ${error.message}`);
+        })
+        .finally(() => {
+          isBusy = false;
+        });
+    });
+    return { promise, stop };
   }
 
   /** True when what waits needs a new start. */

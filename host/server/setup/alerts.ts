@@ -17,7 +17,7 @@ export interface AlertsSetup extends AlertsOptions {
 
 export async function openAlerts(
   config: Config,
-  parts: Pick<ShareParts, "core" | "clock"> & {
+  parts: Pick<ShareParts, "core" | "clock" | "random"> & {
     readonly broker: Broker;
     readonly shared: SiteAccess | undefined;
   },

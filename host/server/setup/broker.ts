@@ -14,10 +14,10 @@ import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.t
 import { brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
 import { readCarried } from "../../gateway/ingest/carried-journal.ts";
 import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
-import { nodeDisk } from "../../io/disk.ts";
-import { systemRandom } from "../../io/random.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
+import type { Closers } from "../node/closers.ts";
+import type { Machine } from "../node/machine.ts";
 import { packageVersion } from "../process/package-version.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 
@@ -27,6 +27,7 @@ const REVOKED_LOOK_MS = 2000;
 const RECONNECT: BackoffOptions = { baseMs: 1000, capMs: 15_000, jitter: "equal" };
 
 export interface BrokerParts {
+  readonly machine: Machine;
   readonly core: Core;
   readonly logger: Logger;
   /** Where the site has several gateways. */
@@ -38,6 +39,7 @@ export async function openBroker(
   parts: BrokerParts & {
     readonly meter: Meter;
     readonly clock: Clock;
+    readonly closers: Closers;
     readonly access: AccessControl;
     readonly audit: Audit;
     readonly tls: ServerTls | undefined;
@@ -46,7 +48,8 @@ export async function openBroker(
 ): Promise<Broker & { begin(): void; readonly isDamaged?: boolean }> {
   const { mqtt, site } = config;
   const { username, password } = mqtt;
-  const { meter, logger, clock, access, audit } = parts;
+  const { meter, logger, clock, access, audit, machine } = parts;
+  const { random, mqttNetwork } = machine;
   if (mqtt.mode === "external") {
     const { openExternalBroker } = await import("../../io/mqtt/external-broker.ts");
     return openExternalBroker({
@@ -56,7 +59,7 @@ export async function openBroker(
       will: { topic: bridgeTopic(site, "state"), payload: "offline" },
       marker: bridgeTopic(site, `marker${suffixOf(parts.shared).replace(".", "/")}`),
       isHeld: true,
-      backoff: reconnects(parts.core),
+      backoff: reconnects(parts),
       meter,
       logger,
     });
@@ -70,10 +73,10 @@ export async function openBroker(
       : { shared: { username, isPassword, isDeviceOnly: mqtt.role === "device" } }),
   };
   if (asked.required || asked.shared !== undefined) access.require("mqtt");
-  const disk = nodeDisk(resolve(config.data));
+  const disk = machine.disk(resolve(config.data));
   const broker = await openEmbeddedBroker({
     host: mqtt.host,
-    port: mqtt.port,
+    port: mqttNetwork === undefined ? mqtt.port : undefined,
     rules: topicRules(
       site,
       config.plain.controls.map(({ topic }) =>
@@ -98,12 +101,15 @@ export async function openBroker(
     },
     version: packageVersion(),
     clock,
+    random,
     meter,
     logger,
   });
+  const listener = await mqttNetwork?.listen(mqtt, (stream) => broker.accept(stream));
+  if (listener !== undefined) parts.closers.unshift(listener.close);
   if (parts.shared?.brokers !== undefined) {
     const { linkBroker } = await import("../site/broker-links.ts");
-    await linkBroker(broker, config, parts.shared.brokers, parts);
+    await linkBroker(broker, config, parts.shared.brokers, { clock, random, meter, logger });
   }
   // A connection outlives the credential it was opened with; so it is looked at again.
   const look = (): void => {
@@ -122,6 +128,6 @@ export function suffixOf(shared: SiteAccess | undefined): string {
   return shared === undefined ? "" : `.${shared.gateway}`;
 }
 
-export function reconnects(core: Core): Backoff {
-  return createBackoff({ core, random: systemRandom() }, RECONNECT);
+export function reconnects({ core, machine }: Pick<BrokerParts, "core" | "machine">): Backoff {
+  return createBackoff({ core, random: machine.random }, RECONNECT);
 }

@@ -24,7 +24,7 @@ export function tellMoves(
       if (address !== before.address) {
         const role =
           node.status.members.find(({ id }) => id === node.id)?.role === "voter" ? "voter" : "learner";
-        await changed(() => kv.addNode(node.id, role, { peer: address, client: address }));
+        await changed(() => kv.addNode(node.id, role, { peer: address, client: address }), clock);
         await announceCopies(coordination, before.gateway, address);
         await updateMember(coordination, { ...before, address });
         logger.info("this node's address has changed", { address, before: before.address });

@@ -58,7 +58,7 @@ export async function admit(
     await removeMember(coordination, gateway);
     throw notInvited();
   }
-  await changed(() => kv.addNode(node, "learner", { peer: address, client: address }));
+  await changed(() => kv.addNode(node, "learner", { peer: address, client: address }), rest.clock);
   logger.info("a node is joining the site", { gateway, address });
   return {
     site,

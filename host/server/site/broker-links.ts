@@ -4,8 +4,7 @@ import type { LinkableBroker } from "../../broker/embedded-broker.ts";
 import { Mesh } from "../../broker/mesh/mesh.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import type { Config } from "../../config/load.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import type { Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import { embeddedUrl } from "./broker-url.ts";
 import type { BrokersAccess } from "./site-access.ts";
 
@@ -14,15 +13,17 @@ export async function linkBroker(
   broker: LinkableBroker & { readonly port: number },
   { site, mqtt }: Config,
   { network, own, others }: BrokersAccess,
-  { clock, meter, logger }: { readonly clock: Clock; readonly meter: Meter; readonly logger: Logger },
+  parts: { readonly clock: Clock; readonly random: Random; readonly meter: Meter; readonly logger: Logger },
 ): Promise<void> {
   const requests = bridgeTopic(site, "request/");
   const mesh = new Mesh(broker, {
-    ...{ clock, meter, logger, random: systemRandom(), box: own().gateway, urlsTopic: brokersTopic(site) },
+    ...parts,
+    box: own().gateway,
+    urlsTopic: brokersTopic(site),
     others: () => others().flatMap(({ gateway, isWitness }) => (isWitness === true ? [] : [gateway])),
     connect: async (box) =>
       network.connect(parseAddress(others().find(({ gateway }) => gateway === box)?.address ?? "")),
-    url: () => embeddedUrl({ ...mqtt, port: broker.port }, own()),
+    url: () => embeddedUrl({ ...mqtt, port: broker.port || mqtt.port }, own()),
     // A command must not act after its caller was told that nobody answers.
     isUrgent: (topic) => topic.startsWith(requests),
   });

@@ -17,8 +17,7 @@ import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import type { DeviceShare, OpenShare } from "../../gateway/runtime/ownership-gate.ts";
 import { readText } from "../../io/access-store.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import type { Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { SiteAccess } from "./site-access.ts";
 
 const LEASE_FILE = "lease";
@@ -45,6 +44,7 @@ export interface ShareParts {
   readonly data: string;
   readonly core: Core;
   readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
   readonly meter: Meter;
 }
@@ -52,12 +52,12 @@ export interface ShareParts {
 export function shareOf(
   site: string,
   { gateway, weight, leaseSeconds, quickLeaseMs, openKv }: SiteAccess,
-  { data, core, clock, logger, meter }: ShareParts,
+  { data, core, clock, random, logger, meter }: ShareParts,
 ): OpenShare {
   return ({ devices, local, release }): DeviceShare => {
     const kv = openKv();
     const ownership = new DeviceOwnership(
-      { core, clock, random: systemRandom() },
+      { core, clock, random },
       {
         ...{ kv, id: gateway, weight, prefix: prefixOf(site) },
         ...leaseOf(leaseSeconds),
@@ -71,7 +71,7 @@ export function shareOf(
       kv,
       clock,
       prefix,
-      backoff: createBackoff({ core, random: systemRandom() }, WATCH_AGAIN),
+      backoff: createBackoff({ core, random }, WATCH_AGAIN),
     });
     feed.listen(prefix, () => ownership.look());
     ownership.on("settled", ({ members, epoch }) =>

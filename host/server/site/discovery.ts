@@ -5,11 +5,10 @@ import { parseAddress } from "../../cluster/address.ts";
 import { Locator } from "../../cluster/members/locator.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { every } from "../../gateway/every.ts";
-import { ownAddresses } from "../../io/machine/own-addresses.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Clock, Logger } from "../../io/seams.ts";
+import type { Logger } from "../../io/seams.ts";
 import type { Identity } from "../../io/tls/identity.ts";
-import { dial, type MemberPort } from "../../io/tls/member-port.ts";
+import type { MemberPort } from "../../io/tls/member-port.ts";
+import type { Machine } from "../node/machine.ts";
 import { gatherHints, type HintSources } from "./address-hints.ts";
 import type { BoxCard } from "./find-nodes.ts";
 import { addressAt } from "./own-address.ts";
@@ -23,16 +22,17 @@ export interface DiscoveryParts {
   readonly members: () => readonly Member[];
   readonly sources: HintSources | undefined;
   readonly brokerUrl: () => string | undefined;
-  readonly clock: Clock;
+  readonly machine: Machine;
   readonly logger: Logger;
 }
 
 /** Resolves with what ends the announcement. */
 export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Promise<() => Promise<void>> {
-  const { site, identity, own, members, sources, brokerUrl, clock, logger } = parts;
+  const { site, identity, own, members, sources, brokerUrl, machine, logger } = parts;
+  const { clock, random } = machine;
   const { gateway, fingerprint, address } = own();
   const mdns =
-    sources?.mdns !== false && ownAddresses().length > 0 && !isLoopback(parseAddress(address).host);
+    sources?.mdns !== false && machine.addresses().length > 0 && !isLoopback(parseAddress(address).host);
   // So it is enough that one of two boxes finds the other.
   const callers = (): string[] =>
     members().flatMap((member) => {
@@ -40,10 +40,13 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
       return host === undefined ? [] : [addressAt(host, parseAddress(member.address).port)];
     });
   const locator = new Locator({
-    ...{ members, clock, logger, random: systemRandom() },
+    members,
+    clock,
+    logger,
+    random,
     self: { fingerprint, address: addressAt("127.0.0.1", port.port) },
     hints: async () => [...(await gatherHints({ mdns, seeds: sources?.seeds ?? [] }, clock)), ...callers()],
-    probe: (at) => fingerprintAt(at, identity),
+    probe: (at) => fingerprintAt(at, identity, machine),
     onMoved: (found) =>
       port.endWhere(
         (ends) => ends.fingerprint === found.fingerprint && ends.remote !== parseAddress(found.address).host,
@@ -52,7 +55,7 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
   port.locate = (wanted, connect) =>
     locator.connect(addressAt(wanted.host, wanted.port), (at, key) => connect(parseAddress(at), key));
   port.card = (): string => JSON.stringify({ site, gateway, broker: brokerUrl() } satisfies BoxCard);
-  const stop = every(LOOK_MS, clock, () => endOrphans(port));
+  const stop = every(LOOK_MS, clock, () => endOrphans(port, machine.addresses()));
   if (!mdns) return async () => stop();
   const { announce } = await import("../../io/mdns.ts");
   const goodbye = announce({ site, gateway, fingerprint, port: port.port }, clock, (error) =>
@@ -67,19 +70,13 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
 }
 
 /** Connections from an address that this machine no longer has. */
-function endOrphans(port: MemberPort): void {
-  const own = ownAddresses();
-  if (own.length > 0)
-    port.endWhere(({ local }) => !own.some(({ address }) => address === local.replace(/%.*/, "")));
+function endOrphans(port: MemberPort, own: readonly string[]): void {
+  if (own.length > 0) port.endWhere(({ local }) => !own.includes(local.replace(/%.*/, "")));
 }
 
-async function fingerprintAt(address: string, identity: Identity): Promise<string> {
-  let shown = "";
-  const isMember = (fingerprint: string): boolean => {
-    shown = fingerprint;
-    return true;
-  };
-  // Boxes of earlier versions speak this protocol too. Nothing is said on it.
-  (await dial(parseAddress(address), { identity, isMember, protocol: "tardigrade-status" })).close();
-  return shown;
+async function fingerprintAt(address: string, identity: Identity, { tls }: Machine): Promise<string> {
+  // Nodes of earlier versions speak this protocol too. Nothing is sent on it.
+  const { stream, fingerprint } = await tls.connect(parseAddress(address), identity, "tardigrade-status");
+  stream.close();
+  return fingerprint;
 }

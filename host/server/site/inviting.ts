@@ -10,11 +10,10 @@ import type { Member } from "../../cluster/members/member.ts";
 import { configOf } from "../../config/config-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
-import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { systemRandom } from "../../io/random.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { progress } from "../../terminal/output.ts";
+import { type Machine, systemMachine } from "../node/machine.ts";
 import { openMemberClient } from "./member-client.ts";
 import {
   MEMBER_PORT,
@@ -57,11 +56,15 @@ function ownMember({ members, gateway }: Membership): Member {
   return members.find((member) => member.gateway === gateway) as Member;
 }
 
-export async function inviteTo(data: string, membership: Membership): Promise<string> {
-  const clock = systemClock();
-  const kv = await openMemberClient(data, membership);
+export async function inviteTo(
+  data: string,
+  membership: Membership,
+  machine: Machine = systemMachine(),
+): Promise<string> {
+  const { clock, random } = machine;
+  const kv = await openMemberClient(data, membership, undefined, machine);
   const coordination = new KvCoordination(
-    { core: openCore(readCoreBytes()), clock, random: systemRandom() },
+    { core: openCore(readCoreBytes()), clock, random },
     { kv, site: membership.site },
   );
   try {

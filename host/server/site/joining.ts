@@ -7,10 +7,10 @@ import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
 import { configOf } from "../../config/config-file.ts";
-import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { note, progress } from "../../terminal/output.ts";
 import { setMark } from "../data/folder-marks.ts";
+import { type Machine, systemMachine } from "../node/machine.ts";
 import { keepAuthority } from "../setup/authority.ts";
 import type { BoxOptions } from "./inviting.ts";
 import {
@@ -32,7 +32,12 @@ const DEVICES_CHARS_MAX = 250_000;
 /**
  * Makes this folder that of a box. Throws INVITATION_INVALID, REQUEST_INVALID, and what the other box says.
  */
-export async function takeUp(line: string, options: BoxOptions, isWitness = false): Promise<Admission> {
+export async function takeUp(
+  line: string,
+  options: BoxOptions,
+  isWitness = false,
+  { clock, tls }: Machine = systemMachine(),
+): Promise<Admission> {
   const invitation = readInvitation(line);
   if (invitation === undefined)
     throw new TardigradeError(
@@ -61,7 +66,9 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
   const shown = progress(`Joining through ${invitation.address.host}`);
   const identity = await openIdentity(data, gateway);
   const stream = await dial(invitation.address, {
-    ...{ identity, protocol: JOIN_PROTOCOL },
+    identity,
+    tls,
+    protocol: JOIN_PROTOCOL,
     isMember: (fingerprint) => fingerprint.startsWith(invitation.fingerprint),
   });
   const kind = { ...(host === undefined ? {} : { host }), ...(isWitness ? { isWitness } : {}) };
@@ -72,7 +79,7 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     ...kind,
     ...(devices.length > 0 && { devices }),
   };
-  const admission = await ask(stream, request, systemClock()).catch((error: unknown) => {
+  const admission = await ask(stream, request, clock).catch((error: unknown) => {
     if (!isTardigradeError(error) || devices.length === 0) throw error;
     if (error.code === "BOOT_STALE") throw unmergeable(data, error.message);
     if (error.code !== "LINK_DOWN") throw error;

@@ -12,12 +12,11 @@ import { follow, untilDone } from "../../cluster/coordination/followed.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import type { PeerAddress, PeerTransport } from "../../cluster/transport/peer-transport.ts";
 import { openTcpTransport, REDIAL, type TcpTransport } from "../../cluster/transport/tcp-transport.ts";
-import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import type { CopiesOptions } from "../../gateway/copies/copies.ts";
 import { decodeFrame } from "../../gateway/copies/frames.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
+import type { Clock, Dispose } from "../../io/seams.ts";
+import type { ShareParts } from "./device-ownership.ts";
 import { claimSlot } from "./node-slot.ts";
 import type { CopiesAccess, Handover, SiteAccess } from "./site-access.ts";
 
@@ -34,22 +33,12 @@ export interface CopiesSetup {
   close(): Promise<void>;
 }
 
-export interface CopiesSetupParts {
-  /** The data folder. */
-  readonly data: string;
-  readonly core: Core;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly meter: Meter;
-}
-
 export async function openCopies(
   site: string,
   { gateway, leaseSeconds, openKv, copies }: SiteAccess & { readonly copies: CopiesAccess },
-  { data, core, clock, logger, meter }: CopiesSetupParts,
+  { data, core, clock, random, logger, meter }: ShareParts,
 ): Promise<CopiesSetup> {
   const { network, listen, address, handover } = copies;
-  const random = systemRandom();
   const transport = await openTcpTransport({
     ...{ network, clock, logger, meter, listen, id: numberOf(gateway) },
     clusterId: BigInt(numberOf(`copies of ${site}`)),

@@ -2,6 +2,7 @@
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { openClient } from "../../cluster/client/open-client.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
+import type { Machine } from "../node/machine.ts";
 import { type Membership, openIdentity } from "./membership-file.ts";
 
 /** `timeoutMs`: a gateway that was alone has to begin anew first. */
@@ -9,13 +10,19 @@ export async function openMemberClient(
   data: string,
   { gateway, port, members }: Membership,
   timeoutMs = 30_000,
+  machine: Partial<Pick<Machine, "clock" | "random" | "tls">> = {},
 ): Promise<KvClient> {
   const identity = await openIdentity(data, gateway);
   const known = new Set(members.map(({ fingerprint }) => fingerprint));
   const network = memberNetwork(
-    { identity, isMember: (fingerprint) => known.has(fingerprint) },
+    { identity, tls: machine.tls, isMember: (fingerprint) => known.has(fingerprint) },
     "tardigrade-store",
   );
   const others = members.filter((member) => member.gateway !== gateway);
-  return openClient([`127.0.0.1:${port}`, ...others.map(({ address }) => address)], timeoutMs, network);
+  return openClient(
+    [`127.0.0.1:${port}`, ...others.map(({ address }) => address)],
+    timeoutMs,
+    network,
+    machine,
+  );
 }

@@ -1,7 +1,6 @@
 /** Where the boxes of a site keep their alerts, and how they choose the one that sends. */
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import type { SiteAlerts } from "../../gateway/features/alerts/settings.ts";
-import { systemRandom } from "../../io/random.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import { copyingGateways } from "./log-replication.ts";
 import type { SiteAccess } from "./site-access.ts";
@@ -9,10 +8,10 @@ import type { SiteAccess } from "./site-access.ts";
 export function siteAlerts(
   site: string,
   { gateway, leaseSeconds, openKv, boxes: ask, removed }: SiteAccess,
-  { core, clock }: Pick<ShareParts, "core" | "clock">,
+  { core, clock, random }: Pick<ShareParts, "core" | "clock" | "random">,
 ): SiteAlerts & { close(): Promise<void> } {
   const kv = openKv();
-  const store = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
+  const store = new KvCoordination({ core, clock, random }, { kv, site });
   return {
     gateway,
     store,

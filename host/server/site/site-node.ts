@@ -10,9 +10,9 @@ import { answer } from "../../cluster/members/greeting.ts";
 import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
 import type { Core } from "../../core/core.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Clock, Dispose, Logger } from "../../io/seams.ts";
+import type { Dispose, Logger } from "../../io/seams.ts";
 import { JOIN_PROTOCOL, MemberPort } from "../../io/tls/member-port.ts";
+import type { Machine } from "../node/machine.ts";
 import { openClusterNode } from "../store-node.ts";
 import { tellMoves } from "./address-change.ts";
 import type { HintSources } from "./address-hints.ts";
@@ -38,7 +38,7 @@ const NODE = { electionMs: 1_000, quickElectionMs: 350, heartbeatMs: 100, entrie
 
 export interface SiteBoxParts {
   readonly core: Core;
-  readonly clock: Clock;
+  readonly machine: Machine;
   readonly logger: Logger;
   /** What a new box needs to know of the site; a witness does not know it, and takes nobody in. */
   readonly settings?: (own: Member) => Readonly<Record<string, unknown>>;
@@ -57,9 +57,10 @@ export interface SiteBox
 export async function openSiteBox(
   data: string,
   membership: Membership,
-  { core, clock, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
+  { core, machine, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
 ): Promise<SiteBox> {
   const { site, gateway, node: id } = membership;
+  const { clock, random, tls } = machine;
   const noted = readRemoval(data);
   if (noted?.uncopiedBytes === 0) throw removedError(membership, noted);
   const identity = await openIdentity(data, gateway);
@@ -67,7 +68,7 @@ export async function openSiteBox(
   const own = (): Member => ownOf(members, gateway);
   const isKnown = (fingerprint: string): boolean =>
     members.some((member) => member.fingerprint === fingerprint);
-  const port = await MemberPort.open({ identity, isMember: isKnown, port: membership.port, logger });
+  const port = await MemberPort.open({ identity, isMember: isKnown, port: membership.port, logger, tls });
   const closers: (() => unknown)[] = [() => port.close()];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -75,31 +76,38 @@ export async function openSiteBox(
   try {
     closers.push(
       await openDiscovery(port, {
-        ...{ site, identity, own, clock, logger, sources: discovery },
+        site,
+        identity,
+        own,
+        machine,
+        logger,
+        sources: discovery,
         members: () => members,
         brokerUrl: () => brokerUrl?.(own()),
       }),
     );
     const stores = port.network("tardigrade-store");
-    const running = await openClusterNode({
-      ...{ ...NODE, id, logger, data: memberFolder(data), cluster: `boxes of ${site}` },
-      ...{ network: port.network("tardigrade-nodes"), clientNetwork: stores, join: !membership.isFirst },
-      nodes: new Map(members.map(({ node, address }) => [node, { peer: address, client: address }])),
-    });
+    const running = await openClusterNode(
+      {
+        ...{ ...NODE, id, logger, data: memberFolder(data), cluster: `boxes of ${site}` },
+        ...{ network: port.network("tardigrade-nodes"), clientNetwork: stores, join: !membership.isFirst },
+        nodes: new Map(members.map(({ node, address }) => [node, { peer: address, client: address }])),
+      },
+      machine,
+    );
     closers.push(() => running.close());
     running.failed.then(onFatal);
     const others = () => members.filter((member) => member.gateway !== gateway);
     const leader = (): string | undefined => running.node.clientAddress(running.node.driver.leader);
     const openKv = () =>
-      openClient(
-        [`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)],
-        undefined,
-        stores,
+      openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores, {
         leader,
-      );
+        clock,
+        random,
+      });
     const kv = openKv();
     closers.push(() => kv.close());
-    const coordination = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
+    const coordination = new KvCoordination({ core, clock, random }, { kv, site });
     closers.push(() => coordination.close());
     const stops: Dispose[] = [];
     closers.push(() => {
@@ -140,7 +148,7 @@ export async function openSiteBox(
       );
       stops.push(users.close, shareSettings(data, { ...parts, box: gateway }));
     }
-    stops.push(keepVoters(parts));
+    stops.push(keepVoters(parts, random));
     if (membership.host === undefined) stops.push(tellMoves(parts, port));
 
     const listen = { host: "127.0.0.1", port: port.port };

@@ -2,7 +2,7 @@
 import { openClient } from "../../cluster/client/open-client.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { nextRole, votersOf } from "../../cluster/members/voters.ts";
-import type { Dispose } from "../../io/seams.ts";
+import type { Dispose, Random } from "../../io/seams.ts";
 import type { BoxParts } from "./node-parts.ts";
 
 const LOOK_MS = 2_000;
@@ -10,14 +10,12 @@ const STATUS_MS = 1_500;
 /** A node this close behind the leader votes without slowing the others. */
 const BEHIND_ENTRIES_MAX = 1_000;
 
-export function keepVoters({
-  node,
-  others,
-  network,
-  clock,
-}: Pick<BoxParts, "node" | "others" | "network" | "clock">): Dispose {
+export function keepVoters(
+  { node, others, network, clock }: Pick<BoxParts, "node" | "others" | "network" | "clock">,
+  random: Random,
+): Dispose {
   const readyOf = async ({ node: id, address }: Member): Promise<readonly number[]> => {
-    const client = openClient([address], STATUS_MS, network);
+    const client = openClient([address], STATUS_MS, network, { clock, random });
     try {
       const { applied } = await client.status();
       return applied > 0 && node.status.commit - applied < BEHIND_ENTRIES_MAX ? [id] : [];

@@ -17,7 +17,7 @@ const OPEN_BATCHES_MAX = 24;
 export function uplinkOptions(
   forward: ForwardConfig,
   site: string,
-  { logger, core, shared, audit }: BrokerParts & { readonly audit: Audit },
+  { logger, core, machine, shared, audit }: BrokerParts & { readonly audit: Audit },
 ): ForwardingOptions {
   const { link, format, batch } = planUplink(forward, site);
   const { kinds, requests } = forward;
@@ -44,7 +44,7 @@ export function uplinkOptions(
       ...(link.clientId !== undefined &&
         forward.preset === undefined && { clientId: `${link.clientId}${suffix}` }),
       formerClientId: `${DEFAULT_CLIENT_ID}${suffix}`,
-      backoff: reconnects(core),
+      backoff: reconnects({ core, machine }),
       logger,
     }),
     openLive: (host) => new UplinkLive(host, { target, format, batch, kinds, role, audit, confirm }),

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { systemRandom } from "../../../host/io/random.ts";
 import { configuredAccess } from "../../../host/server/site/site-access.ts";
 import { siteOptions } from "../../../host/server/site/site-options.ts";
 import { openTestCore } from "../../support/core.ts";
@@ -19,6 +20,7 @@ ${limits}`;
   const config = loadConfig(file, "tardigrade.yaml");
   const parts = {
     ...{ data: tmpdir(), core: openTestCore(), clock: systemClock() },
+    random: systemRandom(),
     ...{ logger: quietLogger, meter: new RecordingMeter() },
   };
   const closers: (() => unknown)[] = [];

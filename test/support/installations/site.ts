@@ -11,7 +11,8 @@ import {
   type OutputOf,
   type Verb,
 } from "../../../host/gateway/operations/table.ts";
-import { gatewayOptions } from "../../../host/server/run-gateway.ts";
+import { gatewayOptions } from "../../../host/server/node/gateway-options.ts";
+import { systemMachine } from "../../../host/server/node/machine.ts";
 import { startFeatures } from "../../../host/server/setup/declared-features.ts";
 import * as releases from "../../../host/server/tasks/release-tasks.ts";
 import { SimulatedBroker, type SimulatedClient } from "../../../host/world/broker.ts";
@@ -194,7 +195,10 @@ export class Site {
       audit: Object({ add: nothing }),
       shared: undefined,
     };
-    const { forwarder, ...options } = await gatewayOptions(config, parts);
+    const { forwarder, ...options } = await gatewayOptions(config, {
+      ...parts,
+      machine: { ...systemMachine(), clock: process.clock },
+    });
     const shared = this.consensus?.partsOf(node, process);
     const send = async (notification: Notification): Promise<void> => {
       if (this.isReceiverDown || !isAlive()) throw new Error("The receiver cannot be reached.");

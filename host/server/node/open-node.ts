@@ -1,0 +1,195 @@
+/**
+ * Opens a node from its configuration and a machine: its membership of a site, its broker, its state and its
+ * gateway with all features. The folders setup/ and site/ have a file for each part.
+ */
+
+import { mkdir } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { Config } from "../../config/load.ts";
+import { logPlatform } from "../../config/platform-defaults.ts";
+import type { Core } from "../../core/core.ts";
+import { openCore } from "../../core/core.ts";
+import { readCoreBytes } from "../../core/core-bytes.ts";
+import { openGateway } from "../../gateway/gateway.ts";
+import type { Gateway } from "../../gateway/options.ts";
+import { DEFAULT_THRESHOLDS } from "../../gateway/runtime/error-monitor.ts";
+import type { Broker, Clock } from "../../io/seams.ts";
+import type { LeveledLogger } from "../../observe/logger.ts";
+import { createLogger } from "../../observe/logger.ts";
+import type { Metrics } from "../../observe/metrics.ts";
+import { createMetrics } from "../../observe/metrics.ts";
+import { memoryState } from "../../store/memory-state.ts";
+import { distrust } from "../data/checked-lmdb.ts";
+import { mustNotBeRestoring, setMark } from "../data/folder-marks.ts";
+import { keepPrivate } from "../data/private-files.ts";
+import { BROKER_DAMAGE_ALERT } from "../data/scan.ts";
+import { type OpenedState, openState } from "../data/state-database.ts";
+import type { AccessParts } from "../setup/access.ts";
+import { openAccess } from "../setup/access.ts";
+import { openAlerts } from "../setup/alerts.ts";
+import { prepareAuthority } from "../setup/authority.ts";
+import { openBroker } from "../setup/broker.ts";
+import { openCertificates } from "../setup/certificates.ts";
+import { startFeatures } from "../setup/declared-features.ts";
+import type { HttpToken } from "../setup/http-token.ts";
+import { openHttpToken } from "../setup/http-token.ts";
+import { machineServices } from "../setup/machine-services.ts";
+import { serialOptions } from "../setup/serial.ts";
+import { boxStatus } from "../site/node-status.ts";
+import type { SiteAccess } from "../site/site-access.ts";
+import { siteAccess, siteOptions } from "../site/site-options.ts";
+import { type Closers, closeAll, closedOnFailure } from "./closers.ts";
+import { gatewayOptions } from "./gateway-options.ts";
+import type { Machine } from "./machine.ts";
+
+interface NodeBase {
+  readonly machine: Machine;
+  readonly clock: Clock;
+  readonly core: Core;
+  readonly logger: LeveledLogger;
+  readonly metrics: Metrics;
+  readonly closers: Closers;
+}
+
+export interface OpenNode extends NodeBase {
+  readonly gateway: Gateway;
+  readonly broker: Broker;
+  /** It is undefined for a gateway that runs alone. */
+  readonly shared: SiteAccess | undefined;
+  readonly access: AccessParts;
+  readonly certificates: ReturnType<typeof openCertificates>;
+  readonly token: HttpToken;
+  /** Resolves when the node cannot go on without a restart. */
+  readonly failed: Promise<Error>;
+  /** Applies the settings that can change while the node runs. */
+  apply(config: Config): void;
+  close(): Promise<void>;
+}
+
+export async function openNode(config: Config, machine: Machine): Promise<OpenNode> {
+  const { clock, logSink: sink } = machine;
+  const logger = createLogger({ level: config.log.level, clock, ...(sink && { sink }) });
+  const probe = machine.openProbe?.();
+  const core = openCore(readCoreBytes());
+  const metrics = createMetrics({ clock, core, ...(probe && { probe }) });
+  const closers: Closers = [() => probe?.close()];
+  return closedOnFailure(
+    openParts(config, { machine, clock, core, logger, metrics, closers }),
+    closers,
+    clock,
+  );
+}
+
+async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
+  const { machine, logger, metrics, closers } = base;
+  const { data } = config;
+  const { promise: failed, resolve: onFatal } = Promise.withResolvers<Error>();
+  const parts = { ...base, data, meter: metrics.meter, random: machine.random, onFatal };
+  // Damage in the state can cause any error, so the next start checks it.
+  const distrustState = (): void => distrust(resolve(data, "state"));
+  void failed.then(distrustState);
+  await takeDataFolder(data, base);
+  const { access, certificates, token } = await openCredentials(config, base);
+  const shared = await siteAccess(config, parts, closers);
+  const broker = await openBroker(config, { ...parts, ...access, shared, tls: certificates.mqtt });
+  closers.unshift(() => broker.close());
+  const state: OpenedState =
+    config.store.state === "memory"
+      ? { store: memoryState(), close: async () => undefined }
+      : await openState(resolve(data), parts, machine.openDatabase);
+  closers.unshift(() => state.close());
+  setMark(data, "ran-alone", shared === undefined);
+  const options = await gatewayOptions(config, { ...parts, shared, audit: access.audit });
+  const alerts = await openAlerts(config, { ...parts, broker, shared });
+  closers.unshift(() => alerts.close());
+  const watch = await machine.watchResources(data);
+  closers.unshift(watch.close);
+  const site = await siteOptions(config, shared, parts, { ...options, closers });
+  let current = config;
+  const gateway = await openGateway({
+    ...options,
+    alerts,
+    machine: watch.resources,
+    audit: access.audit,
+    ...(await serialOptions(config, { ...parts, access: access.access })),
+    ...site,
+    ...(await startFeatures(() => current, {
+      ...options,
+      core: base.core,
+      logger,
+      closers,
+      store: site.transactions,
+      node: site.copies?.gateway,
+      machine: machineServices({ ...base, box: site.copies?.gateway }),
+    })),
+    broker,
+    state: state.store,
+    meter: metrics.meter,
+    logger,
+    onFatal,
+  }).catch((error: unknown) => {
+    distrustState();
+    throw error;
+  });
+  broker.begin();
+  shared?.attach?.({
+    status: () => boxStatus(gateway),
+    knows: (device) => gateway.device(device) !== undefined,
+    retire: () => gateway.retire(),
+  });
+  closers.unshift(() => gateway.close());
+  certificates.notify(gateway.errorMonitor);
+  access.notify(gateway.errorMonitor);
+  reportDamage(gateway, state, broker.isDamaged === true);
+  const apply = (changed: Config): void => {
+    current = changed;
+    logger.setLevel(changed.log.level);
+    alerts.apply(changed);
+    gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);
+  };
+  const close = (): Promise<void> => closeAll(closers);
+  return { ...base, gateway, broker, shared, access, certificates, token, failed, apply, close };
+}
+
+/** Another gateway, here or in another container, may own the folder. So nothing is read before the lock. */
+async function takeDataFolder(data: string, { machine, logger, closers }: NodeBase): Promise<void> {
+  await mkdir(data, { recursive: true });
+  keepPrivate(data);
+  logPlatform(data, logger);
+  const owner = await machine.disk(resolve(data)).lock("lock");
+  closers.unshift(() => owner.release());
+  mustNotBeRestoring(data);
+}
+
+async function openCredentials(
+  config: Config,
+  { core, clock, logger, closers }: NodeBase,
+): Promise<Pick<OpenNode, "access" | "certificates" | "token">> {
+  await prepareAuthority(config, clock.wallMs());
+  const certificates = openCertificates(config, { clock, logger });
+  closers.unshift(() => certificates.close());
+  const token = openHttpToken(config, logger);
+  const { requestsPerSecond } = config.http;
+  const access = openAccess({
+    data: config.data,
+    core,
+    clock,
+    logger,
+    requestsPerSecond,
+    kept: config.audit,
+  });
+  closers.unshift(() => access.close());
+  return { access, certificates, token };
+}
+
+function reportDamage({ errorMonitor }: Gateway, state: OpenedState, isBrokerDamaged: boolean): void {
+  if (state.report !== undefined)
+    errorMonitor.raise("state-set-aside", { code: "STATE_CORRUPT", message: state.report });
+  if (isBrokerDamaged)
+    errorMonitor.raise(BROKER_DAMAGE_ALERT, {
+      code: "LOG_DAMAGED",
+      message:
+        "The broker's saved data is damaged, so some retained messages or sessions are missing. " +
+        "The rest is in use. Check the disk.",
+    });
+}

@@ -1,0 +1,19 @@
+/** Notices that a node must restart because it has entered or left a site. */
+import { every } from "../../gateway/every.ts";
+import type { Clock } from "../../io/seams.ts";
+import { isMember } from "../site/membership-file.ts";
+
+const LOOK_MS = 500;
+
+/** `tardi cluster invite` and `tardi cluster alone` change the data folder while the gateway runs. */
+export function whenSiteChanged(
+  data: string,
+  wasAlone: boolean,
+  clock: Clock,
+): { readonly promise: Promise<"changed">; stop(): void } {
+  const { promise, resolve } = Promise.withResolvers<"changed">();
+  const stop = every(LOOK_MS, clock, () => {
+    if (isMember(data) === wasAlone) resolve("changed");
+  });
+  return { promise, stop };
+}
