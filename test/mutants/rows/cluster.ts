@@ -47,4 +47,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "const ASK_ELECTIONS = 0;",
     test: FULL_DISK,
   },
+  {
+    name: "an older change of a small file overtakes a newer one",
+    file: "host/io/access-store.ts",
+    find: "Promise.allSettled([lastChanges.get(path)])",
+    replace: "Promise.resolve()",
+    test: "test/host/io/change-order.test.ts",
+  },
+  {
+    name: "a node does not restart when it becomes the first of a site",
+    file: "host/server/node/site-change.ts",
+    find: "isMember(data) === wasAlone",
+    replace: "false",
+    test: "test/host/server/simulated-site.test.ts",
+  },
 ];

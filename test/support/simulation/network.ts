@@ -1,0 +1,118 @@
+/** The local network of a simulated site. All connections of its nodes and devices go through it. */
+import { EventEmitter } from "node:events";
+import { connectionError, listenError } from "../../../host/io/network.ts";
+import type { ByteStream, Clock } from "../../../host/io/seams.ts";
+import type { MutualTls, TlsConnection } from "../../../host/io/tls/mutual-tls.ts";
+import { TcpConnection } from "../../../host/world/site/tcp.ts";
+import type { SkewedClock } from "../../../host/world/skewed-clock.ts";
+
+const LOOPBACK = "127.0.0.1";
+const CONNECT_MS = { answered: 1, unanswered: 10_000 };
+
+interface Listener {
+  readonly owner: Sockets;
+  readonly fingerprint: string;
+  readonly accept: (connection: TlsConnection) => void;
+}
+
+export class Lan {
+  readonly clock: Clock;
+  /** The key is HOST:PORT. */
+  readonly listeners = new Map<string, Listener>();
+  /** Says whether the packets between two hosts are lost. */
+  isCut = (_one: string, _other: string): boolean => false;
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+}
+
+/** The sockets of one process. Nothing is encrypted, but each side learns the other's fingerprint. */
+export class Sockets {
+  readonly #lan: Lan;
+  readonly #host: string;
+  readonly #clock: SkewedClock;
+  readonly #open = new Set<ByteStream>();
+  #isEnded = false;
+
+  readonly tls: MutualTls = {
+    connect: (address, { fingerprint }, protocol) => this.connect(address, fingerprint, protocol),
+    listen: ({ port, identity }, accept) => this.listen(port, accept, identity.fingerprint),
+  };
+
+  constructor(lan: Lan, host: string, clock: SkewedClock) {
+    this.#lan = lan;
+    this.#host = host;
+    this.#clock = clock;
+  }
+
+  async listen(port: number, accept: Listener["accept"], fingerprint = "") {
+    const { listeners } = this.#lan;
+    const key = `${this.#host}:${port}`;
+    if (listeners.has(key) || this.#isEnded)
+      throw listenError({ host: this.#host, port }, Object.assign(new Error(key), { code: "EADDRINUSE" }));
+    listeners.set(key, { owner: this, fingerprint, accept });
+    return { port, close: async () => void (this.#isEnded || listeners.delete(key)) };
+  }
+
+  async connect(
+    address: { host: string; port: number },
+    fingerprint = "",
+    protocol = "",
+  ): Promise<TlsConnection> {
+    const host = address.host === LOOPBACK ? this.#host : address.host;
+    const from = address.host === LOOPBACK ? LOOPBACK : this.#host;
+    const isCut = (): boolean => host !== this.#host && this.#lan.isCut(this.#host, host);
+    await new Promise<void>((resolve) =>
+      this.#clock.alarm(CONNECT_MS[isCut() ? "unanswered" : "answered"], resolve),
+    );
+    const listener = this.#lan.listeners.get(`${host}:${address.port}`);
+    if (listener === undefined || isCut()) throw connectionError(address, new Error("no answer"));
+    const { owner } = listener;
+    const { near, far } = new TcpConnection(this.#lan.clock, { near: this.#clock, far: owner.#clock }, isCut);
+    const accepted = {
+      ...owner.#socketOf(far),
+      fingerprint,
+      protocol,
+      localHost: address.host,
+      remoteHost: from,
+    };
+    owner.#clock.run(() => listener.accept(accepted));
+    return {
+      ...this.#socketOf(near),
+      fingerprint: listener.fingerprint,
+      protocol,
+      localHost: from,
+      remoteHost: address.host,
+    };
+  }
+
+  /** The kernel closes the connections of a process that has ended, unless the power is gone. */
+  end({ hasPower }: { readonly hasPower: boolean }): void {
+    this.#isEnded = true;
+    for (const [key, { owner }] of this.#lan.listeners) if (owner === this) this.#lan.listeners.delete(key);
+    if (hasPower) for (const end of this.#open) end.close();
+  }
+
+  /** Like a real socket, it takes several listeners, and also reports its own close. */
+  #socketOf(end: ByteStream): Pick<TlsConnection, "stream" | "destroy"> {
+    const events = new EventEmitter();
+    const on = (event: string) => (listener: Parameters<EventEmitter["on"]>[1]) => {
+      events.on(event, listener);
+      return () => void events.off(event, listener);
+    };
+    const close = (): void => {
+      if (this.#isEnded || !this.#open.delete(end)) return;
+      end.close();
+      this.#clock.alarm(0, () => events.emit("close"));
+    };
+    this.#open.add(end);
+    end.onData((bytes) => events.emit("data", bytes));
+    end.onClose(close);
+    const write = (bytes: Uint8Array): boolean => !this.#isEnded && end.write(bytes);
+    return {
+      stream: { write, close, onData: on("data"), onDrain: on("drain"), onClose: on("close") },
+      destroy: close,
+    };
+  }
+}

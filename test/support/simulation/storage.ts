@@ -1,0 +1,117 @@
+/** The logs and databases of a simulated node. They lie on a disk that can fill up and lose unsynced data. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join, posix, relative } from "node:path";
+import { replaceFile } from "../../../host/io/replace-file.ts";
+import type { Clock, Disk } from "../../../host/io/seams.ts";
+import type { Machine } from "../../../host/server/node/machine.ts";
+import { openLmdbState } from "../../../host/store/lmdb-state.ts";
+import type { StateStore } from "../../../host/store/state-store.ts";
+import { SimulatedDisk } from "../../../host/world/disk.ts";
+import type { SeededRandom } from "../../../host/world/random.ts";
+import { SimulatedState } from "../../../host/world/state.ts";
+
+const STATE = "state";
+
+export class Storage {
+  readonly disk: SimulatedDisk;
+  readonly #data: string;
+  readonly #clock: Clock;
+  readonly #random: SeededRandom;
+  readonly #databases = new Map<string, SimulatedState>();
+
+  /** `data` is the node's real folder, which has only its small files. */
+  constructor(data: string, clock: Clock, random: SeededRandom) {
+    this.#data = data;
+    this.#clock = clock;
+    this.#random = random;
+    this.disk = new SimulatedDisk({ clock, random });
+  }
+
+  /** Returns the storage as one process sees it, until crash() ends that process. */
+  mount(): Pick<Machine, "disk" | "openDatabase"> {
+    const disk = this.disk.mount();
+    const inside = (path: string): string => relative(this.#data, path).replaceAll("\\", "/");
+    return {
+      disk: (folder) => folderOf(disk, inside(folder)),
+      openDatabase: async (path) => {
+        const store = this.#database(inside(path)).mount();
+        return { store, close: () => store.flush() };
+      },
+    };
+  }
+
+  crash({ hasPower }: { readonly hasPower: boolean }): void {
+    if (hasPower) this.disk.kill();
+    else this.disk.powerCut();
+    for (const database of this.#databases.values()) database.crash(hasPower);
+  }
+
+  /** Writes the files and the gateway's database into a real folder, for a command such as `tardi backup`. */
+  async saveTo(folder: string): Promise<void> {
+    const save = async (path: string): Promise<void> => {
+      if (await this.disk.open(path).then(Boolean, () => false))
+        return writeFileSync(join(folder, path), this.disk.peek(path));
+      mkdirSync(join(folder, path), { recursive: true });
+      for (const name of await this.disk.list(path)) await save(posix.join(path, name));
+    };
+    await save(".");
+    const real = await openLmdbState({ path: join(folder, STATE) });
+    await copyEntries(this.#database(STATE).mount(), real);
+    await real.close();
+  }
+
+  /** Takes over what a command such as `tardi restore` has written into the node's real folder. */
+  async load(): Promise<void> {
+    const state = join(this.#data, STATE);
+    if (existsSync(state)) {
+      const real = await openLmdbState({ path: state });
+      await copyEntries(real, this.#database(STATE).mount());
+      await real.close();
+      rmSync(state, { recursive: true });
+    }
+    const load = async (path: string): Promise<void> => {
+      const real = join(this.#data, path);
+      if (statSync(real).isFile()) return replaceFile(this.disk, path, new Uint8Array(readFileSync(real)));
+      await this.disk.makeFolder(path);
+      for (const name of readdirSync(real)) await load(posix.join(path, name));
+      await this.disk.syncFolder(path);
+    };
+    await load(".");
+  }
+
+  #database(path: string): SimulatedState {
+    const database =
+      this.#databases.get(path) ??
+      new SimulatedState({ clock: this.#clock, random: this.#random.fork(path) });
+    this.#databases.set(path, database);
+    return database;
+  }
+}
+
+async function copyEntries(from: StateStore, to: StateStore): Promise<void> {
+  const entries = Array.from(
+    from.range({ from: "", to: "\uffff" }),
+    ([key, value]) => [key, Uint8Array.from(value)] as const,
+  );
+  await to.transaction((transaction) => {
+    for (const [key, value] of entries) transaction.put(key, value);
+  });
+  await to.flush();
+}
+
+function folderOf(disk: Disk, folder: string): Disk {
+  const at = (path: string): string => posix.join(folder, path);
+  return {
+    open: (path, options) => disk.open(at(path), options),
+    list: (path) => disk.list(at(path)),
+    makeFolder: async (path) => {
+      await disk.makeFolder(at(path));
+      // Like nodeDisk(), this makes the name of its own root durable.
+      if (folder !== "") await disk.syncFolder(posix.dirname(folder));
+    },
+    syncFolder: (path) => disk.syncFolder(at(path)),
+    rename: (from, to) => disk.rename(at(from), at(to)),
+    remove: (path) => disk.remove(at(path)),
+    lock: (path) => disk.lock(at(path)),
+  };
+}
