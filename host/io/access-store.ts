@@ -64,7 +64,7 @@ export function mendText(path: string): Promise<void> {
 /** For each file, the last change that this process has begun. */
 const lastChanges = new Map<string, Promise<unknown>>();
 
-/** The changes of one process keep their order. If they competed for the lock, an older one could win last. */
+/** The changes of one process keep their order. In a race for the lock, an older one could come last. */
 function whileLocked<T>(path: string, work: () => Promise<T>): Promise<T> {
   const change = Promise.allSettled([lastChanges.get(path)]).then(() => withLock(path, work));
   lastChanges.set(path, change);
