@@ -39,6 +39,8 @@ export function runVitest(plan: Plan, files: readonly TestFile[], name: string):
     stdio: log === undefined ? "inherit" : ["ignore", log, log, process.stdout.fd],
     env: {
       ...process.env,
+      // Otherwise Vitest saves a token in the user's home.
+      XDG_DATA_HOME: join(ROOT, "build"),
       TARDIGRADE_TIER: plan.tier,
       TARDIGRADE_FILES: filesPath,
       TARDIGRADE_COUNTS: countsPath,

@@ -11,9 +11,13 @@ import { readTestFile } from "../../scripts/test-files.ts";
 import { ALL_PROGRAMS, PROGRAMS } from "../../scripts/test-programs.ts";
 import { WITH_SLOW } from "./slow.ts";
 
+const { PATH } = process.env;
 const children: ChildProcess[] = [];
-const onStart = (message: unknown): void =>
-  void children.push((message as { process: ChildProcess }).process);
+
+function onStart(message: unknown): void {
+  // A test that has changed the PATH starts its own stand-ins.
+  if (process.env.PATH === PATH) children.push((message as { process: ChildProcess }).process);
+}
 
 // A file names only the programs of its short form.
 if (!WITH_SLOW) {

@@ -3,7 +3,7 @@
  * Finding a boot loader's drive, refusing others, copying; and an emulated Pico that boots from the very file
  * that was copied.
  */
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -64,8 +64,8 @@ describe("finding", () => {
 
 test("a drive that cannot be written: how far it came, and what to do", async () => {
   const drive = new FakeDrive(join(folder, "RPI-RP2"));
+  // Unlike a missing permission, a folder in the file's place also stops root.
   mkdirSync(join(drive.folder, "app.uf2"));
-  chmodSync(drive.folder, 0o555);
   const writing = writeUf2(
     { path: drive.folder, boardId: "RPI-RP2", model: "" },
     "app.uf2",
