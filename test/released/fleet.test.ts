@@ -15,9 +15,9 @@ const postgres = await startPostgres(["fsync=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 
 describe.each(releasedSince("0.3.0"))("version %s", (version) => {
-  const { sql, batches, answers }: FleetFixture = JSON.parse(
-    gunzipSync(readFileSync(fleetFixturePath(version))).toString(),
-  );
+  const readFixture = (): FleetFixture =>
+    JSON.parse(gunzipSync(readFileSync(fleetFixturePath(version))).toString());
+  const { sql, batches, answers } = readFixture();
   const paths = Object.keys(answers);
   /** These answers depend on nothing but the site's messages. */
   const ofMessages = paths.filter((path) => /devices|alerts/.test(path));
@@ -44,7 +44,12 @@ describe.each(releasedSince("0.3.0"))("version %s", (version) => {
   test("the batches of its site are confirmed, and fill a new database", async () => {
     await using fleet = await startFleet({ database: await postgres.create(), retention: RETENTION });
     for (const batch of batches) await fleet.deliver(SITE, batch);
-    await expectAnswers(fleet.ask, ofMessages);
+    // A server adds the steps of an alert a moment later, with the time of its own clock.
+    const expected = readFixture().answers;
+    for (const { history = [] } of Object(expected["/api/fleet/alerts"]).alerts)
+      for (const step of history) step.timeMs = expect.any(Number);
+    for (const path of ofMessages)
+      await expect.poll(() => fleet.ask(path), { message: path }).toMatchObject(expected[path] as object);
     expect((await fleet.ask("/api/fleet/sites")).sites).toMatchObject([{ site: SITE, rejected: 0 }]);
   });
 });
