@@ -44,7 +44,9 @@ async function sidesOf(folder: string, { say }: SuiteOptions): Promise<readonly 
     goals: { mean: SHARE_OF_C_MIN },
   };
   const hasSources = existsSync(MICROPYTHON_SOURCES);
-  say(hasSources ? "building MicroPython" : "MicroPython is left out. `npm test` fetches its sources.");
+  say(
+    hasSources ? "building MicroPython" : "MicroPython is left out. `npm test -- --all` fetches its sources.",
+  );
   return hasSources
     ? [inC, { name: "MicroPython", ...(await buildMicroPython(folder)), goals: { each: 1 } }]
     : [inC];
