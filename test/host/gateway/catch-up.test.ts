@@ -182,7 +182,7 @@ test("ONE_COPY stops saying that the other nodes are copying when they are gone"
       .errorMonitor.raised()
       .find(({ code }) => code === "ONE_COPY");
   expect(alert()?.message).toContain("are still copying");
-  for (const name of ["barn", "cellar"]) await site.stop(name);
+  for (const name of ["barn", "cellar"]) await site.kill(name);
   await site.pass(15_000);
   expect(alert()?.message).toContain("No other node keeps a replica");
 });
