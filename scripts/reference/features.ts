@@ -16,6 +16,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "host/gateway/no-loss.test.ts",
         "host/store/log-crash.test.ts",
         "host/gateway/forwarder-exactly-once.test.ts",
+        "peers/forwarder-mosquitto.test.ts",
         "host/gateway/copies.test.ts",
         "host/gateway/catch-up.test.ts",
       ],

@@ -39,6 +39,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     ran: "emulated",
     tests: [
       "conform/board.test.ts",
+      "conform/posix.test.ts",
       "conform/mps2.test.ts",
       "host/io/platform.test.ts",
       "environments/linux.test.ts",

@@ -1,8 +1,8 @@
 // @module-tag slow
 /**
  * What is released stays: whoever wrote a script, a configuration or a program against a release changes
- * nothing. What its modules export is in test/peers/pack.test.ts, where library.mjs runs too; its data
- * folders in test/host/cli/released.test.ts and data-folders.test.ts.
+ * nothing. What its modules export is in test/packages/exports.test.ts, where library.mjs runs too; its
+ * data folders in test/host/cli/released.test.ts and data-folders.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

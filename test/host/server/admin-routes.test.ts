@@ -36,6 +36,8 @@ async function request(line: string, body?: object, { token } = admin) {
 const roles = () => credentials.read().users.map(({ name, role }) => `${name} ${role}`);
 
 test("the last admin keeps that role until there is another admin", async () => {
+  await credentials.setRole("first", "admin");
+  await credentials.setRole("second", "viewer");
   const refused = { status: 400, text: expect.stringContaining("is the last user with the role admin") };
   for (const role of ["operator", "viewer"])
     expect(await request("PATCH /api/users/first", { role })).toEqual(refused);

@@ -1,5 +1,5 @@
 // @module-tag own-process
-// @needs gcc openssl
+// @needs gcc mbedtls openssl
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.
  */

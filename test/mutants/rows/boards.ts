@@ -56,14 +56,14 @@ export const ROWS: readonly Mutant[] = [
     file: "firmware/port/wasm/module.h",
     find: "  if (misses(address, 4, 2)) slow_store(address, value, 4);\n  else CELL(cell32, address) = value;",
     replace: "  CELL(cell32, address) = value;",
-    test: "test/conform/board.test.ts",
+    test: "test/conform/posix.test.ts",
   },
   {
     name: "a recursion in an app does not ask for the stack",
     file: "boards/toolchain/native/translate.ts",
     find: 'recursive ? "STACK_CHECK;" : ""',
     replace: '""',
-    test: "test/conform/board.test.ts",
+    test: "test/conform/posix.test.ts",
   },
   {
     name: "compiled code reaches one byte beyond its arena",
