@@ -215,6 +215,7 @@ export class Proxies {
       discards,
       history,
       time,
+      lastMove: () => time.lastMove,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),

@@ -112,6 +112,8 @@ export interface ProxyHost {
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
   readonly time: GatewayTime;
+  /** Returns `time.lastMove`. Sources written for 0.4.0 may call it. */
+  lastMove(): { readonly stepMs: number } | undefined;
   /**
    * What is stored of a device: the label is empty where its hello had none. Undefined for one that never
    * said hello.

@@ -98,6 +98,11 @@ export class Projection {
     return this.#derived.applied;
   }
 
+  /** Counts the records that have moved stored readings in time. Features written for 0.4.0 may read it. */
+  get clockSteps(): number {
+    return this.interpreter.moves.count;
+  }
+
   /** The readings of earlier clocks are all in chunks, and their corrections are final. */
   get firstClock(): number {
     return Math.min(this.#derived.clocks.first, this.#derived.recent.firstClock(this.state));
