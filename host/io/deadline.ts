@@ -6,21 +6,28 @@ export class DeadlineError extends Error {}
 const CALL = new Script("work()");
 let context: Context | undefined;
 
+/** Other threads compile and collect garbage meanwhile. Node.js 22.18 cannot tell their time apart. */
+export function usedCpuMs(): number {
+  return (process.threadCpuUsage?.() ?? process.cpuUsage()).user / 1000;
+}
+
 /**
  * Throws DeadlineError. Work that was stopped has run no `finally`, so `reset` must discard its state. It
- * starts again if it was late only because the machine is busy. Each call costs the start of a thread.
+ * starts again if it was late only because the machine is busy. The first, shorter attempt never decides,
+ * because a garbage collection may have fallen into it. Each call costs the start of a thread.
  */
 export function withDeadline<T>(cpuMs: number, work: () => T, reset: () => void): T {
   context ??= createContext();
-  for (let timeout = cpuMs; ; timeout *= 2) {
-    const before = process.cpuUsage();
+  for (let timeout = Math.ceil(cpuMs / 2); ; timeout *= 2) {
+    const beforeMs = usedCpuMs();
     context.work = work;
     try {
       return CALL.runInContext(context, { timeout, displayErrors: false });
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
+      const isSlow = timeout >= cpuMs && usedCpuMs() - beforeMs >= cpuMs / 2;
       reset();
-      if (process.cpuUsage(before).user / 1000 >= cpuMs / 2) throw new DeadlineError();
+      if (isSlow) throw new DeadlineError();
     } finally {
       context.work = undefined;
     }

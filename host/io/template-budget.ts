@@ -3,6 +3,8 @@
  * sender can bring any number of them. The first milliseconds of each message are free, and real devices need
  * no more. The rest comes from the sender's account, and a sender in debt gets no template run.
  */
+import { usedCpuMs } from "./deadline.ts";
+
 const FREE_MS = 20;
 const SAVED_MS_MAX = 1000;
 /** An account earns this share of the time that passes. */
@@ -22,11 +24,11 @@ export class TemplateBudget {
     const fullAtMs = Math.max(nowMs, this.#fullAtMs.get(sender) ?? 0);
     if ((fullAtMs - nowMs) * EARNED_SHARE > SAVED_MS_MAX) return undefined;
     if (message !== this.#message) [this.#message, this.#freeMs] = [message, FREE_MS];
-    const before = process.cpuUsage();
+    const beforeMs = usedCpuMs();
     const result = run();
     const passedMs = performance.now() - nowMs;
     // Time in which the machine did something else is not the sender's.
-    const usedMs = passedMs < 1 ? passedMs : Math.min(passedMs, process.cpuUsage(before).user / 1000);
+    const usedMs = passedMs < 1 ? passedMs : Math.min(passedMs, usedCpuMs() - beforeMs);
     if (usedMs > this.#freeMs) this.#charge(sender, fullAtMs + (usedMs - this.#freeMs) / EARNED_SHARE);
     this.#freeMs = Math.max(0, this.#freeMs - usedMs);
     return result;

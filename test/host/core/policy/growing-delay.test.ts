@@ -51,6 +51,6 @@ test("the host doubles no delay by hand", () => {
     );
   expect(found, "Use growingDelayMs() or createBackoff() from host/core/policy.").toEqual([
     // This is a limit on how long a computation runs, and nothing waits for it.
-    "io/deadline.ts: for (let timeout = cpuMs; ; timeout *= 2) {",
+    "io/deadline.ts: for (let timeout = Math.ceil(cpuMs / 2); ; timeout *= 2) {",
   ]);
 });
