@@ -1,8 +1,8 @@
 /** From opening the page's view Insight until ten thousand devices are painted, the answer's way included. */
-import { apiRig } from "../test/support/api-rig.ts";
-import { launchBrowser } from "../test/support/browser.ts";
+import { apiRig } from "../test/support/gateway/api-rig.ts";
 import build from "../test/support/global-setup.ts";
 import { largeTopology } from "../test/support/large-topology.ts";
+import { launchBrowser } from "../test/support/page/browser.ts";
 import { interleave, median, type SuiteOptions, spread } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
 

@@ -6,7 +6,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connectDevice } from "../test/support/mqtt-device.ts";
+import { connectDevice } from "../test/support/mqtt/mqtt-device.ts";
 import { until } from "../test/support/until.ts";
 import { ModelBroker } from "../test/support/uplink/model-broker.ts";
 import { SITE, startGateway } from "./gateway-process.ts";

@@ -15,7 +15,7 @@ import { loadConfig } from "../host/config/load.ts";
 import { configSchemaJson } from "../host/config/schema.ts";
 import { CAPABILITIES, LIMITS } from "../protocols/table.ts";
 import { FEATURES } from "../scripts/reference/features.ts";
-import { createAppFolder } from "./support/app-folder.ts";
+import { createAppFolder } from "./support/boards/app-folder.ts";
 import { repositoryFiles } from "./support/repository-files.ts";
 
 const ROOT = join(import.meta.dirname, "..");

@@ -21,7 +21,7 @@ const ENTRY_POINTS = new Set([
   "scripts/apt.ts",
 ]);
 /** The one table: data, a row after the other. */
-const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
+const TABLES = new Set(["protocols/table.ts", "test/support/gateway/plain-payloads.ts"]);
 /** Where the real clock, dice, timers and processes may be touched. */
 const SEAMS =
   /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;

@@ -1,8 +1,8 @@
 /**
  * docs/reference/device-families.md: what the gateway makes of each payload that
- * test/support/plain-payloads.ts holds and the tests check.
+ * test/support/gateway/plain-payloads.ts holds and the tests check.
  */
-import { type Case, PAYLOADS } from "../../test/support/plain-payloads.ts";
+import { type Case, PAYLOADS } from "../../test/support/gateway/plain-payloads.ts";
 import { code, page, table } from "./markdown.ts";
 
 const INTRO =
@@ -22,7 +22,10 @@ export function familyPage(): string {
     ]);
     return `## ${name}\n\nThe payloads are from [the vendor's manual](${manual}).\n\n${rows}`;
   });
-  return page("test/support/plain-payloads.ts", "Payloads of third-party devices", [INTRO, ...sections]);
+  return page("test/support/gateway/plain-payloads.ts", "Payloads of third-party devices", [
+    INTRO,
+    ...sections,
+  ]);
 }
 
 function textOf(payload: unknown): string {

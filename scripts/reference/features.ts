@@ -15,10 +15,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/gateway/no-loss.test.ts",
         "host/store/log-crash.test.ts",
-        "host/gateway/forwarder-exactly-once.test.ts",
+        "host/gateway/uplink/forwarder-exactly-once.test.ts",
         "peers/forwarder-mosquitto.test.ts",
-        "host/gateway/copies.test.ts",
-        "host/gateway/catch-up.test.ts",
+        "host/gateway/site/copies.test.ts",
+        "host/gateway/site/catch-up.test.ts",
       ],
     },
     {
@@ -61,8 +61,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "boards/deferred-commands.test.ts",
         "host/gateway/gateway.test.ts",
-        "host/gateway/late-commands.test.ts",
-        "host/gateway/groups.test.ts",
+        "host/gateway/commands/late-commands.test.ts",
+        "host/gateway/commands/groups.test.ts",
       ],
     },
     {
@@ -73,22 +73,22 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "A setting that is applied to all devices of a group or to none",
       ran: "simulated",
-      tests: ["host/transactions/worlds.test.ts", "host/gateway/apply.test.ts"],
+      tests: ["host/transactions/worlds.test.ts", "host/gateway/commands/apply.test.ts"],
     },
     {
       name: "Third-party MQTT devices as members of a site",
       limits: "They were tested with payloads from their manuals and source code, and not with real devices.",
       tests: [
-        "host/gateway/plain.test.ts",
+        "host/gateway/links/plain.test.ts",
         "host/gateway/device-model.test.ts",
-        "host/gateway/zigbee-definitions.test.ts",
+        "host/gateway/links/zigbee-definitions.test.ts",
       ],
     },
     {
       name: "Devices that describe themselves through Home Assistant's discovery",
       limits:
         "They were tested with messages in the form that six firmwares write, and not with real devices.",
-      tests: ["host/gateway/discovery.test.ts"],
+      tests: ["host/gateway/links/discovery.test.ts"],
     },
     {
       name: "Modbus RTU and TCP devices, by register maps",
@@ -99,21 +99,25 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Arduinos with Firmata as members of a site",
       limits: "1-Wire and I2C sensors are not supported.",
       ran: "emulated",
-      tests: ["host/gateway/firmata.test.ts", "boards/uno/machine.test.ts"],
+      tests: ["host/gateway/links/firmata.test.ts", "boards/uno/machine.test.ts"],
     },
     {
       name: "Payload decoders as sandboxed WebAssembly plugins",
-      tests: ["host/gateway/plugin.test.ts", "host/io/plugin-worker.test.ts"],
+      tests: ["host/gateway/links/plugin.test.ts", "host/io/plugin-worker.test.ts"],
     },
     {
       name: "Device credentials, enrolment and revocation",
       ran: "emulated",
-      tests: ["host/gateway/access.test.ts", "boards/updates/enrolment.test.ts"],
+      tests: ["host/gateway/access/access.test.ts", "boards/updates/enrolment.test.ts"],
     },
     {
       name: "Hybrid logical timestamps on the events of devices and gateways",
       ran: "emulated",
-      tests: ["assembly/hlc-paper.test.ts", "host/gateway/device-stamps.test.ts", "boards/stamps.test.ts"],
+      tests: [
+        "assembly/hlc-paper.test.ts",
+        "host/gateway/time/device-stamps.test.ts",
+        "boards/stamps.test.ts",
+      ],
     },
   ],
   "Operating a gateway": [
@@ -142,7 +146,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "host/proxy/audit.test.ts",
         "host/api/security.test.ts",
         "host/api/revocation.test.ts",
-        "host/gateway/access.test.ts",
+        "host/gateway/access/access.test.ts",
         "host/proxy/proxy.test.ts",
       ],
     },

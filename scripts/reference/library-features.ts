@@ -63,7 +63,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "simulated",
       tests: [
         "host/exports/replica.test.ts",
-        "host/gateway/shadow-merge.test.ts",
+        "host/gateway/commands/shadow-merge.test.ts",
         "host/library/replication/replication.test.ts",
       ],
     },
@@ -87,7 +87,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/transactions/worlds.test.ts",
         "host/transactions/transports.test.ts",
-        "host/gateway/apply.test.ts",
+        "host/gateway/commands/apply.test.ts",
       ],
     },
     {

@@ -7,7 +7,7 @@ import {
   type ModelOptions,
   type ModelPermit,
   MODEL_STATES as STATES,
-} from "../support/breaker-model.ts";
+} from "../support/core/breaker-model.ts";
 import { openTestCore } from "../support/core.ts";
 
 const core = openTestCore();

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const inside = await openInside(["resilience/concurrency"]);
 const { call, constant, dirty, view } = inside;

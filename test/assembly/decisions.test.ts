@@ -12,7 +12,7 @@ import {
   outputsOf,
   readTraces,
   writeTraces,
-} from "../support/decisions.ts";
+} from "../support/core/decisions.ts";
 
 test("the traces of protocols/vectors/decisions.json give their outputs, in the host's build and in a device's", async () => {
   const host = await openMachines(HOST_FLAGS);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { coreOf } from "../../host/core/core.ts";
 import { compileAssembly, DEVICE_FLAGS } from "../../scripts/build-wasm.ts";
-import { createMessageCodec } from "../support/core-message-codec.ts";
+import { createMessageCodec } from "../support/core/core-message-codec.ts";
 
 test("the core compiles without what device compilers lack, imports nothing and stays small", async () => {
   const bytes = await compileAssembly(["assembly/index.ts"], DEVICE_FLAGS);

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const { bytes, call, call64, constant, dirty, view } = await openInside([
   "hash/jump",

@@ -5,7 +5,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const inside = await openInside([
   "memory/pool",

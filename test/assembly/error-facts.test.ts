@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { CATEGORIES, ERRORS, type ErrorRow, RECOVERIES, SEVERITIES } from "../../protocols/table.ts";
 import { compileAssembly, DEVICE_FLAGS } from "../../scripts/build-wasm.ts";
 import { openTestCore } from "../support/core.ts";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const { raw } = openTestCore();
 const ROWS = new Map<number, ErrorRow>(Object.values(ERRORS).map((row) => [row.number, row]));

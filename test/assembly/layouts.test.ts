@@ -3,7 +3,7 @@
  * touched: others (host/core, the firmware, a crash log's reader) read fields where the drawings say.
  */
 import { expect, test } from "vitest";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const inside = await openInside([
   "clock/dotted",

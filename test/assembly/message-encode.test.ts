@@ -3,8 +3,8 @@ import { Encoder } from "cbor-x";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS, type ErrorCode, type Field, LIMITS } from "../../protocols/table.ts";
+import { createMessageCodec } from "../support/core/core-message-codec.ts";
 import { openTestCore } from "../support/core.ts";
-import { createMessageCodec } from "../support/core-message-codec.ts";
 import { MESSAGE_ROWS, messageArbitrary, travelled } from "../support/messages.ts";
 
 const core = openTestCore();

@@ -3,8 +3,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
+import { createMessageCodec } from "../support/core/core-message-codec.ts";
 import { openTestCore } from "../support/core.ts";
-import { createMessageCodec } from "../support/core-message-codec.ts";
 import { messageArbitrary, mutated, mutationsArbitrary } from "../support/messages.ts";
 
 const core = openTestCore();

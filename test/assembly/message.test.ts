@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, type Field, LIMITS } from "../../protocols/table.ts";
+import { createMessageCodec } from "../support/core/core-message-codec.ts";
 import { openTestCore } from "../support/core.ts";
-import { createMessageCodec } from "../support/core-message-codec.ts";
 import { MESSAGE_ROWS } from "../support/messages.ts";
 
 const core = openTestCore();

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { openInside } from "../support/inside.ts";
+import { openInside } from "../support/gateway/inside.ts";
 
 const { call, call64, constant, dirty, view } = await openInside(["resilience/latency", "resilience/retry"]);
 const ARGUMENT = -ERRORS.ARGUMENT.number;

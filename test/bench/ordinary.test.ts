@@ -7,8 +7,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { measurePeer } from "../../bench/ordinary/bare-chip.ts";
 import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
 import { measureApp, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
-import { createAppFolder } from "../support/app-folder.ts";
 import { expectRows } from "../support/bench-rows.ts";
+import { createAppFolder } from "../support/boards/app-folder.ts";
 import { IS_DEEP } from "../support/tier.ts";
 
 const LONG = { timeout: 900_000 };

@@ -4,7 +4,7 @@ import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { endpointsOf } from "../../host/client/broker-failover.ts";
 import { topicRules } from "../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
-import { LinkedBrokers } from "../support/linked-brokers.ts";
+import { LinkedBrokers } from "../support/mqtt/linked-brokers.ts";
 import { until } from "../support/until.ts";
 
 test("told of one broker, it finds the last that lives", async () => {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { RECORD } from "../../boards/definitions/boot-record.ts";
 import { enrolling } from "../../boards/flashers/enrolling.ts";
 import { debugForm } from "../../boards/toolchain/debug-form.ts";
-import { builtApp } from "../support/board-rig.ts";
+import { builtApp } from "../support/boards/board-rig.ts";
 import { PICO } from "../support/boards/pico-target.ts";
 import { firstBuild } from "../support/updates/update-world.ts";
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { boardRig, type Rig } from "../support/board-rig.ts";
+import { boardRig, type Rig } from "../support/boards/board-rig.ts";
 
 async function started(app: string): Promise<Rig> {
   const rig = await boardRig(`test/fixtures/apps/${app}/app.ts`);

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { ERRORS, type ErrorCode, RESET_REASONS, SEVERITIES } from "../../protocols/table.ts";
-import { boardRig, type Rig } from "../support/board-rig.ts";
+import { boardRig, type Rig } from "../support/boards/board-rig.ts";
 
 const TRAP = "test/fixtures/apps/trap/app.ts";
 const BLINK = "firmware/apps/blink/app.ts";

@@ -6,8 +6,8 @@ import { buildFirmware } from "../../host/testing/firmware.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { statesDescribedIn } from "../../protocols/state-descriptions.ts";
 import { PROTOCOL_MINOR } from "../../protocols/table.ts";
-import { boardRig } from "../support/board-rig.ts";
-import { appWriter } from "../support/written-app.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
+import { appWriter } from "../support/boards/written-app.ts";
 
 const write = appWriter();
 const IMPORTS =

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../host/testing/firmware.ts";
 import { ERRORS, PROTOCOL_MINOR } from "../../protocols/table.ts";
-import { boardRig } from "../support/board-rig.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
 
 async function started(minor = PROTOCOL_MINOR) {
   const rig = await boardRig("test/fixtures/apps/deferred/app.ts", { minor });

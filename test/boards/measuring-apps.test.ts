@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { readHistogram } from "../../host/core/histogram-bytes.ts";
 import { buildFirmware, Lead } from "../../host/exports/testing.ts";
-import { boardRig } from "../support/board-rig.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
 
 describe("check", async () => {
   const firmware = await buildFirmware("firmware/apps/check/app.ts", { board: "virtual" });

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import mqttPacket from "mqtt-packet";
 import { describe, expect, test } from "vitest";
 import { ERRORS, LIMITS } from "../../protocols/table.ts";
-import { type ScriptedConnection, scriptedClient } from "../support/scripted-broker.ts";
+import { type ScriptedConnection, scriptedClient } from "../support/mqtt/scripted-broker.ts";
 import { byTier } from "../support/tier.ts";
 
 const RUNS = { numRuns: byTier({ short: 300, deep: 10_000 }) };

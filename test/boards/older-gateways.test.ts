@@ -13,7 +13,7 @@ import { SimulatedClock } from "../../host/world/clock.ts";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import { KINDS, type Message } from "../../protocols/messages.generated.ts";
 import { CAPABILITIES, PROTOCOL_MINOR } from "../../protocols/table.ts";
-import { moduleOf } from "../support/plugins.ts";
+import { moduleOf } from "../support/gateway/plugins.ts";
 
 const WALL_MS = 1_795_000_000_000;
 const SECOND_MS = 1000;

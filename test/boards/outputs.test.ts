@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
-import { boardRig, type Rig } from "../support/board-rig.ts";
+import { boardRig, type Rig } from "../support/boards/board-rig.ts";
 import { picoTarget } from "../support/boards/pico-target.ts";
 import type { TargetBoard, TargetOptions } from "../support/boards/target.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";

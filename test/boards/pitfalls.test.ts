@@ -1,7 +1,7 @@
 /** The warnings about AssemblyScript arithmetic that differs from TypeScript's. */
 import { expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { appWriter } from "../support/written-app.ts";
+import { appWriter } from "../support/boards/written-app.ts";
 
 const write = appWriter();
 const HEAD = [

@@ -3,7 +3,7 @@
  * test/boards/native/decisions.test.ts.
  */
 import { expect, test } from "vitest";
-import { boardRig } from "../support/board-rig.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
 
 test("every policy of the SDK does its job in an app", async () => {
   const rig = await boardRig("test/fixtures/apps/policies/app.ts");

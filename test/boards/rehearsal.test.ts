@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { buildFirmware } from "../../host/testing/firmware.ts";
 import type { TardigradeError } from "../../protocols/error.ts";
-import { appWriter } from "../support/written-app.ts";
+import { appWriter } from "../support/boards/written-app.ts";
 
 const write = appWriter();
 /** Without the key, refusals are only warnings (released-sources.test.ts). */

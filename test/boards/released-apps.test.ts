@@ -8,8 +8,8 @@ import { type BoardImage, VirtualBoard } from "../../boards/simulators/virtual/b
 import { abiEntries } from "../../boards/toolchain/native/module.ts";
 import { SimulatedClock } from "../../host/world/clock.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
-import { systemModule } from "../support/board-rig.ts";
-import { moduleOf } from "../support/plugins.ts";
+import { systemModule } from "../support/boards/board-rig.ts";
+import { moduleOf } from "../support/gateway/plugins.ts";
 
 /** In the order of abi.def at 0.1.0. */
 const IMPORTS = {

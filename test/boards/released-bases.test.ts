@@ -13,9 +13,9 @@ import { prepareUpdate } from "../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { CAPABILITIES, PROTOCOL_MINOR } from "../../protocols/table.ts";
-import { GatewayWorld, SITE } from "../support/gateway-world.ts";
-import { moduleOf } from "../support/plugins.ts";
-import { accountOf, DEVICE } from "../support/serial-world.ts";
+import { GatewayWorld, SITE } from "../support/gateway/gateway-world.ts";
+import { moduleOf } from "../support/gateway/plugins.ts";
+import { accountOf, DEVICE } from "../support/gateway/serial-world.ts";
 import { updateOf } from "../support/updates/releases.ts";
 import { UpdateWorld } from "../support/updates/update-world.ts";
 

@@ -13,7 +13,7 @@ import { readRelease } from "../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../boards/toolchain/release/prepare.ts";
 import { IMAGES, LOGGER, loggerFlash, OUTAGE } from "../released/board-images.ts";
 import { releasedSince } from "../released/versions.ts";
-import { DEVICE } from "../support/serial-world.ts";
+import { DEVICE } from "../support/gateway/serial-world.ts";
 import { byTier } from "../support/tier.ts";
 import { releaseOf } from "../support/updates/releases.ts";
 import { UpdateWorld } from "../support/updates/update-world.ts";

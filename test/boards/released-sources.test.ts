@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { SimulatedClock } from "../../host/world/clock.ts";
-import { systemModule } from "../support/board-rig.ts";
-import { appWriter } from "../support/written-app.ts";
+import { systemModule } from "../support/boards/board-rig.ts";
+import { appWriter } from "../support/boards/written-app.ts";
 
 const write = appWriter();
 const blink = (...more: readonly string[]) => [

@@ -7,8 +7,8 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { buildFirmware } from "../../host/testing/firmware.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { failed, PERIPHERALS_APP, peripheralsRig } from "../conform/peripherals-rig.ts";
-import { createAppFolder } from "../support/app-folder.ts";
-import { boardRig, type Rig } from "../support/board-rig.ts";
+import { createAppFolder } from "../support/boards/app-folder.ts";
+import { boardRig, type Rig } from "../support/boards/board-rig.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";
 import { ROOT } from "../support/processes.ts";
 

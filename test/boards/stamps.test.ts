@@ -10,8 +10,8 @@ import { seededRandom } from "../../host/world/random.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
-import { GatewayWorld, SITE } from "../support/gateway-world.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
+import { GatewayWorld, SITE } from "../support/gateway/gateway-world.ts";
 import { byTier } from "../support/tier.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";

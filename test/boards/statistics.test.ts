@@ -6,7 +6,7 @@ import { createHistogram } from "../../host/core/histogram.ts";
 import { readHistogram } from "../../host/core/histogram-bytes.ts";
 import { mergeHistograms } from "../../host/core/sparse-histogram.ts";
 import { CAPABILITIES, ERRORS } from "../../protocols/table.ts";
-import { boardRig, type Rig } from "../support/board-rig.ts";
+import { boardRig, type Rig } from "../support/boards/board-rig.ts";
 
 const APP = "test/fixtures/apps/statistics/app.ts";
 const [SPIKE, RISEN] = [1, 2];

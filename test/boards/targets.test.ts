@@ -7,7 +7,7 @@ import { ANY_BOARD } from "../../boards/toolchain/component/app-component.ts";
 import { firmwareFile } from "../../boards/toolchain/component/files.ts";
 import { buildFirmware } from "../../host/exports/testing.ts";
 import { ERRORS } from "../../protocols/table.ts";
-import { appWriter } from "../support/written-app.ts";
+import { appWriter } from "../support/boards/written-app.ts";
 
 const FREEZER = "test/fixtures/apps/freezer/app.ts";
 const write = appWriter();

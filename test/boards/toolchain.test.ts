@@ -7,7 +7,7 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { allocationPath } from "../../boards/toolchain/call-graph.ts";
 import { parseManifest } from "../../boards/toolchain/manifest.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
-import { createAppFolder } from "../support/app-folder.ts";
+import { createAppFolder } from "../support/boards/app-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const EVERYTHING = Object.keys(CAPABILITIES);

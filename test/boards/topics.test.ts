@@ -1,7 +1,7 @@
 /** An app's own topics on a virtual board, whose gateway relays them. */
 import { expect, test } from "vitest";
 import { ERRORS, PROTOCOL_MINOR } from "../../protocols/table.ts";
-import { boardRig } from "../support/board-rig.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
 
 /** The app subscribes to 13 filters, and then publishes its retained state. */
 const GREETING = [...Array(13).fill(2), 1];

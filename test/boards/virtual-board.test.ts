@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { CAPABILITIES, ERRORS, RESET_REASONS } from "../../protocols/table.ts";
-import { boardRig } from "../support/board-rig.ts";
+import { boardRig } from "../support/boards/board-rig.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 const BLINK = "firmware/apps/blink/app.ts";

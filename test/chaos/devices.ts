@@ -11,7 +11,7 @@ import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { seededRandom } from "../../host/world/random.ts";
 import { decodeMessage } from "../../protocols/message.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import type { DeviceLedger } from "./ledger.ts";
 
 export interface DeviceGroup {

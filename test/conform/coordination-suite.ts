@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Change, Coordination, Lease, Lock } from "../../host/cluster/coordination/coordination.ts";
-import { codeOfRejection } from "../support/policy-rig.ts";
+import { codeOfRejection } from "../support/core/policy-rig.ts";
 
 /** One gateway's process and its way to the store. */
 export interface CoordinationGateway {

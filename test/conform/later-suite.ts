@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { StreamRig } from "../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../support/boards/target.ts";
-import { fromHex } from "../support/vectors.ts";
+import { fromHex } from "../support/core/vectors.ts";
 import { type BoardSuite, CONFORM_APP } from "./board-suite.ts";
 import { grown } from "./grown.ts";
 

@@ -12,7 +12,6 @@ import { openPostgres } from "../../host/fleet/database.ts";
 import { QUESTIONS } from "../../host/gateway/features/forwarding/comparison/questions.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { payloadDigest } from "../../host/io/mqtt/payload-digest.ts";
-import { startMosquitto } from "../support/brokers.ts";
 import { health, status, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { httpEntrance, routesOf } from "../support/fuzz/http.ts";
@@ -25,6 +24,7 @@ import {
   startCapped,
   times,
 } from "../support/fuzz/servers.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { until } from "../support/until.ts";
 
 const TOKEN = "a-token-that-only-this-test-uses-0123456789";

@@ -30,7 +30,7 @@ import {
   startCapped,
   times,
 } from "../support/fuzz/servers.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { MAIN, run } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 

@@ -11,7 +11,7 @@ import { Connection } from "../../host/io/mqtt/raw-connection.ts";
 import { MalformedResponse, ResponseParser } from "../../host/proxy/response-parser.ts";
 import { modbusAnswer, packets } from "../support/fuzz/messages.ts";
 import { listen, mutatorFor, ROUNDS, times } from "../support/fuzz/servers.ts";
-import { scriptedClient } from "../support/scripted-broker.ts";
+import { scriptedClient } from "../support/mqtt/scripted-broker.ts";
 
 const LONG = { timeout: 600_000 };
 const RESPONSES = [

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startGateway } from "../../bench/gateway-process.ts";
 import { connectPlug, FAMILIES, FLOOR, PLUG } from "../support/automations/plug.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { MAIN } from "../support/processes.ts";
-import { expectUsable } from "../support/usable.ts";
 
 test("a leak switches the plug off once, and the page shows why", async () => {
   await using stack = new AsyncDisposableStack();

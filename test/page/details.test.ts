@@ -2,9 +2,9 @@
 /** Views that only some sites have: traces, raw messages, new boards, and the search of the audit log. */
 import { afterAll, expect, test, vi } from "vitest";
 import { TardigradeError } from "../../protocols/error.ts";
-import { apiRig } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { expectUsable } from "../support/usable.ts";
+import { apiRig } from "../support/gateway/api-rig.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
 
 const rig = await apiRig();
 const browser = await launchBrowser();

@@ -4,13 +4,13 @@ import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { Circuit } from "../../boards/parts/circuit.ts";
 import { EDGES_MAX, PinRecorder } from "../../host/develop/web/pin-recorder.ts";
-import { ask } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { pressOn, typeInto } from "../support/keyboard.ts";
+import { appWriter } from "../support/boards/written-app.ts";
+import { ask } from "../support/gateway/api-rig.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { pressOn, typeInto } from "../support/page/keyboard.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { IS_DEEP } from "../support/tier.ts";
-import { expectUsable } from "../support/usable.ts";
 import { watchedCommand } from "../support/watched-command.ts";
-import { appWriter } from "../support/written-app.ts";
 
 const write = appWriter();
 

@@ -1,10 +1,10 @@
 // @needs chromium
 /** Page and HTTP API before a real gateway and boards, whose simulated time the test moves. */
 import { expect, test } from "vitest";
-import { apiRig } from "../support/api-rig.ts";
-import { axe, launchBrowser } from "../support/browser.ts";
+import { apiRig } from "../support/gateway/api-rig.ts";
+import { axe, launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { DIAL, FILE, RolloutFleet } from "../support/updates/rollout-fleet.ts";
-import { expectUsable } from "../support/usable.ts";
 
 test("a release is added, rolled out, paused, seen to be taken back, and inspected", async () => {
   const fleet = await RolloutFleet.of(4);

@@ -14,13 +14,13 @@ import { text as textOf } from "node:stream/consumers";
 import { connect, type MqttClient } from "mqtt";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { ask } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { misfits } from "../support/described.ts";
-import { keyboardFaults, pressOn, typeInto } from "../support/keyboard.ts";
+import { ask } from "../support/gateway/api-rig.ts";
+import { misfits } from "../support/gateway/described.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { keyboardFaults, pressOn, typeInto } from "../support/page/keyboard.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { ended, MAIN, run, running } from "../support/processes.ts";
 import { until } from "../support/until.ts";
-import { expectUsable } from "../support/usable.ts";
 
 const PASSWORD = "a long walk in Zürich";
 const MARKUP = '<b>Barn</b> & "more"';

@@ -3,13 +3,13 @@
 /** Head office's pages while one shop floods, a freezer thaws in another, and a third is silent. */
 import { expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { saveCounters } from "../support/browser-coverage.ts";
 import { health, startFleet, status } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { saveCounters } from "../support/page/browser-coverage.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { IS_DEEP } from "../support/tier.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
-import { expectUsable } from "../support/usable.ts";
 
 const FIELDS = [
   { path: "t", metric: "temperature", unit: "Cel" },

@@ -5,17 +5,17 @@
 import { randomInt } from "node:crypto";
 import { expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { saveCounters } from "../support/browser-coverage.ts";
 import { addBoard } from "../support/fleet/board.ts";
 import { startFleet } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { saveCounters } from "../support/page/browser-coverage.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { until } from "../support/until.ts";
 import { releaseOf } from "../support/updates/releases.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
-import { expectUsable } from "../support/usable.ts";
 
 const SLOW = { timeout: 900_000 };
 const TOKEN = "t".repeat(32);

@@ -3,10 +3,10 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { TardigradeError } from "../../protocols/error.ts";
-import { apiRig } from "../support/api-rig.ts";
-import { axe, launchBrowser } from "../support/browser.ts";
-import { keyboardFaults } from "../support/keyboard.ts";
-import { expectUsable } from "../support/usable.ts";
+import { apiRig } from "../support/gateway/api-rig.ts";
+import { axe, launchBrowser } from "../support/page/browser.ts";
+import { keyboardFaults } from "../support/page/keyboard.ts";
+import { expectUsable } from "../support/page/usable.ts";
 
 const WAIT = { timeout: 30_000 };
 let browser: Browser;

@@ -2,10 +2,10 @@
 /** The view Insight, through the HTTP API. */
 import { test } from "vitest";
 import type { InsightService } from "../../host/gateway/features/insight/types.ts";
-import { apiRig } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { apiRig } from "../support/gateway/api-rig.ts";
 import { largeTopology } from "../support/large-topology.ts";
-import { expectUsable } from "../support/usable.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
 
 const chart = { nowMs: 1e12, stepMs: 60_000, past: [9, 8, 7], values: [6, 5], low: [5, 3], high: [7, 7] };
 

@@ -12,7 +12,7 @@ import {
   valueText,
 } from "../../host/ui/format.ts";
 import { apply, newModel, tick } from "../../host/ui/model.ts";
-import { device } from "../support/fake-service.ts";
+import { device } from "../support/gateway/fake-service.ts";
 
 describe("what people read", () => {
   test.each([

@@ -4,9 +4,9 @@ import { readFileSync } from "node:fs";
 import papaparse from "papaparse";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { axe, launchBrowser } from "../support/browser.ts";
-import { type PageSite, pageSite } from "../support/page-site.ts";
-import { expectUsable } from "../support/usable.ts";
+import { axe, launchBrowser } from "../support/page/browser.ts";
+import { type PageSite, pageSite } from "../support/page/page-site.ts";
+import { expectUsable } from "../support/page/usable.ts";
 
 const DESKTOP = { width: 1440, height: 900 };
 const HOURS = 17_000;

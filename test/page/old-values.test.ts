@@ -3,9 +3,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { every } from "../../host/gateway/every.ts";
 import { ERRORS } from "../../protocols/table.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { pageSite } from "../support/page-site.ts";
-import { expectUsable } from "../support/usable.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { pageSite } from "../support/page/page-site.ts";
+import { expectUsable } from "../support/page/usable.ts";
 
 test("the list and the device's page mark the readings of a dead sensor as old", async () => {
   const [site, browser] = await Promise.all([pageSite(2), launchBrowser()]);

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configService } from "../../host/server/settings/service.ts";
-import { apiRig } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { apiRig } from "../support/gateway/api-rig.ts";
+import { launchBrowser } from "../support/page/browser.ts";
 
 const WAIT = { timeout: 30_000 };
 

@@ -3,7 +3,7 @@ import type { GatewayInfo } from "../../host/gateway/service.ts";
 import { timeText } from "../../host/ui/format.ts";
 import { newModel } from "../../host/ui/model.ts";
 import { boxesOf, copiesWords, placeWords, siteWords } from "../../host/ui/site-words.ts";
-import { device, fakeService } from "../support/fake-service.ts";
+import { device, fakeService } from "../support/gateway/fake-service.ts";
 import { type BoxesGiven, siteBoxes } from "../support/site/some-boxes.ts";
 
 /** The reader's own time zone. */

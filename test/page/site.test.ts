@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
 import { freePort } from "../../host/io/free-ports.ts";
-import { ask } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { ask } from "../support/gateway/api-rig.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
+import { launchBrowser } from "../support/page/browser.ts";
 import { ended, MAIN, run, running } from "../support/processes.ts";
 
 const WAIT = { timeout: 90_000 };

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { AlertView } from "../../host/gateway/service.ts";
 import { newModel } from "../../host/ui/model.ts";
 import { mostUrgent, openAlerts, verdictOf } from "../../host/ui/triage.ts";
-import { device } from "../support/fake-service.ts";
+import { device } from "../support/gateway/fake-service.ts";
 
 const alert = (id: string, more: Partial<AlertView> = {}): AlertView => ({
   id,

@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { ask } from "../support/api-rig.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { ask } from "../support/gateway/api-rig.ts";
+import { launchBrowser } from "../support/page/browser.ts";
+import { expectUsable } from "../support/page/usable.ts";
 import { ended, MAIN, run, running } from "../support/processes.ts";
-import { expectUsable } from "../support/usable.ts";
 
 const LEAK = "zigbee2mqtt-floor-leak";
 const POLL = { timeout: 30_000 };

@@ -13,9 +13,9 @@ import { startGateway } from "../../host/exports/gateway.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
-import { startMosquitto } from "../support/brokers.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { linuxBoard } from "../support/component/networked.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 

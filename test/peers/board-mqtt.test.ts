@@ -14,11 +14,8 @@ import {
 import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
-import { startMosquitto } from "../support/brokers.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { certificateAuthority } from "../support/certificates.ts";
-import { openTcpProxy } from "../support/tcp-proxy.ts";
-import { IS_DEEP } from "../support/tier.ts";
 import {
   BROKER_KINDS,
   expectNoLossThroughRestarts,
@@ -26,7 +23,10 @@ import {
   SITE,
   startTlsMosquitto,
   startTlsSite,
-} from "../support/tls-site.ts";
+} from "../support/gateway/tls-site.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
+import { openTcpProxy } from "../support/tcp-proxy.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const authority = certificateAuthority("ours");

@@ -15,7 +15,7 @@ import { openEtcd } from "../../host/exports/cluster.ts";
 import { clusterStore, eventLog } from "../../host/exports/transactions.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { codeOfRejection } from "../support/policy-rig.ts";
+import { codeOfRejection } from "../support/core/policy-rig.ts";
 import { until } from "../support/until.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { openPostgres } from "../../host/fleet/database.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { MAIN, ROOT } from "../support/processes.ts";
 import { byTier } from "../support/tier.ts";
 import { until } from "../support/until.ts";

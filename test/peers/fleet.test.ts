@@ -19,7 +19,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { health, startFleet, status, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { ROOT, running } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 import { doctor, startUplinkSite } from "../support/uplink/site.ts";

@@ -6,11 +6,11 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { SimulatedDisk } from "../../host/world/disk.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { type Mosquitto, startMosquitto } from "../support/brokers.ts";
-import { writeFirstJournal } from "../support/first-journal.ts";
-import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/forwarding.ts";
+import { type Mosquitto, startMosquitto } from "../support/mqtt/brokers.ts";
 import { isOldConnect, openTcpProxy } from "../support/tcp-proxy.ts";
 import { until } from "../support/until.ts";
+import { writeFirstJournal } from "../support/uplink/first-journal.ts";
+import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/uplink/forwarding.ts";
 
 const open: { close(): Promise<unknown> }[] = [];
 let filled: FilledLog;

@@ -1,7 +1,7 @@
 // @needs mosquitto
 /** Every reading reaches mosquitto once, although the forwarder is killed and disconnected. */
 import { describe } from "vitest";
-import { startMosquitto } from "../support/brokers.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { exactlyOnceSuite } from "../support/uplink/exactly-once-suite.ts";
 
 describe("forwarding to mosquitto", () => exactlyOnceSuite(startMosquitto));

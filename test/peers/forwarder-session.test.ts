@@ -14,11 +14,11 @@ import { freePort } from "../../host/io/free-ports.ts";
 import { runGateway } from "../../host/server/run-gateway.ts";
 import { SimulatedDisk } from "../../host/world/disk.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { type Mosquitto, startMosquitto } from "../support/brokers.ts";
-import { type BegunFlow, beginFlows, writeFirstJournal } from "../support/first-journal.ts";
-import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/forwarding.ts";
+import { type Mosquitto, startMosquitto } from "../support/mqtt/brokers.ts";
 import { isOldConnect, openTcpProxy } from "../support/tcp-proxy.ts";
 import { until } from "../support/until.ts";
+import { type BegunFlow, beginFlows, writeFirstJournal } from "../support/uplink/first-journal.ts";
+import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/uplink/forwarding.ts";
 
 const open: { close(): Promise<unknown> }[] = [];
 let broker: Mosquitto;

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { build } from "esbuild";
 import { afterAll, expect, test } from "vitest";
 import { embedCore } from "../../scripts/embed-core.ts";
-import { launchBrowser } from "../support/browser.ts";
+import { launchBrowser } from "../support/page/browser.ts";
 import { run } from "../support/processes.ts";
 
 const DEVICES = '{"devices":[1,2]}';

@@ -11,8 +11,8 @@ import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { systemRandom } from "../../host/io/random.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
-import { startMosquitto } from "../support/brokers.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { openOtlpReceiver } from "../support/otlp-receiver.ts";
 import { ended, MAIN, run, running } from "../support/processes.ts";
 

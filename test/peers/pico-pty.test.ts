@@ -18,8 +18,8 @@ import { systemSerial } from "../../host/io/devices/serial.ts";
 import type { ByteStream } from "../../host/io/seams.ts";
 import { FakeDrive } from "../support/boards/fake-drive.ts";
 import { nativeBuild, PICO } from "../support/boards/pico-target.ts";
+import { serialGateway } from "../support/gateway/serial-gateway.ts";
 import { PtyPair } from "../support/pty-pair.ts";
-import { serialGateway } from "../support/serial-gateway.ts";
 import { until } from "../support/until.ts";
 import { watchedCommand } from "../support/watched-command.ts";
 

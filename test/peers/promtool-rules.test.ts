@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { seededRandom } from "../../host/world/random.ts";
 import { scratchFolder } from "../support/command-line.ts";
+import { gatewayStage, play, STEP_MS, scenarioOf } from "../support/gateway/rule-scenarios.ts";
 import { run } from "../support/processes.ts";
-import { gatewayStage, play, STEP_MS, scenarioOf } from "../support/rule-scenarios.ts";
 import { byTier } from "../support/tier.ts";
 
 const folder = scratchFolder();

@@ -11,8 +11,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../host/io/clock.ts";
 import { heldBody } from "../../host/proxy/forward.ts";
 import { ALPN, acceptHttp2 } from "../../host/proxy/http2.ts";
-import { somePeople } from "../support/access.ts";
 import { certificateAuthority } from "../support/certificates.ts";
+import { somePeople } from "../support/gateway/access.ts";
 import { ask, placeWith, proxyAt, service } from "../support/proxy-rig.ts";
 import { until } from "../support/until.ts";
 

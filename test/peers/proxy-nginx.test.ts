@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
-import { HTTP_EXCHANGES, type HttpExchange } from "../support/http-exchanges.ts";
+import { HTTP_EXCHANGES, type HttpExchange } from "../support/gateway/http-exchanges.ts";
 import { startNginx } from "../support/nginx.ts";
 import { MAIN, ROOT } from "../support/processes.ts";
 

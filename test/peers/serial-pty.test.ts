@@ -15,9 +15,9 @@ import { systemSerial } from "../../host/io/devices/serial.ts";
 import { systemRandom } from "../../host/io/random.ts";
 import type { ByteStream } from "../../host/io/seams.ts";
 import type { RunningGateway } from "../../host/server/run-gateway.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
+import { serialGateway } from "../support/gateway/serial-gateway.ts";
 import { PtyPair } from "../support/pty-pair.ts";
-import { serialGateway } from "../support/serial-gateway.ts";
 import { until } from "../support/until.ts";
 
 const DEVICE = "greenhouse-01";

@@ -19,10 +19,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { startMosquitto } from "../support/brokers.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
+import { SparkplugHost } from "../support/mqtt/sparkplug-host.ts";
 import { ended, MAIN, ROOT, run, running } from "../support/processes.ts";
-import { SparkplugHost } from "../support/sparkplug-host.ts";
 import { openTcpProxy } from "../support/tcp-proxy.ts";
 import { until } from "../support/until.ts";
 

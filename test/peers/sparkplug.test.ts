@@ -2,8 +2,8 @@
 /** The edge node with several brokers, against mosquitto. */
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
-import { startMosquitto } from "../support/brokers.ts";
-import { SparkplugHost } from "../support/sparkplug-host.ts";
+import { startMosquitto } from "../support/mqtt/brokers.ts";
+import { SparkplugHost } from "../support/mqtt/sparkplug-host.ts";
 import { until } from "../support/until.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
 

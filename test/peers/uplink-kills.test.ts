@@ -10,7 +10,7 @@ import { connectAsync } from "mqtt";
 import { afterAll, expect, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { certificateAuthority } from "../support/certificates.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { MAIN } from "../support/processes.ts";
 import { byTier, IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
 import { scratchFolder } from "../support/command-line.ts";
+import type { RadioFrame } from "../support/mqtt/zigbee-radio.ts";
 import { installedFixture } from "../support/npm-fixture.ts";
 import { MAIN } from "../support/processes.ts";
 import { IS_DEEP } from "../support/tier.ts";
-import type { RadioFrame } from "../support/zigbee-radio.ts";
 
 const folder = scratchFolder();
 const WAIT = { timeout: 90_000, interval: 200 };
@@ -58,7 +58,7 @@ async function startBridge(cwd: string, aired: unknown[]): Promise<ChildProcess>
   const child = fork(join(cwd, "node_modules/zigbee2mqtt/cli.js"), {
     cwd,
     silent: true,
-    execArgv: ["--import", import.meta.resolve("../support/zigbee-radio.ts")],
+    execArgv: ["--import", import.meta.resolve("../support/mqtt/zigbee-radio.ts")],
     env: { ...process.env, ZIGBEE2MQTT_DATA: folder, Z2M_ONBOARD_NO_SERVER: "1", GIT_DIR: folder },
   });
   onTestFinished(() => stop(child));

@@ -11,7 +11,7 @@ import {
   type FrameResult,
 } from "../../protocols/frame.ts";
 import { LIMITS } from "../../protocols/table.ts";
-import { COBS, CRC32, FRAMES, fromHex, toHex } from "../support/vectors.ts";
+import { COBS, CRC32, FRAMES, fromHex, toHex } from "../support/core/vectors.ts";
 
 const collect = (reader: FrameReader, bytes: Uint8Array): FrameResult[] => {
   const results: FrameResult[] = [];

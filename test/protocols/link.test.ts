@@ -13,7 +13,7 @@ import { StreamLink } from "../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import type { Hello, Message } from "../../protocols/messages.generated.ts";
 import { LIMITS } from "../../protocols/table.ts";
-import { builtApp, systemModule } from "../support/board-rig.ts";
+import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { byTier } from "../support/tier.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";

@@ -12,8 +12,8 @@ import { encodeFrame, FrameReader } from "../../protocols/frame.ts";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { LIMITS, MESSAGES } from "../../protocols/table.ts";
-import { type CoreMessageCodec, createMessageCodec } from "../support/core-message-codec.ts";
-import { fromHex, INVALID, SKIPPED, toHex, VALID } from "../support/vectors.ts";
+import { type CoreMessageCodec, createMessageCodec } from "../support/core/core-message-codec.ts";
+import { fromHex, INVALID, SKIPPED, toHex, VALID } from "../support/core/vectors.ts";
 
 const CASES = 100_000;
 let core: CoreMessageCodec;

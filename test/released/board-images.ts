@@ -7,10 +7,10 @@ import type { PicoName } from "../../boards/definitions/definition.ts";
 import { inLayout, type LayoutName } from "../../boards/definitions/layouts.ts";
 import { buildNative } from "../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
-import { builtApp } from "../support/board-rig.ts";
+import { builtApp } from "../support/boards/board-rig.ts";
 import { PICOS } from "../support/boards/pico-target.ts";
+import { DEVICE } from "../support/gateway/serial-world.ts";
 import { ROOT } from "../support/processes.ts";
-import { DEVICE } from "../support/serial-world.ts";
 import { KEY, releaseOf } from "../support/updates/releases.ts";
 import { UpdateWorld } from "../support/updates/update-world.ts";
 

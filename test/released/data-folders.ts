@@ -26,7 +26,7 @@ import { parseDocument } from "yaml";
 import { openPlainBroker } from "../../host/broker/plain-broker.ts";
 import { untilAllVote } from "../../host/demo/joined-boxes.ts";
 import { systemClock } from "../../host/io/clock.ts";
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { ended } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { GatewayHost } from "../../host/gateway/features/feature.ts";
 import type { ProxyHost } from "../../host/gateway/links/proxy-port.ts";
-import { GatewayWorld } from "../support/gateway-world.ts";
+import { GatewayWorld } from "../support/gateway/gateway-world.ts";
 
 test("update() changes the message of a raised condition, and raises none", async () => {
   const { errorMonitor } = await new GatewayWorld().open();

@@ -1,5 +1,5 @@
 /** A real gateway whose devices send one message of every common kind. */
-import { connectDevice } from "../support/mqtt-device.ts";
+import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { until } from "../support/until.ts";
 import { SITE, startUplinkSite, type UplinkSite } from "../support/uplink/site.ts";
 

@@ -6,7 +6,7 @@ import { firmwareLabel } from "../../../boards/toolchain/component/update-source
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { FLASH_AT } from "../../support/boards/component-target.ts";
 import { UpdatedHost } from "../../support/component/hosted.ts";
 import { APP, flipped, KEY, OTHER_KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";

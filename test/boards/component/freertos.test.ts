@@ -6,7 +6,7 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { QEMU_BROKER } from "../../support/component/networked.ts";
 import { boardWithOutages, COUNTER_APP, runGuest } from "../../support/component/rtos.ts";
-import { LOGIN, SITE, startTlsSite } from "../../support/tls-site.ts";
+import { LOGIN, SITE, startTlsSite } from "../../support/gateway/tls-site.ts";
 import { until } from "../../support/until.ts";
 import { releaseOf } from "../../support/updates/releases.ts";
 

@@ -15,8 +15,6 @@ import {
   type NetworkSettings,
   QEMU_BROKER,
 } from "../../support/component/networked.ts";
-import { openTcpProxy } from "../../support/tcp-proxy.ts";
-import { IS_DEEP } from "../../support/tier.ts";
 import {
   BROKER_KINDS,
   expectNoLossThroughRestarts,
@@ -24,7 +22,9 @@ import {
   SITE,
   startTlsMosquitto,
   startTlsSite,
-} from "../../support/tls-site.ts";
+} from "../../support/gateway/tls-site.ts";
+import { openTcpProxy } from "../../support/tcp-proxy.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 /** `test:deep` runs both processors with both brokers. mixed-fleet.test.ts always connects both. */

@@ -10,7 +10,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";
-import { createAppFolder } from "../../support/app-folder.ts";
+import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { results, writePrograms } from "../../support/boards/program-runs.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import {

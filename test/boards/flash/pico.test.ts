@@ -12,11 +12,11 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
-import { DEVICE } from "../../support/serial-world.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
+import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const path = appWriter()(
   [

@@ -8,9 +8,9 @@ import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { flashByStk500 } from "../../../boards/flashers/stk500.ts";
 import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
 import { AVR_BOOT_LOADERS } from "../../../scripts/test-programs.ts";
+import { STANDARD_FIRMATA } from "../../support/boards/uno-stream.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { IS_DEEP } from "../../support/tier.ts";
-import { STANDARD_FIRMATA } from "../../support/uno-stream.ts";
 
 const LOADER = `${AVR_BOOT_LOADERS}/atmega/ATmegaBOOT_168_atmega328.hex`;
 const BOOT_ADDRESS = 0x7800;

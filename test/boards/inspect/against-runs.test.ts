@@ -18,7 +18,7 @@ import { compilerOptions } from "../../../boards/toolchain/native/image.ts";
 import { abiEntries, baseKindOf } from "../../../boards/toolchain/native/module.ts";
 import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 
 const watch = { step: (_chip: RP2040): void => {} };

@@ -9,7 +9,7 @@ import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
 import { writeImage } from "../../../host/develop/image-folder.ts";
 import { rolloutText } from "../../../host/terminal/rollout-text.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { flipped, KEY } from "../../support/updates/releases.ts";
 import { RolloutFleet } from "../../support/updates/rollout-fleet.ts";
 

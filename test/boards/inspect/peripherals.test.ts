@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const ROWS: readonly (readonly [statements: string, ...touches: string[]])[] = [
   ["lamp.write(i2c.readRegister(0x76, 1) > 3)", "drives pin 18", "uses I2C 0x76 on pins 2, 3"],

@@ -10,7 +10,7 @@ import { freePort } from "../../../host/io/free-ports.ts";
 import { openSegmentLog } from "../../../host/store/segment-log.ts";
 import { qemuMicrobit } from "../../support/boards/microbit-target.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
-import { serialGateway } from "../../support/serial-gateway.ts";
+import { serialGateway } from "../../support/gateway/serial-gateway.ts";
 import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 

@@ -14,7 +14,7 @@ import { portFolder, translated } from "../../../boards/toolchain/native/module.
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
-import { evaluate, STRUCT_PRELUDE, structPrograms } from "../../support/struct-programs.ts";
+import { evaluate, STRUCT_PRELUDE, structPrograms } from "../../support/compiler/struct-programs.ts";
 import { byTier } from "../../support/tier.ts";
 
 const ARENA_BYTES = 200;

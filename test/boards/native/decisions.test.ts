@@ -7,7 +7,7 @@
 import { expect, test } from "vitest";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { digestOf, MACHINE_NAMES, readTraces, type Step } from "../../support/decisions.ts";
+import { digestOf, MACHINE_NAMES, readTraces, type Step } from "../../support/core/decisions.ts";
 
 const APP = "test/fixtures/apps/decisions/app.ts";
 const STEPS_A_COMMAND = 3;

@@ -9,13 +9,13 @@ import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { firmwareOf } from "../../../host/testing/firmware.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
-import { DEVICE } from "../../support/serial-world.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
+import { DEVICE } from "../../support/gateway/serial-world.ts";
 import { byTier } from "../../support/tier.ts";
 import { APP, KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const write = appWriter();
 

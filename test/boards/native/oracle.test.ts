@@ -8,7 +8,7 @@ import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
-import { createAppFolder } from "../../support/app-folder.ts";
+import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { gccPicoTarget, picoTarget } from "../../support/boards/pico-target.ts";
 import { posixTarget } from "../../support/boards/posix-target.ts";
 import { type Open, results, writePrograms } from "../../support/boards/program-runs.ts";

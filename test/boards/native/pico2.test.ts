@@ -5,9 +5,9 @@ import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { updateOf } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const write = appWriter();
 

@@ -7,7 +7,7 @@ import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { type TargetBoard, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { DEVICE, SerialWorld } from "../../support/serial-world.ts";
+import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
 
 const APP = "firmware/apps/greenhouse/app.ts";
 

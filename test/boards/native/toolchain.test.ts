@@ -24,7 +24,7 @@ import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
 import { wasmFacts } from "../../../boards/toolchain/native/wasm-facts.ts";
 import { prebuiltPath } from "../../../boards/toolchain/prebuilt.ts";
 import { prebuiltFiles } from "../../../scripts/build-base.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";

@@ -2,10 +2,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { CAPABILITIES, ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
-import { boardRig } from "../../support/board-rig.ts";
+import { boardRig } from "../../support/boards/board-rig.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const APP = "test/fixtures/apps/topics-assemblyscript/app.ts";
 const write = appWriter();

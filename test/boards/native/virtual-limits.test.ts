@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { PulseMeter } from "../../../boards/parts/pulse-meter.ts";
 import { buildFirmware, type Firmware } from "../../../host/testing/firmware.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const APP = "test/fixtures/apps/limits/app.ts";
 const virtual = await buildFirmware(APP, { board: "virtual" });

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { buildFirmware } from "../../../host/exports/testing.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const writeApp = appWriter();
 const write = (lines: readonly string[], more = {}) => writeApp(lines, { language: "typescript", ...more });

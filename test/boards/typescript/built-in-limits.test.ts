@@ -2,7 +2,7 @@
 /** What input can do to regular expressions and to copies of objects, and which time a Date shows. */
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../../host/exports/testing.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const write = appWriter();
 const SLOW = { timeout: 240_000 };

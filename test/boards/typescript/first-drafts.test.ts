@@ -11,7 +11,7 @@ import {
   Sht4x,
   Ssd1306,
 } from "../../../host/exports/testing.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const read = (file: string) =>
   readFileSync(new URL(`../../fixtures/first-drafts/${file}`, import.meta.url), "utf8");

@@ -4,8 +4,8 @@
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { Button, buildFirmware, SerialDevice } from "../../../host/exports/testing.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { collectingDraft } from "../../support/typescript/drafts.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const writeApp = appWriter();
 const write = (lines: readonly string[], more = {}) => writeApp(lines, { language: "typescript", ...more });

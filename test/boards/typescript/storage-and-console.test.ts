@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { ERRORS } from "../../../protocols/table.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { collectingDraft } from "../../support/typescript/drafts.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const APP = `import { onCommand, Storage, Text } from "tardigrade/firmware";
 const storage = new Storage();

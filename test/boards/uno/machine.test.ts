@@ -7,7 +7,7 @@ import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { RECEIVE_BYTES_MAX, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
 import { runInRealTime } from "../../../boards/simulators/uno/real-time.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { standardFirmata } from "../../support/uno-stream.ts";
+import { standardFirmata } from "../../support/boards/uno-stream.ts";
 
 const REPORT_VERSION = 0xf9;
 const SET_PIN_MODE = 0xf4;

@@ -15,9 +15,9 @@ import { translated } from "../../../boards/toolchain/native/module.ts";
 import { armTools } from "../../../boards/toolchain/native/tools.ts";
 import { isSignedBy } from "../../../boards/toolchain/release/keys.ts";
 import { loadModule } from "../../support/compiler/cortex-m0plus.ts";
+import { toHex } from "../../support/core/vectors.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { bytesOf, P, RFC_8032, type Signed, signedCase } from "../../support/updates/signatures.ts";
-import { toHex } from "../../support/vectors.ts";
 
 const FIXTURES = join(packageRoot(), "test/fixtures/crypto");
 const ARENA_BYTES = 8192;

@@ -13,7 +13,7 @@ import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
-import { accountOf, DEVICE } from "../../support/serial-world.ts";
+import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { flipped, partsOf, releaseOf, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";

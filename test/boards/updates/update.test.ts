@@ -2,7 +2,7 @@
 /** Updates from a real gateway. What every board must do runs on the emulated Pico too in `test:deep`. */
 import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
-import { accountOf, DEVICE } from "../../support/serial-world.ts";
+import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { flipped, KEY, OTHER_KEY, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";

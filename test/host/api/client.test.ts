@@ -10,8 +10,8 @@ import { createConfig, lintFromString } from "@redocly/openapi-core";
 import openapiTS, { astToString } from "openapi-typescript";
 import ts from "typescript";
 import { expect, test } from "vitest";
-import { somePeople } from "../../support/access.ts";
-import { apiRig } from "../../support/api-rig.ts";
+import { somePeople } from "../../support/gateway/access.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
 import { ROOT } from "../../support/processes.ts";
 
 /** As somebody would write it who has the generated types and nothing else. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { redact } from "../../../host/observe/logger.ts";
 import { configService } from "../../../host/server/settings/service.ts";
-import { type ApiRig, apiRig } from "../../support/api-rig.ts";
+import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";
 
 const TOKEN = "a-token-of-the-configuration";
 const headers = { authorization: `Bearer ${TOKEN}` };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { CLIENTS_MAX, HEARTBEAT_MS, QUEUE_EVENTS_MAX } from "../../../host/api/event-stream.ts";
-import { type ApiRig, apiRig } from "../../support/api-rig.ts";
-import { device, readings } from "../../support/fake-service.ts";
-import { type SseClient, sseClient } from "../../support/sse-client.ts";
+import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";
+import { device, readings } from "../../support/gateway/fake-service.ts";
+import { type SseClient, sseClient } from "../../support/gateway/sse-client.ts";
 
 /** A client whose subscription stands. */
 async function follow(rig: ApiRig, path = "/api/events", headers = {}): Promise<SseClient> {

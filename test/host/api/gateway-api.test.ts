@@ -8,12 +8,12 @@ import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { createHistogram } from "../../../host/core/histogram.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
-import { testAccess } from "../../support/access.ts";
-import { type Ask, ask } from "../../support/api-rig.ts";
-import { misfits } from "../../support/described.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { testAccess } from "../../support/gateway/access.ts";
+import { type Ask, ask } from "../../support/gateway/api-rig.ts";
+import { misfits } from "../../support/gateway/described.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { sseClient } from "../../support/gateway/sse-client.ts";
 import { quietLogger } from "../../support/quiet.ts";
-import { sseClient } from "../../support/sse-client.ts";
 
 async function serve(world: GatewayWorld) {
   const metrics = createMetrics({ clock: world.clock });

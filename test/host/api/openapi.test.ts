@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { statusOf } from "../../../host/api/error-status.ts";
 import { openApiOptions } from "../../../host/api/openapi.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { type Answer, apiRig } from "../../support/api-rig.ts";
-import { misfits, resolved } from "../../support/described.ts";
+import { type Answer, apiRig } from "../../support/gateway/api-rig.ts";
+import { misfits, resolved } from "../../support/gateway/described.ts";
 import { siteBoxes } from "../../support/site/some-boxes.ts";
 
 /** Generated clients call a route by its second name: it stays. */

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Api, startApi } from "../../../host/api/server.ts";
 import type { ListedOperation } from "../../../host/gateway/operations/operation.ts";
 import { OPERATIONS } from "../../../host/gateway/operations/table.ts";
-import { testAccess } from "../../support/access.ts";
-import { ask } from "../../support/api-rig.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { testAccess } from "../../support/gateway/access.ts";
+import { ask } from "../../support/gateway/api-rig.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -4,8 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { networkOf } from "../../../host/gateway/access/network-of.ts";
-import { somePeople } from "../../support/access.ts";
-import { apiRig } from "../../support/api-rig.ts";
+import { somePeople } from "../../support/gateway/access.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
 
 const people = await somePeople();
 const access = people.access;

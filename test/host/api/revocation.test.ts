@@ -16,9 +16,9 @@ import { brokerLogin, isStillConnected } from "../../../host/gateway/access/brok
 import type { Principal } from "../../../host/gateway/access/principal.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { systemSecrets } from "../../../host/io/secrets.ts";
-import { somePeople, type TestPeople, testAccess } from "../../support/access.ts";
-import { type ApiRig, apiRig } from "../../support/api-rig.ts";
-import { sseClient } from "../../support/sse-client.ts";
+import { somePeople, type TestPeople, testAccess } from "../../support/gateway/access.ts";
+import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";
+import { sseClient } from "../../support/gateway/sse-client.ts";
 
 const people = await somePeople();
 const other = { password: await systemSecrets().hashPassword("another password") };

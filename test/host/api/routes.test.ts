@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { type ApiRig, apiRig } from "../../support/api-rig.ts";
+import { type ApiRig, apiRig } from "../../support/gateway/api-rig.ts";
 import { until } from "../../support/until.ts";
 
 const failing = async (rig: ApiRig, path: string, options: Parameters<ApiRig["ask"]>[1] = {}) => {

@@ -6,8 +6,8 @@ import { HEARTBEAT_MS } from "../../../host/api/event-stream.ts";
 import { SESSION_MS } from "../../../host/api/sessions.ts";
 import { HASHING_MAX, WAITING_MAX } from "../../../host/gateway/access/access-control.ts";
 import { EMPTY_ACCESS, without } from "../../../host/gateway/access/access-file.ts";
-import { somePeople } from "../../support/access.ts";
-import { apiRig } from "../../support/api-rig.ts";
+import { somePeople } from "../../support/gateway/access.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
 import { until } from "../../support/until.ts";
 
 const bearer = (token: string) => ({ headers: { authorization: `Bearer ${token}` } });

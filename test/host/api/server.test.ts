@@ -7,9 +7,9 @@ import { createMetrics } from "../../../host/observe/metrics.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { errorFromJSON } from "../../../protocols/error-from-json.ts";
-import { testAccess } from "../../support/access.ts";
-import { apiRig, ask } from "../../support/api-rig.ts";
-import { fakeService } from "../../support/fake-service.ts";
+import { testAccess } from "../../support/gateway/access.ts";
+import { apiRig, ask } from "../../support/gateway/api-rig.ts";
+import { fakeService } from "../../support/gateway/fake-service.ts";
 
 const TOKEN = "a-token-of-some-length";
 

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from "vitest";
 import type { EmbeddedBroker, EmbeddedBrokerLimits } from "../../../host/broker/embedded-broker.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
 
 let broker: EmbeddedBroker<string>;

@@ -8,8 +8,8 @@ import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import type { ByteStream, Disk } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { openTestBroker } from "../../support/mqtt-raw.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { openTestBroker } from "../../support/mqtt/mqtt-raw.ts";
 import { byTier } from "../../support/tier.ts";
 
 const nothing = () => () => undefined;

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 /** It turns an endless loop of the broker into an error. */
 class WatchedClock extends SimulatedClock {

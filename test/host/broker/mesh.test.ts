@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../../host/broker/mesh/sender.ts";
 import type { Delivery } from "../../../host/io/seams.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { BOXES, type BoxName, LinkedBrokers } from "../../support/linked-brokers.ts";
-import type { RawClient } from "../../support/mqtt-raw.ts";
+import { BOXES, type BoxName, LinkedBrokers } from "../../support/mqtt/linked-brokers.ts";
+import type { RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 const AWAY_MS = 7000;
 const RETAINED = { qos: 1, retain: true } as const;

@@ -8,7 +8,7 @@ import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { byTier } from "../../support/tier.ts";
 
 let broker: EmbeddedBroker<string>;

@@ -1,8 +1,8 @@
 /** The broker hands the user property `traceparent` of MQTT 5 to the gateway. */
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { LinkedBrokers } from "../../support/linked-brokers.ts";
-import { openTestBroker } from "../../support/mqtt-raw.ts";
+import { LinkedBrokers } from "../../support/mqtt/linked-brokers.ts";
+import { openTestBroker } from "../../support/mqtt/mqtt-raw.ts";
 import { until } from "../../support/until.ts";
 
 test.each(["alone", "in a site"])("a broker %s finds it among the other properties", async (where) => {

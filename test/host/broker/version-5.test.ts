@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { GREETING_MS } from "../../../host/broker/client.ts";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 let broker: EmbeddedBroker<string>;
 let clock: SimulatedClock;

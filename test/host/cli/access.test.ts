@@ -39,7 +39,7 @@ import { searchAudit } from "../../../host/io/audit/search.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";
 import { knownIn, readAccess } from "../../../host/server/setup/access.ts";
-import { ask } from "../../support/api-rig.ts";
+import { ask } from "../../support/gateway/api-rig.ts";
 import { until } from "../../support/until.ts";
 
 let folder = "";
@@ -248,7 +248,9 @@ describe("passwords", () => {
   });
 
   test("what is accepted opens, however the keyboard composes it", async () => {
-    const { password } = await import("../../support/access.ts").then(({ somePeople }) => somePeople());
+    const { password } = await import("../../support/gateway/access.ts").then(({ somePeople }) =>
+      somePeople(),
+    );
     expect(newPassword(password)).toBe(password);
     expect(newPassword("Gr\u0075\u0308ner Tee am Morgen")).toBe("Gr\u00fcner Tee am Morgen");
     expect(newPassword("\u{1F512}".repeat(300))).toHaveLength(600);

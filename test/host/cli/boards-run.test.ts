@@ -7,8 +7,8 @@ import { loadConfig } from "../../../host/config/load.ts";
 import { writeImage } from "../../../host/develop/image-folder.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { ask } from "../../support/api-rig.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
+import { ask } from "../../support/gateway/api-rig.ts";
 import { running } from "../../support/processes.ts";
 
 test("`tardi boards run` still counts a trap after the board has restarted", async () => {

@@ -7,8 +7,8 @@ import { freePort } from "../../../host/io/free-ports.ts";
 import { printError } from "../../../host/terminal/output.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
-import { type BridgeRig, bridgeRig } from "../../support/bridge-rig.ts";
-import { type FakeService, fakeService } from "../../support/fake-service.ts";
+import { type BridgeRig, bridgeRig } from "../../support/gateway/bridge-rig.ts";
+import { type FakeService, fakeService } from "../../support/gateway/fake-service.ts";
 
 describe("an error over MQTT", () => {
   let rig: BridgeRig;

@@ -5,9 +5,9 @@ import { SourceMap } from "node:module";
 import { createServer } from "node:net";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { until } from "../../support/until.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const write = appWriter();
 const APP = [

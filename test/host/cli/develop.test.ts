@@ -11,9 +11,9 @@ import { logsCommand } from "../../../host/cli/develop/logs-command.ts";
 import { runCommand } from "../../../host/cli/develop/run-command.ts";
 import type { LogEntry } from "../../../host/gateway/log-search.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
-import { bridgeRig } from "../../support/bridge-rig.ts";
-import { fakeService } from "../../support/fake-service.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { bridgeRig } from "../../support/gateway/bridge-rig.ts";
+import { fakeService } from "../../support/gateway/fake-service.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
 
 function project(files: Readonly<Record<string, string>> = {}): string {

@@ -1,8 +1,8 @@
 /** `tardi enrol`, over a real broker. */
 import { expect, test, vi } from "vitest";
-import { bridgeRig } from "../../support/bridge-rig.ts";
 import { dialogue } from "../../support/command-line.ts";
-import { fakeService } from "../../support/fake-service.ts";
+import { bridgeRig } from "../../support/gateway/bridge-rig.ts";
+import { fakeService } from "../../support/gateway/fake-service.ts";
 
 test("waiting boards are listed first, and a decision names the key that it was about", async () => {
   const service = fakeService();

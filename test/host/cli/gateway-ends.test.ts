@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { connectDevice } from "../../support/mqtt-device.ts";
+import { connectDevice } from "../../support/mqtt/mqtt-device.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 

@@ -4,8 +4,8 @@ import { devicePlaceCommand, deviceTagCommand } from "../../../host/cli/site/dev
 import { commandGroupCommand, shadowSetGroupCommand } from "../../../host/cli/site/group-commands.ts";
 import { devicesCommand } from "../../../host/cli/site/site-commands.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { bridgeRig } from "../../support/bridge-rig.ts";
-import { type FakeService, fakeService } from "../../support/fake-service.ts";
+import { bridgeRig } from "../../support/gateway/bridge-rig.ts";
+import { type FakeService, fakeService } from "../../support/gateway/fake-service.ts";
 
 /** What the command writes to standard output. */
 async function printed(command: () => Promise<void>): Promise<string> {

@@ -15,7 +15,7 @@ import { freePorts } from "../../../host/io/free-ports.ts";
 import { systemRandom } from "../../../host/io/random.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
 import { LiveTable } from "../../../host/terminal/fleet-table.ts";
-import { builtApp, systemModule } from "../../support/board-rig.ts";
+import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
 import { dialogue, outputOf, scratchFolder, tardi } from "../../support/command-line.ts";
 import { until } from "../../support/until.ts";
 

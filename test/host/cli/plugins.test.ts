@@ -13,7 +13,7 @@ import { decodedOf, publishOf } from "../../../host/gateway/links/plain/plugin-o
 import { systemClock } from "../../../host/io/clock.ts";
 import { openPlugins } from "../../../host/server/setup/plugins.ts";
 import { openTestCore } from "../../support/core.ts";
-import { component, LORA } from "../../support/plugins.ts";
+import { component, LORA } from "../../support/gateway/plugins.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
 

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { startMosquitto } from "../../support/brokers.ts";
+import { startMosquitto } from "../../support/mqtt/brokers.ts";
 import { ended, MAIN, ROOT, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 

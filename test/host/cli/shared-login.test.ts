@@ -10,7 +10,7 @@ import { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import { connectDevice } from "../../support/mqtt-device.ts";
+import { connectDevice } from "../../support/mqtt/mqtt-device.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 

@@ -6,11 +6,11 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { withBug } from "../../../host/demo/rollout-runs.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 async function start(flags: string) {
   const line = `start --port ${await freePort()} --http-port ${await freePort(3)} ${flags}`;

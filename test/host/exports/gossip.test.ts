@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { openGossip } from "../../../host/exports/gossip.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
-import { connectDevice } from "../../support/mqtt-device.ts";
+import { connectDevice } from "../../support/mqtt/mqtt-device.ts";
 import { ended, MAIN, ROOT, run, running } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 

@@ -25,7 +25,7 @@ import * as transactions from "../../../host/exports/transactions.ts";
 import * as virtual from "../../../host/exports/virtual.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { PART_TYPES } from "../../../host/testing/part-types.ts";
-import { builtApp } from "../../support/board-rig.ts";
+import { builtApp } from "../../support/boards/board-rig.ts";
 
 const WRONG = { timeout: 10 } as never;
 const NOWHERE = { endpoints: ["127.0.0.1:1"] };

@@ -6,7 +6,7 @@ import { type PlannedDevice, planOf } from "../../../host/fleet/desired/plan.ts"
 import { applySettings } from "../../../host/fleet/site-steps.ts";
 import { checkedRequest } from "../../../host/gateway/bridge/requests.ts";
 import "../../../host/gateway/features/apply/group-transactions.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const RULES = [{ name: "Warm", metric: "t", above: 5, forSeconds: 0 }];
 

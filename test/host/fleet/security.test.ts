@@ -12,11 +12,11 @@ import { FleetFile, type FleetUser, loadFleetConfig } from "../../../host/fleet/
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
-import { startMosquitto } from "../../support/brokers.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { health, startFleet, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
+import { startMosquitto } from "../../support/mqtt/brokers.ts";
 import { running } from "../../support/processes.ts";
 import { leavesOf, type Schema } from "../../support/schema-leaves.ts";
 import { until } from "../../support/until.ts";

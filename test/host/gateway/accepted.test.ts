@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { exposesOf } from "../../../host/gateway/links/plain/families/zigbee2mqtt-exposes.ts";
 import { settingOf } from "../../../host/gateway/links/plain/families/zigbee2mqtt-values.ts";
-import { openedPlain, type PlainWorld, plainSources } from "../../support/plain-world.ts";
+import { openedPlain, type PlainWorld, plainSources } from "../../support/gateway/plain-world.ts";
 
 const offered = ({ world }: PlainWorld) =>
   world.gateway.devices().flatMap(({ states = [] }) => states.map(({ accepts }) => accepts));

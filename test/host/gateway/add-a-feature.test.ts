@@ -16,7 +16,7 @@ import { dirname, join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { ask } from "../../support/api-rig.ts";
+import { ask } from "../../support/gateway/api-rig.ts";
 import { ended, ROOT, run } from "../../support/processes.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 

@@ -6,8 +6,8 @@ import { type Grant, isGranted } from "../../../host/gateway/features/app-topics
 import { openRelay } from "../../../host/gateway/features/app-topics/relay.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
 import { TOPIC_ACTIONS } from "../../../protocols/table.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
-import { LinkedBrokers } from "../../support/linked-brokers.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
+import { LinkedBrokers } from "../../support/mqtt/linked-brokers.ts";
 import { until } from "../../support/until.ts";
 
 describe("grants", () => {

@@ -17,8 +17,8 @@ import type { Broker } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { startMosquitto } from "../../support/brokers.ts";
-import { connectDevice, type MqttDevice } from "../../support/mqtt-device.ts";
+import { startMosquitto } from "../../support/mqtt/brokers.ts";
+import { connectDevice, type MqttDevice } from "../../support/mqtt/mqtt-device.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 import { until } from "../../support/until.ts";
 

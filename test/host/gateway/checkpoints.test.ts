@@ -13,7 +13,7 @@ import { History, TIME_MS_MAX } from "../../../host/store/history/history.ts";
 import { allSeries } from "../../../host/store/history/series.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
 

@@ -10,8 +10,8 @@ import type { Clock } from "../../../host/io/seams.ts";
 import { History } from "../../../host/store/history/history.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
-import { ModelledDevices } from "../../support/modelled-devices.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
+import { ModelledDevices } from "../../support/gateway/modelled-devices.ts";
 import { byTier } from "../../support/tier.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];

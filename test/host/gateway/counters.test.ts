@@ -1,7 +1,7 @@
 /** Counters of what devices do, moved by what moves them. */
 import { expect, test } from "vitest";
 import { ERRORS } from "../../../protocols/table.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 test("dropped readings, refused messages and ended commands are counted", async () => {
   const world = new GatewayWorld();

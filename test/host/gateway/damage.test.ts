@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { memoryState } from "../../../host/store/memory-state.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const ALL = { fromMs: 0, toMs: Number.MAX_SAFE_INTEGER, limit: 10_000 } as const;
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Store } from "../../../host/cluster/records/store.ts";
 import { Dashboards } from "../../../host/gateway/features/dashboards/dashboards.ts";
 import { SiteRecord } from "../../../host/gateway/site-record.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const barn = { id: "barn", title: "Barn", tiles: [], version: 0 };
 

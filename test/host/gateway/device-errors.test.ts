@@ -10,8 +10,8 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import type { Error as ErrorRecord } from "../../../protocols/messages.generated.ts";
 import { ERRORS, TRAP_KINDS } from "../../../protocols/table.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
-import { brokerBoard } from "../../support/broker-board.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { brokerBoard } from "../../support/mqtt/broker-board.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 const DIVISION = TRAP_KINDS.indexOf("divide-by-zero") * 2 ** 32;

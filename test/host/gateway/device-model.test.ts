@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { type Field, ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
-import { openedPlain, plainSources } from "../../support/plain-world.ts";
+import { openedPlain, plainSources } from "../../support/gateway/plain-world.ts";
 
 const MINUTE_MS = 60_000;
 const LIST = "zigbee2mqtt/bridge/devices";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { newRow } from "../../../host/gateway/state/device-row.ts";
 import { mergeRow, resumeRow } from "../../../host/gateway/state/merge-row.ts";
-import { DEVICE, SerialWorld, streamBoard } from "../../support/serial-world.ts";
+import { DEVICE, SerialWorld, streamBoard } from "../../support/gateway/serial-world.ts";
 
 async function worldWithBoard() {
   const world = new SerialWorld();

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../host/gateway/options.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 /** Refuses as a store written behind does, before it runs a transaction. */
 function refusing(store: StateStore, isFull: () => boolean): StateStore {

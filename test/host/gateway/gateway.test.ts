@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { UNKNOWN_MS } from "../../../host/gateway/runtime/presence-rhythm.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 describe("gateway", () => {
   test("a reading is acknowledged when it is on disk, not before", async () => {

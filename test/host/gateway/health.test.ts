@@ -4,9 +4,9 @@ import { clusterHealthOf } from "../../../host/gateway/features/health/checks.ts
 import { memoryLimits, processorLimit } from "../../../host/io/machine/cgroup.ts";
 import { SAMPLE_MS, watchMachine } from "../../../host/server/setup/machine-resources.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { brokerBoard } from "../../support/broker-board.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { DEVICE, SerialWorld } from "../../support/serial-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
+import { brokerBoard } from "../../support/mqtt/broker-board.ts";
 
 const states = (changes: readonly { readonly state: string }[]) =>
   changes.map(({ state }) => state).join(" ");

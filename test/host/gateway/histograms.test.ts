@@ -14,9 +14,9 @@ import { FIRMWARES_MAX, Histograms, SERIES_MAX } from "../../../host/gateway/sta
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
 import type { Telemetry } from "../../../protocols/messages.generated.ts";
-import { builtApp, systemModule } from "../../support/board-rig.ts";
-import type { DeviceModel } from "../../support/device-model.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
+import type { DeviceModel } from "../../support/gateway/device-model.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const core = openCore(readCoreBytes());
 

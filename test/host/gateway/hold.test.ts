@@ -1,6 +1,6 @@
 /** A log without room asks devices to wait, instead of hearing each message again and again. */
 import { expect, test } from "vitest";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 test("devices are asked to hold while the disk is full, once in a while, and older ones are not", async () => {
   const world = new GatewayWorld();

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const codesOf = (world: GatewayWorld): string[] => world.gateway.errors().map((error) => error.code);
 const sent = (world: GatewayWorld, kind: Message["kind"], device = "pot"): Message[] =>

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { every } from "../../../host/gateway/every.ts";
 import { changeText } from "../../../host/gateway/features/insight/types.ts";
 import { forecast, oddOnes } from "../../../host/server/tasks/learning-tasks.ts";
-import { alertRig, HOUR, MINUTE } from "../../support/alert-rig.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { alertRig, HOUR, MINUTE } from "../../support/gateway/alert-rig.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const learning = { forecast, oddOnes };
 const WARM = { rules: [{ name: "warm", metric: "temperature", device: "freezer", above: 10 }] };

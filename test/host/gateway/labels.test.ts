@@ -1,8 +1,8 @@
 /** Values have the labels that devices declare, unless the settings or a user give others. */
 import { expect, test } from "vitest";
 import { labelOfValue } from "../../../host/gateway/features/devices/labels.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { openedPlain, plainSources } from "../../support/plain-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { openedPlain, plainSources } from "../../support/gateway/plain-world.ts";
 
 test("a name that ends in a hash keeps its label, which follows the entity when it is renamed", async () => {
   const { world, say } = await openedPlain();

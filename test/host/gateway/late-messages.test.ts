@@ -12,7 +12,7 @@ import { loadConfig } from "../../../host/config/load.ts";
 import { payloadTimeOf } from "../../../host/gateway/links/plain/payload-time.ts";
 import type { GatewayEvent } from "../../../host/gateway/service.ts";
 import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";
-import { type RealBroker, startMosquitto } from "../../support/brokers.ts";
+import { type RealBroker, startMosquitto } from "../../support/mqtt/brokers.ts";
 import { until } from "../../support/until.ts";
 
 const HOUR_MS = 3_600_000;

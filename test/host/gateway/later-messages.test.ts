@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeLater, decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const event = (seq: number): Uint8Array<ArrayBuffer> =>
   encodeMessage({ kind: "event", boot: 1, seq, uptimeUs: 1_000_000, name: "x", severity: 0 });

@@ -9,9 +9,9 @@ import {
   searchLogs,
 } from "../../../host/gateway/state/log-index.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
-import { apiRig } from "../../support/api-rig.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { SiteRig } from "../../support/site-rig.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { SiteRig } from "../../support/gateway/site-rig.ts";
 
 test("finds by words, level, type, device and time; also after a power cut and a step of the clock", async () => {
   const world = new GatewayWorld();

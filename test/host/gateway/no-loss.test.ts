@@ -8,8 +8,8 @@ import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import type { SeededRandom } from "../../../host/world/random.ts";
 import { DeliveryRecord } from "../../../host/world/site/delivery-record.ts";
-import type { DeviceModel } from "../../support/device-model.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import type { DeviceModel } from "../../support/gateway/device-model.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const STEPS = 120;
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import type { GatewayTuningRule, TuningView } from "../../../host/gateway/features/insight/types.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const RULE: GatewayTuningRule = {
   setting: "store.syncPauseMs",

@@ -1,7 +1,7 @@
 /** After which silence a device is missed. */
 import { describe, expect, test } from "vitest";
 import { NO_RHYTHM_MS, Rhythm, UNKNOWN_MS } from "../../../host/gateway/runtime/presence-rhythm.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const MINUTE_MS = 60_000;
 

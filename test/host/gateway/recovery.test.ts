@@ -6,10 +6,10 @@ import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { OPEN_MS, pluginDecoder } from "../../../host/gateway/links/plain/plugin-decoder.ts";
 import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { brokerBoard } from "../../support/broker-board.ts";
 import { openTestCore } from "../../support/core.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { DEVICE, SerialWorld } from "../../support/serial-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
+import { brokerBoard } from "../../support/mqtt/broker-board.ts";
 
 const MINUTE_MS = 60_000;
 const TRAP = "test/fixtures/apps/trap/app.ts";

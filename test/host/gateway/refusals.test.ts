@@ -14,8 +14,8 @@ import type { GatewayOptions } from "../../../host/gateway/options.ts";
 import { DISCARD_ALERT_MS } from "../../../host/gateway/storing/discards.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 const RULE = { family: "meter", topic: "meter/{device}", fields: [{ path: "*", metric: "{1}" }] };
 const sources = () => [new PlainSource([ruleDecoder({ rules: [RULE], controls: [] })])];

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { Neighbours, WAY_MS } from "../../../host/gateway/operations/neighbours.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
-import { SiteRig } from "../../support/site-rig.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
+import { SiteRig } from "../../support/gateway/site-rig.ts";
 
 const NAMES = ["attic", "barn", "cellar"];
 

@@ -12,8 +12,8 @@ import { allSeries } from "../../../host/store/history/series.ts";
 import { DAY_MS, HOUR_MS } from "../../../host/store/history/streams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { Shadow, Value } from "../../../protocols/messages.generated.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { BOXES, TalkingSite } from "../../support/talking-site.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { BOXES, TalkingSite } from "../../support/gateway/talking-site.ts";
 import { byTier } from "../../support/tier.ts";
 
 type States = Record<string, Value>;

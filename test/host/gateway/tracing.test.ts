@@ -11,8 +11,8 @@ import type { PacketStore } from "../../../host/io/seams.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { traceIdOf } from "../../../protocols/trace.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { plainSources } from "../../support/plain-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { plainSources } from "../../support/gateway/plain-world.ts";
 
 const core = openCore(readCoreBytes());
 

@@ -13,7 +13,7 @@ import { Connection } from "../../../host/io/mqtt/raw-connection.ts";
 import { isBoundedCbor } from "../../../host/io/outside-cbor.ts";
 import { cbor } from "../../support/fuzz/messages.ts";
 import { obedientBroker, times } from "../../support/fuzz/servers.ts";
-import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { until } from "../../support/until.ts";
 
 const publish = (payload: Buffer) =>

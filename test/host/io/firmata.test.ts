@@ -4,7 +4,7 @@
  */
 import { afterEach, describe, expect, test } from "vitest";
 import { type FirmataPart, johnnyFive, SYSEX_BYTES_MAX } from "../../../host/io/devices/firmata.ts";
-import { type UnoStream, unoStream } from "../../support/uno-stream.ts";
+import { type UnoStream, unoStream } from "../../support/boards/uno-stream.ts";
 import { until } from "../../support/until.ts";
 
 const PARTS: readonly FirmataPart[] = [

@@ -12,7 +12,7 @@ import type { OutgoingPacket, PacketStore } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { type Habits, Qos2Receiver } from "../../support/qos2-receiver.ts";
+import { type Habits, Qos2Receiver } from "../../support/mqtt/qos2-receiver.ts";
 
 class Sender {
   readonly clock = new SimulatedClock();

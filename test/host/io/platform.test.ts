@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { loadLayers } from "../../../host/config/load.ts";
 import { choicesFor, platformText } from "../../../host/config/platform-defaults.ts";
 import { platformOf } from "../../../host/io/machine/platform.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
-import { RECORDED } from "../../support/recorded-platforms.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { RECORDED } from "../../support/uplink/recorded-platforms.ts";
 
 const MOUNTS = "/proc/self/mountinfo";
 const PI = {

@@ -3,7 +3,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { rawComponent, WORLD } from "../../support/plugins.ts";
+import { rawComponent, WORLD } from "../../support/gateway/plugins.ts";
 import { ROOT } from "../../support/processes.ts";
 
 test.each([

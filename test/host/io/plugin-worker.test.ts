@@ -16,7 +16,7 @@ import {
   opened,
   rawComponent,
   WORLD,
-} from "../../support/plugins.ts";
+} from "../../support/gateway/plugins.ts";
 import { until } from "../../support/until.ts";
 
 const clock = new SimulatedClock();

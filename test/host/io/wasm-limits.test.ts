@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { limitModule } from "../../../host/io/plugins/wasm-limits.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { moduleOf } from "../../support/plugins.ts";
+import { moduleOf } from "../../support/gateway/plugins.ts";
 
 const LIMITS = { memoryPagesMax: 4, tableEntriesMax: 8 };
 const GROWS = `

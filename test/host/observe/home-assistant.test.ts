@@ -5,8 +5,8 @@ import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { meaningOf } from "../../../host/gateway/state/metric-meaning.ts";
 import { openHomeAssistant } from "../../../host/observe/home-assistant.ts";
 import { controlOf, sensorOf } from "../../../host/observe/home-assistant-entities.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
-import { ModelledDevices } from "../../support/modelled-devices.ts";
+import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
+import { ModelledDevices } from "../../support/gateway/modelled-devices.ts";
 
 async function opened(exclude: readonly string[] = []) {
   const world = new GatewayWorld();

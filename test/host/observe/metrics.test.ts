@@ -6,7 +6,7 @@ import { createMetrics, type Metrics, SERIES_MAX } from "../../../host/observe/m
 import { observeService } from "../../../host/observe/service-metrics.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { openTestCore } from "../../support/core.ts";
-import { fakeService } from "../../support/fake-service.ts";
+import { fakeService } from "../../support/gateway/fake-service.ts";
 
 async function lines(metrics: Metrics, prefix: string): Promise<string[]> {
   const text = await metrics.metricsText();

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { METRICS } from "../../../host/observe/metric-table.ts";
-import { apiRig } from "../../support/api-rig.ts";
+import { apiRig } from "../../support/gateway/api-rig.ts";
 
 function check(text: string) {
   const { error, status, stdout, stderr } = spawnSync("promtool", ["check", "metrics"], {

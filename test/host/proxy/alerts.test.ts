@@ -12,7 +12,7 @@ import { Table } from "../../../host/proxy/table.ts";
 import { problemReader, publishProblems } from "../../../host/server/proxy/problems-file.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { ask, placeWith, proxyAt, service } from "../../support/proxy-rig.ts";
 import { until } from "../../support/until.ts";
 

@@ -10,7 +10,7 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
 import { openProxyAudit } from "../../../host/server/proxy/proxy-audit.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { somePeople } from "../../support/access.ts";
+import { somePeople } from "../../support/gateway/access.ts";
 import { ask, placeWith, proxyAt, service } from "../../support/proxy-rig.ts";
 
 const ENTRY = { who: "ana", via: "proxy", action: "POST /", target: "it", outcome: "ok" } as const;

@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import { somePeople } from "../../support/access.ts";
+import { somePeople } from "../../support/gateway/access.ts";
 import { ask, placeWith, proxyAt, service } from "../../support/proxy-rig.ts";
 import { until } from "../../support/until.ts";
 

@@ -7,7 +7,13 @@ import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vite
 import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { scratchFolder } from "../../support/command-line.ts";
-import { DAMAGE_KINDS, type DamageKind, damageAt, flipNear, writtenPlace } from "../../support/damage.ts";
+import {
+  DAMAGE_KINDS,
+  type DamageKind,
+  damageAt,
+  flipNear,
+  writtenPlace,
+} from "../../support/gateway/damage.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 

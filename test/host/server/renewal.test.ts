@@ -15,9 +15,9 @@ import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import type { ServerTls } from "../../../host/io/tls/server-options.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
-import { testAccess } from "../../support/access.ts";
 import { certificateAuthority, type KeyPair } from "../../support/certificates.ts";
-import { fakeService } from "../../support/fake-service.ts";
+import { testAccess } from "../../support/gateway/access.ts";
+import { fakeService } from "../../support/gateway/fake-service.ts";
 import { ended, running } from "../../support/processes.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 

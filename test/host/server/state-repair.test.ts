@@ -15,8 +15,8 @@ import { openLmdb, openLmdbState } from "../../../host/store/lmdb-state.ts";
 import type { StateReader, StateStore } from "../../../host/store/state-store.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { scratchFolder } from "../../support/command-line.ts";
-import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/damage.ts";
-import { GatewayWorld } from "../../support/gateway-world.ts";
+import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/gateway/damage.ts";
+import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { quietLogger } from "../../support/quiet.ts";
 import { byTier } from "../../support/tier.ts";
 

@@ -1,7 +1,7 @@
 /** `buildFunctions()`: the functions of an AssemblyScript file, called by themselves. */
 import { expect, test } from "vitest";
 import { buildFunctions } from "../../../host/exports/testing.ts";
-import { appWriter } from "../../support/written-app.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 
 const write = appWriter();
 const functions = await buildFunctions<{

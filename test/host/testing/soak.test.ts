@@ -9,9 +9,9 @@ import { leaksIn } from "../../../host/testing/heap-trend.ts";
 import { soak } from "../../../host/testing/soak.ts";
 import { soakFile } from "../../../host/testing/soak-result.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+import { appWriter } from "../../support/boards/written-app.ts";
 import { ROOT } from "../../support/processes.ts";
 import { byTier } from "../../support/tier.ts";
-import { appWriter } from "../../support/written-app.ts";
 
 const writeApp = appWriter();
 const write = (lines: readonly string[]) => writeApp(lines, { language: "typescript", heapBytes: 8000 });

@@ -21,7 +21,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/access/acl.ts",
     find: "to === NODES_ONLY",
     replace: "false",
-    test: "test/host/gateway/any-node.test.ts",
+    test: "test/host/gateway/site/any-node.test.ts",
   },
   {
     name: "a will escapes the rules through a restart",
@@ -70,7 +70,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/layers.ts",
     find: "= guarded(sealedLinks",
     replace: "= ((send, _entrance) => send)(sealedLinks",
-    test: "test/host/gateway/control.test.ts",
+    test: "test/host/gateway/commands/control.test.ts",
   },
   {
     name: "the broker keeps sending retained messages to a client that has left",

@@ -21,14 +21,14 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/bridge/ignored-fields.ts",
     find: '"ifVersion", ',
     replace: "",
-    test: "test/host/gateway/bridge-validation.test.ts",
+    test: "test/host/gateway/access/bridge-validation.test.ts",
   },
   {
     name: "compatibility: a silence for one device covers the site",
     file: "host/gateway/bridge/ignored-fields.ts",
     find: "(SELECTOR.test(key) && !hasTarget)",
     replace: "false",
-    test: "test/host/gateway/bridge-validation.test.ts",
+    test: "test/host/gateway/access/bridge-validation.test.ts",
   },
   {
     name: "compatibility: shared options are refused",

@@ -77,13 +77,13 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/copies/backfill.ts",
     find: "peer.version >= PACKED_PAGES_VERSION",
     replace: "false",
-    test: "test/host/gateway/catch-up.test.ts",
+    test: "test/host/gateway/site/catch-up.test.ts",
   },
   {
     name: "compression: an older node gets pages that it cannot read",
     file: "host/gateway/copies/backfill.ts",
     find: "peer.version >= PACKED_PAGES_VERSION",
     replace: "true",
-    test: "test/host/gateway/catch-up.test.ts",
+    test: "test/host/gateway/site/catch-up.test.ts",
   },
 ];

@@ -1,9 +1,9 @@
 /** Rules of a site whose gateways copy each other's logs, each left out. */
 import type { Mutant } from "../table.ts";
 
-const SEARCH = "test/host/gateway/copies-search.test.ts";
-const COPIES = "test/host/gateway/copies.test.ts";
-const CATCH_UP = "test/host/gateway/catch-up.test.ts";
+const SEARCH = "test/host/gateway/site/copies-search.test.ts";
+const COPIES = "test/host/gateway/site/copies.test.ts";
+const CATCH_UP = "test/host/gateway/site/catch-up.test.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
@@ -74,6 +74,6 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/copies/copies.ts",
     find: "if (this.#heard().length === 0) monitor.raise",
     replace: "if (false) monitor.raise",
-    test: "test/host/gateway/catch-up.test.ts",
+    test: "test/host/gateway/site/catch-up.test.ts",
   },
 ];

@@ -2,7 +2,7 @@
 import type { Mutant } from "../table.ts";
 
 const NO_LOSS = "test/host/gateway/no-loss.test.ts";
-const SERIAL = "test/host/gateway/serial-link.test.ts";
+const SERIAL = "test/host/gateway/links/serial-link.test.ts";
 const FLOWS = "test/host/io/mqtt-flows.test.ts";
 
 export const ROWS: readonly Mutant[] = [
@@ -47,14 +47,14 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/forwarding/forwarder-journal.ts",
     find: "      await this.#file.sync();\n",
     replace: "",
-    test: "test/host/gateway/forwarder-exactly-once.test.ts",
+    test: "test/host/gateway/uplink/forwarder-exactly-once.test.ts",
   },
   {
     name: "the forwarder's journal is not held by its folder's folder",
     file: "host/gateway/features/forwarding/forwarder-journal.ts",
     find: "  for (const above of foldersAbove(folder)) await disk.syncFolder(above);\n",
     replace: "",
-    test: "test/host/gateway/forwarder-exactly-once.test.ts",
+    test: "test/host/gateway/uplink/forwarder-exactly-once.test.ts",
   },
   {
     name: "the forwarder sends more than the receiver's window",

@@ -3,7 +3,7 @@ import type { Mutant } from "../table.ts";
 
 const DAYS = "test/installations/days.test.ts";
 const REGRESSIONS = "test/installations/regressions.test.ts";
-const CATCH_UP = "test/host/gateway/catch-up-settings.test.ts";
+const CATCH_UP = "test/host/gateway/site/catch-up-settings.test.ts";
 
 export const ROWS: readonly Mutant[] = [
   {

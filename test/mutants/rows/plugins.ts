@@ -1,7 +1,7 @@
 /** Bugs in plugins and their limits. */
 import type { Mutant } from "../table.ts";
 
-const PLUGIN = "test/host/gateway/plugin.test.ts";
+const PLUGIN = "test/host/gateway/links/plugin.test.ts";
 const PLUGIN_WORKER = "test/host/io/plugin-worker.test.ts";
 
 export const ROWS: readonly Mutant[] = [

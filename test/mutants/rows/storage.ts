@@ -159,14 +159,14 @@ export const ROWS: readonly Mutant[] = [
     file: "host/store/history/read.ts",
     find: "const startMs = span * spanMs + this.#corrections.of(clock);",
     replace: "const startMs = span * spanMs;",
-    test: "test/host/gateway/wall-clock.test.ts",
+    test: "test/host/gateway/time/wall-clock.test.ts",
   },
   {
     name: "retention believes any clock",
     file: "host/gateway/time/retention-time.ts",
     find: "wallMs - expectedMs <= AHEAD_MS_MAX",
     replace: "wallMs > 0",
-    test: "test/host/gateway/wall-clock.test.ts",
+    test: "test/host/gateway/time/wall-clock.test.ts",
   },
   {
     name: "segments of the log do not introduce their devices",

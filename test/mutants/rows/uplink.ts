@@ -119,7 +119,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/forwarding/shared-journal.ts",
     find: "bytesOf(json) <= bytesMax",
     replace: "true",
-    test: "test/host/gateway/forwarded-terms.test.ts",
+    test: "test/host/gateway/uplink/forwarded-terms.test.ts",
   },
   {
     name: "uplink: a failed record spoils the next",
@@ -133,14 +133,14 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/ingest/device-boots.ts",
     find: ".isEstimating = true",
     replace: ".isEstimating = false",
-    test: "test/host/gateway/identity-and-time.test.ts",
+    test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {
     name: "uplink: a restart makes a wrong step final",
     file: "host/gateway/state/run-clocks.ts",
     find: "undone !== undefined",
     replace: "false",
-    test: "test/host/gateway/identity-and-time.test.ts",
+    test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {
     name: "uplink: damage stops the replication",

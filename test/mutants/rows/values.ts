@@ -49,14 +49,14 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/consumption/consumption.ts",
     find: "value !== last) resetsMs",
     replace: "value === last) resetsMs",
-    test: "test/host/gateway/corrections.test.ts",
+    test: "test/host/gateway/time/corrections.test.ts",
   },
   {
     name: "a correction that was undone still applies",
     file: "host/gateway/features/consumption/consumption.ts",
     find: " && !one.undone",
     replace: "",
-    test: "test/host/gateway/corrections.test.ts",
+    test: "test/host/gateway/time/corrections.test.ts",
   },
   {
     name: "a renamed entity keeps its old label",

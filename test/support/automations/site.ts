@@ -27,8 +27,8 @@ import { Office } from "../../../host/world/site/office.ts";
 import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { pager } from "../alert-rig.ts";
-import { DeviceModel, type DeviceModelOptions } from "../device-model.ts";
+import { pager } from "../gateway/alert-rig.ts";
+import { DeviceModel, type DeviceModelOptions } from "../gateway/device-model.ts";
 import { quietLogger } from "../quiet.ts";
 
 const LEASE_MS = 6000;

@@ -3,9 +3,9 @@ import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulato
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
-import { systemModule } from "../board-rig.ts";
-import { GatewayWorld, SITE } from "../gateway-world.ts";
-import { moduleOf } from "../plugins.ts";
+import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
+import { moduleOf } from "../gateway/plugins.ts";
+import { systemModule } from "./board-rig.ts";
 
 export const CUTS = ["cut-before", "cut-during", "cut-after"] as const;
 export const BOARD = "logger";

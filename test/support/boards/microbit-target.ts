@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { intelHexOf } from "../../../boards/flashers/intel-hex.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { builtApp } from "../board-rig.ts";
+import { builtApp } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 
 export const MICROBIT = boardNamed("microbit") as NativeDefinition;

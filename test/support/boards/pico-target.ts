@@ -5,7 +5,7 @@ import type { FlashCut, FlashOperation } from "../../../boards/simulators/pico/f
 import { buildAppWithGcc } from "../../../boards/toolchain/native/gcc.ts";
 import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import { builtApp } from "../board-rig.ts";
+import { builtApp } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 
 const STEP_US = 1000;

@@ -11,7 +11,7 @@ import { createInterface } from "node:readline";
 import { SerialPort } from "serialport";
 import { boardNamed } from "../../../boards/definitions/definition.ts";
 import { buildProgram } from "../../../boards/toolchain/native/program.ts";
-import { builtApp } from "../board-rig.ts";
+import { builtApp } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 
 const STEP_MS = 2;

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS, TRAP_KINDS } from "../../../protocols/table.ts";
-import { randomPrograms } from "../random-programs.ts";
+import { randomPrograms } from "../compiler/random-programs.ts";
 import { StreamRig } from "./stream-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 

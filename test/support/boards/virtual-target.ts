@@ -2,7 +2,7 @@
 import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { builtApp, systemModule } from "../board-rig.ts";
+import { builtApp, systemModule } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 
 const STEP_MS = 1;

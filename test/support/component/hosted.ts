@@ -5,7 +5,7 @@ import { crc32 } from "node:zlib";
 import { firstBootRecord } from "../../../boards/definitions/boot-record.ts";
 import { relocatableImage } from "../../../boards/toolchain/component/app-image.ts";
 import { originCrc } from "../../../boards/toolchain/component/update-sources.ts";
-import { builtApp } from "../board-rig.ts";
+import { builtApp } from "../boards/board-rig.ts";
 import { componentTarget, FLASH_AT } from "../boards/component-target.ts";
 import type { QemuBoard } from "../boards/qemu-board.ts";
 import type { TargetOptions } from "../boards/target.ts";

@@ -5,7 +5,7 @@ import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { builtApp, systemModule } from "../board-rig.ts";
+import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { APP, KEY } from "../updates/releases.ts";
 
 const TRAPS = 0.4;

@@ -4,8 +4,8 @@ import mqttPacket, { type Packet } from "mqtt-packet";
 import { OPERATIONS } from "../../../host/gateway/operations/table.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
-import { PAYLOADS } from "../plain-payloads.ts";
-import { VALID } from "../vectors.ts";
+import { VALID } from "../core/vectors.ts";
+import { PAYLOADS } from "../gateway/plain-payloads.ts";
 import type { Mutator, Schema } from "./mutator.ts";
 import { type Publish, times } from "./servers.ts";
 

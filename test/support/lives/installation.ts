@@ -26,7 +26,7 @@ import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
 import { SimulatedState } from "../../../host/world/state.ts";
 import { BOARD, type Script, scriptedBoard } from "../boards/flash-world.ts";
-import { GatewayWorld, SITE } from "../gateway-world.ts";
+import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { quietLogger } from "../quiet.ts";
 import { HeadOffice } from "./head-office.ts";
 import { Ledger, type StoredReading } from "./ledger.ts";

@@ -8,7 +8,7 @@ import { expect } from "vitest";
 import { openPostgres } from "../../../host/fleet/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { POSTGRES_BIN, startPostgres } from "../fleet/postgres.ts";
-import { connectDevice } from "../mqtt-device.ts";
+import { connectDevice } from "../mqtt/mqtt-device.ts";
 import { MAIN } from "../processes.ts";
 import { until } from "../until.ts";
 import { ServerProcess } from "../uplink/server-process.ts";

@@ -14,7 +14,7 @@ import { createInterface } from "node:readline";
 import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
 import { openDownstream } from "../../../host/demo/downstream.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { connectDevice } from "../mqtt-device.ts";
+import { connectDevice } from "../mqtt/mqtt-device.ts";
 import { until } from "../until.ts";
 
 const [oldProgram = "", newProgram = "", ...more] = process.argv.slice(2);

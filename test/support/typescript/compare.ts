@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { buildSync } from "esbuild";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { firmwareOf } from "../../../host/testing/firmware.ts";
-import { createAppFolder } from "../app-folder.ts";
+import { createAppFolder } from "../boards/app-folder.ts";
 import { NodeContext } from "./node-context.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");

@@ -10,7 +10,7 @@ import {
   slotImage,
   type UpdateManifest,
 } from "../../../protocols/manifest.ts";
-import { builtApp } from "../board-rig.ts";
+import { builtApp } from "../boards/board-rig.ts";
 
 export const APP = "test/fixtures/apps/updated/app.ts";
 export const BROKEN_APP = "test/fixtures/apps/broken-release/app.ts";

@@ -19,8 +19,8 @@ import type {
 } from "../../../host/gateway/features/rollouts/types.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
-import { builtApp, systemModule } from "../board-rig.ts";
-import { GatewayWorld, SITE } from "../gateway-world.ts";
+import { builtApp, systemModule } from "../boards/board-rig.ts";
+import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { quietLogger } from "../quiet.ts";
 import { APP, KEY, releaseOf } from "./releases.ts";
 

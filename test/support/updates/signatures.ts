@@ -1,7 +1,7 @@
 /** Signatures to be judged: whole, mutated, and those on which implementations are known to differ. */
 import { hash } from "node:crypto";
 import vectors from "../../fixtures/crypto/rfc8032.json" with { type: "json" };
-import { fromHex } from "../vectors.ts";
+import { fromHex } from "../core/vectors.ts";
 import { keyOfSecret } from "./releases.ts";
 
 export interface Signed {

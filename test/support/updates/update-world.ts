@@ -9,10 +9,10 @@ import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import type { UpdateProgress, UpdateService } from "../../../host/gateway/features/updates/types.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import { builtApp, systemModule } from "../board-rig.ts";
+import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { PICOS } from "../boards/pico-target.ts";
-import { SITE } from "../gateway-world.ts";
-import { DEVICE, SerialWorld } from "../serial-world.ts";
+import { SITE } from "../gateway/gateway-world.ts";
+import { DEVICE, SerialWorld } from "../gateway/serial-world.ts";
 import { APP, KEY } from "./releases.ts";
 
 const MOODS = [

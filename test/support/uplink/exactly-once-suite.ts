@@ -7,10 +7,10 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import type { RealBroker } from "../brokers.ts";
-import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../forwarding.ts";
+import type { RealBroker } from "../mqtt/brokers.ts";
 import { openTcpProxy } from "../tcp-proxy.ts";
 import { until } from "../until.ts";
+import { FilledLog, type Forwarding, Subscriber, startForwarding } from "./forwarding.ts";
 
 const MESSAGES = 300;
 const READINGS_EACH = 2;

@@ -7,8 +7,8 @@ import type { Change, Entry } from "../../../../host/cluster/coordination/coordi
 import { KvCoordination } from "../../../../host/cluster/coordination/kv-coordination.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
+import { codeOf, codeOfRejection } from "../../../support/core/policy-rig.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { codeOf, codeOfRejection } from "../../../support/policy-rig.ts";
 
 const core = openTestCore();
 /** In some of them a snapshot replaces a node's state, so that followers must read anew. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { KeptLease, type LeaseStore } from "../../../../host/cluster/coordination/kept-lease.ts";
 import { SimulatedClock } from "../../../../host/world/clock.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { codeOfRejection } from "../../../support/policy-rig.ts";
+import { codeOfRejection } from "../../../support/core/policy-rig.ts";
 
 const ttlMs = 10_000;
 

@@ -9,7 +9,7 @@ import {
 } from "../../../../host/cluster/coordination/layout.ts";
 import { membershipRange } from "../../../../host/cluster/ownership/membership.ts";
 import { compareKeys } from "../../../../host/store/ordered-map.ts";
-import { codeOf } from "../../../support/policy-rig.ts";
+import { codeOf } from "../../../support/core/policy-rig.ts";
 
 const isWithin = (key: string, { from, to }: { readonly from: string; readonly to: string }): boolean =>
   compareKeys(from, key) <= 0 && (to === "" || compareKeys(key, to) < 0);

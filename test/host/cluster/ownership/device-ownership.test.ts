@@ -9,8 +9,8 @@ import { memberKey } from "../../../../host/cluster/ownership/membership.ts";
 import { createPlacement, migrationPlan } from "../../../../host/core/placement.ts";
 import { leaseOf } from "../../../../host/server/site/device-ownership.ts";
 import { runWorld, type WorldUserContext } from "../../../../host/world/world.ts";
+import { codeOf } from "../../../support/core/policy-rig.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { codeOf } from "../../../support/policy-rig.ts";
 
 const core = openTestCore();
 const DEVICES = Array.from({ length: 200 }, (_, number) => `device-${number}`);

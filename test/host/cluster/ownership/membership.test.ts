@@ -13,7 +13,7 @@ import {
   nextMembers,
   readMembership,
 } from "../../../../host/cluster/ownership/membership.ts";
-import { codeOf } from "../../../support/policy-rig.ts";
+import { codeOf } from "../../../support/core/policy-rig.ts";
 
 const utf8 = new TextEncoder();
 const item = (key: string, value: Uint8Array, revision: number, lease = 0): KvItem => ({

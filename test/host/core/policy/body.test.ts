@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createTimeout } from "../../../../host/core/policy/timeout.ts";
 import { hedge, retry, timeout, wrap } from "../../../../host/exports/policy.ts";
-import { policyRig } from "../../../support/policy-rig.ts";
+import { policyRig } from "../../../support/core/policy-rig.ts";
 
 /** Ends the bodies that have begun. */
 const endings: (() => void)[] = [];

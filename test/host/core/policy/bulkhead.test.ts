@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { type BulkheadOptions, createBulkhead } from "../../../../host/core/policy/bulkhead.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
+import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/core/policy-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/policy-rig.ts";
 
 const FULL = -ERRORS.BULKHEAD_FULL.number;
 

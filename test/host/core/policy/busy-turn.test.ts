@@ -6,8 +6,8 @@ import { expect, test } from "vitest";
 import { createCircuitBreaker } from "../../../../host/core/policy/circuit-breaker.ts";
 import { createTimeout } from "../../../../host/core/policy/timeout.ts";
 import { turnClock } from "../../../../host/core/turn-clock.ts";
+import { codeOfRejection, policyRig } from "../../../support/core/policy-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { codeOfRejection, policyRig } from "../../../support/policy-rig.ts";
 
 test("a call times out by its own time, not by that of its turn's begin", async () => {
   const { clock, seams } = policyRig();

@@ -4,7 +4,7 @@ import { createCircuitBreaker } from "../../../../host/core/policy/circuit-break
 import { createTimeout } from "../../../../host/core/policy/timeout.ts";
 import { wrap } from "../../../../host/core/policy/wrap.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/policy-rig.ts";
+import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/core/policy-rig.ts";
 
 describe("circuitBreaker", () => {
   test("runs plain work plainly, counts its throws, and refuses while open with the time to come back", () => {

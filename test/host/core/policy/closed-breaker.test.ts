@@ -5,7 +5,7 @@ import { createCircuitBreaker } from "../../../../host/core/policy/circuit-break
 import { LateCore } from "../../../../host/core/policy/late-core.ts";
 import type { PolicySeams } from "../../../../host/core/policy/policy.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { core, policyRig } from "../../../support/policy-rig.ts";
+import { core, policyRig } from "../../../support/core/policy-rig.ts";
 
 const OUTCOMES = ["success", "failure", "cancelled", "ignored", "timeout"] as const;
 /** With the window of eight calls, or of ten slots. */

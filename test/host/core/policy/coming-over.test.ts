@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { createCircuitBreaker } from "../../../../host/core/policy/circuit-breaker.ts";
 import { createFallback } from "../../../../host/core/policy/fallback.ts";
 import { createRetry } from "../../../../host/core/policy/retry.ts";
+import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/core/policy-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/policy-rig.ts";
 
 test("no wait between attempts: they all happen while the clock stands", async () => {
   const { seams } = policyRig();

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DoubleBucket, isExact } from "../../../../host/core/policy/double-bucket.ts";
-import { core } from "../../../support/policy-rig.ts";
+import { core } from "../../../support/core/policy-rig.ts";
 
 const { raw } = core;
 const U32_MAX = 0xffff_ffff;

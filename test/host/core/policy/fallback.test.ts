@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createFallback, type FallbackOptions } from "../../../../host/core/policy/fallback.ts";
-import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/policy-rig.ts";
+import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/core/policy-rig.ts";
 
 describe("fallback", () => {
   test("answers with a value, plainly and in promises, and only when the call failed", async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { createHedge, type HedgeOptions } from "../../../../host/core/policy/hedge.ts";
 import { timersOf } from "../../../../host/core/policy/timers.ts";
+import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/core/policy-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/policy-rig.ts";
 
 /** Calls that end when they are told to, with their signals. */
 function attempts() {

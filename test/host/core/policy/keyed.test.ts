@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { circuitBreaker, keyed, rateLimit } from "../../../../host/exports/policy.ts";
-import { codeOf } from "../../../support/policy-rig.ts";
+import { codeOf } from "../../../support/core/policy-rig.ts";
 
 test("each key has its own, until it was longest unused", () => {
   const made: string[] = [];

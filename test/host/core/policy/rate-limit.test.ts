@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { createRateLimit, type RateLimitOptions } from "../../../../host/core/policy/rate-limit.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { boom, codeOf, codeOfRejection, policyRig } from "../../../support/policy-rig.ts";
+import { boom, codeOf, codeOfRejection, policyRig } from "../../../support/core/policy-rig.ts";
 
 const LIMITED = -ERRORS.RATE_LIMITED.number;
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createRetryBudget } from "../../../../host/core/policy/retry-budget.ts";
-import { core } from "../../../support/policy-rig.ts";
+import { core } from "../../../support/core/policy-rig.ts";
 
 const { raw } = core;
 

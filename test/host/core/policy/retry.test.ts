@@ -3,7 +3,6 @@ import { createRetry, type Retry, type RetryOptions } from "../../../../host/cor
 import { createRetryBudget } from "../../../../host/core/policy/retry-budget.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { settle } from "../../../support/manual-clock.ts";
 import {
   boom,
   codeOf,
@@ -11,7 +10,8 @@ import {
   fail,
   type PolicyRig,
   policyRig,
-} from "../../../support/policy-rig.ts";
+} from "../../../support/core/policy-rig.ts";
+import { settle } from "../../../support/manual-clock.ts";
 
 const EXHAUSTED = -ERRORS.RETRIES_EXHAUSTED.number;
 const OVER_BUDGET = -ERRORS.RETRY_BUDGET.number;

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
 import { createTimeout, type TimeoutOptions } from "../../../../host/core/policy/timeout.ts";
 import { PolicyTimers, timersOf } from "../../../../host/core/policy/timers.ts";
+import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/core/policy-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
-import { boom, codeOf, codeOfRejection, core, fail, policyRig } from "../../../support/policy-rig.ts";
 
 const never = (): Promise<never> => new Promise(() => undefined);
 

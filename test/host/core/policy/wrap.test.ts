@@ -7,8 +7,8 @@ import { createRetry } from "../../../../host/core/policy/retry.ts";
 import { createTimeout } from "../../../../host/core/policy/timeout.ts";
 import { wrap } from "../../../../host/core/policy/wrap.ts";
 import { turnClock } from "../../../../host/core/turn-clock.ts";
+import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/core/policy-rig.ts";
 import { ManualClock, settle } from "../../../support/manual-clock.ts";
-import { boom, codeOf, codeOfRejection, fail, policyRig } from "../../../support/policy-rig.ts";
 
 describe("wrap", () => {
   test("of policies that never wait is plain for plain work, the first outermost", () => {

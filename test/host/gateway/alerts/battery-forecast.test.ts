@@ -2,7 +2,7 @@
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
 import { dailyLoss } from "../../../../host/gateway/features/alerts/watches/battery-forecast.ts";
-import { alertRig, HOUR } from "../../../support/alert-rig.ts";
+import { alertRig, HOUR } from "../../../support/gateway/alert-rig.ts";
 
 const DAY = 24 * HOUR;
 const coldNights = (days: number): number => 6 * Math.sin(2 * Math.PI * days);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { occurrences } from "../../../../host/gateway/features/alerts/recurring.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { alertRig, HOUR, MINUTE } from "../../../support/alert-rig.ts";
+import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 const ruleNamed = (name: string) => ({ name, metric: "temperature", above: 8, forSeconds: 0 });
 

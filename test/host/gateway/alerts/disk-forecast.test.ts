@@ -2,7 +2,7 @@
 /** The alert that comes from the forecast of free disk space. */
 import { expect, test, vi } from "vitest";
 import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.ts";
-import { alertRig, HOUR, MINUTE } from "../../../support/alert-rig.ts";
+import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 import { settle } from "../../../support/manual-clock.ts";
 
 async function diskRig(freeGbAt: (hours: number) => number) {

@@ -1,7 +1,7 @@
 /** An uncaught exception is two error records, and one alert. */
 import { expect, test } from "vitest";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { GatewayWorld } from "../../../support/gateway-world.ts";
+import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 
 test.each([
   ["APP_EXCEPTION", "The app threw an exception at app.ts:7,"],

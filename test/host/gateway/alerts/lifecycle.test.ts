@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { alertRig, HOUR, MINUTE, pager } from "../../../support/alert-rig.ts";
+import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 
 async function withBoards(settings: Partial<AlertSettings> = {}) {
   const rig = await alertRig(settings);

@@ -1,6 +1,6 @@
 /** What alerts say about the past: a rule's preview, and an outage that has ended. */
 import { expect, test } from "vitest";
-import { alertRig, MINUTE } from "../../../support/alert-rig.ts";
+import { alertRig, MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 test("a preview finds the same alerts as the running rule did", async () => {
   const rule = { name: "warm", metric: "Temperature", above: 10, forSeconds: 120 };

@@ -5,7 +5,7 @@ import { boxesWatch } from "../../../../host/gateway/features/alerts/watches/box
 import { Findings } from "../../../../host/gateway/features/alerts/watches/findings.ts";
 import type { WatchParts } from "../../../../host/gateway/features/alerts/watches/watch.ts";
 import { WriteBehind } from "../../../../host/gateway/features/alerts/write-behind.ts";
-import { MINUTE } from "../../../support/alert-rig.ts";
+import { MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 const LOOK_MS = 10_000;
 

@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
 import { titleOf } from "../../../../host/observe/alert-text.ts";
-import { alertRig, HOUR, MINUTE, pager } from "../../../support/alert-rig.ts";
-import { ModelledDevices } from "../../../support/modelled-devices.ts";
+import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
+import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 
 const WARM = { name: "warm", metric: "air", above: -15, forSeconds: 1200 };
 const MODEL = { metrics: [{ name: "air", unit: "Cel" }] };

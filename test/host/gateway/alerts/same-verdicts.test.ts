@@ -11,7 +11,7 @@ import {
   scenarioOf,
   siteStage,
   type Trouble,
-} from "../../../support/rule-scenarios.ts";
+} from "../../../support/gateway/rule-scenarios.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);

@@ -6,8 +6,8 @@ import { CADENCE_READINGS, cadenceOf } from "../../../../host/gateway/features/a
 import { MINUTE_MS } from "../../../../host/gateway/features/alerts/watches/watch.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { alertRig } from "../../../support/alert-rig.ts";
-import { ModelledDevices } from "../../../support/modelled-devices.ts";
+import { alertRig } from "../../../support/gateway/alert-rig.ts";
+import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 
 async function boardRig(settings: Partial<AlertSettings> = {}) {
   const rig = await alertRig(settings);

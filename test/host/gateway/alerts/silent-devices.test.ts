@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Who is silent is an alert, by its own rhythm; who sleeps is none. */
 import { expect, test } from "vitest";
-import { alertRig, HOUR, MINUTE } from "../../../support/alert-rig.ts";
+import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 test("60 of 207 boards killed are one alert, which stays until the last is back", async () => {
   const { world, device, pass, open, phone } = await alertRig();

@@ -12,8 +12,8 @@ import {
   DrillSite,
   type DrillSiteOptions,
 } from "../../../../host/world/drill/drill-site.ts";
-import { MINUTE } from "../../../support/alert-rig.ts";
-import { ModelledDevices } from "../../../support/modelled-devices.ts";
+import { MINUTE } from "../../../support/gateway/alert-rig.ts";
+import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const SEEDS = byTier({ short: 2, deep: 200 });

@@ -5,8 +5,8 @@ import type { DeviceModel } from "../../../../host/gateway/device-model.ts";
 import type { AlertSettings, Rule } from "../../../../host/gateway/features/alerts/settings.ts";
 import type { GatewayOptions } from "../../../../host/gateway/options.ts";
 import { receiverOf } from "../../../../host/observe/receivers.ts";
-import { alertRig, HOUR, MINUTE, pager } from "../../../support/alert-rig.ts";
-import { ModelledDevices } from "../../../support/modelled-devices.ts";
+import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
+import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 
 async function rigOf(settings: Partial<AlertSettings> = {}, more: Partial<GatewayOptions> = {}) {
   const devices = new ModelledDevices();

@@ -1,6 +1,6 @@
 /** Whoever subscribes to bridge/alerts knows what is wrong now. */
 import { expect, test } from "vitest";
-import { GatewayWorld, SITE } from "../../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 
 test("raised alerts are retained, cleared ones are gone", async () => {
   const world = new GatewayWorld();

@@ -7,7 +7,7 @@ import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.t
 import { ruleDecoder } from "../../../../host/gateway/links/plain/rule.ts";
 import { SiteReceiver } from "../../../../host/world/site/site-receiver.ts";
 import { AutomatedSite, report, type SiteSettings } from "../../../support/automations/site.ts";
-import { openedPlain } from "../../../support/plain-world.ts";
+import { openedPlain } from "../../../support/gateway/plain-world.ts";
 
 const TOTAL = { name: "total", formula: 'sum(tag("meter").power)' };
 const ENERGY = {

@@ -4,8 +4,8 @@ import type { WatchParts } from "../../../../host/gateway/features/alerts/watche
 import { compile } from "../../../../host/gateway/features/expressions/expression.ts";
 import { Formula } from "../../../../host/gateway/features/expressions/formula.ts";
 import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
-import { GatewayWorld } from "../../../support/gateway-world.ts";
-import { plainSources } from "../../../support/plain-world.ts";
+import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
+import { plainSources } from "../../../support/gateway/plain-world.ts";
 
 test("a window includes a reading that arrives after newer ones", async () => {
   const world = new GatewayWorld();

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Automation, Step } from "../../../../host/gateway/features/automations/types.ts";
 import { isLeftOut } from "../../../../host/server/data/backup.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
-import { plainSources } from "../../../support/plain-world.ts";
+import { plainSources } from "../../../support/gateway/plain-world.ts";
 
 const DOSE: Step = { device: "pump", command: "dose" };
 const ON: Step = { device: "pump", set: { on: true } };

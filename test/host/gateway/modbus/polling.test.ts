@@ -7,9 +7,9 @@ import { LATE_MS_MAX } from "../../../../host/gateway/links/modbus/late-answers.
 import { UNPOLLED_MS } from "../../../../host/gateway/links/modbus/modbus-source.ts";
 import { REWRITE_MS } from "../../../../host/gateway/links/modbus/setter.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { GatewayWorld } from "../../../support/gateway-world.ts";
+import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
+import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { SimulatedBus } from "../../../support/modbus/simulated-bus.ts";
-import { SiteRig } from "../../../support/site-rig.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const SEEDS = byTier({ short: 3, deep: 100 });

@@ -1,8 +1,8 @@
 /** A real gateway against upstream brokers with limits. */
 import { describe, expect, test } from "vitest";
 import { BridgeClient } from "../../../../host/client/bridge-client.ts";
-import { startAedes } from "../../../support/brokers.ts";
-import { connectDevice } from "../../../support/mqtt-device.ts";
+import { startAedes } from "../../../support/mqtt/brokers.ts";
+import { connectDevice } from "../../../support/mqtt/mqtt-device.ts";
 import { until } from "../../../support/until.ts";
 import { ModelBroker } from "../../../support/uplink/model-broker.ts";
 import { SITE, startUplinkSite, valuesOf } from "../../../support/uplink/site.ts";

@@ -6,7 +6,7 @@ import type { ForwardingOptions } from "../../../../host/gateway/features/forwar
 import { type LiveOptions, UplinkLive } from "../../../../host/gateway/features/forwarding/live/live-side.ts";
 import type { LiveMessage } from "../../../../host/io/seams.ts";
 import { HEARTBEAT_MS, TICKET_MS } from "../../../../protocols/uplink.ts";
-import { GatewayWorld, SITE } from "../../../support/gateway-world.ts";
+import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 
 const RUN = { device: "pump", name: "run", transaction: "t" };
 

@@ -1,0 +1,77 @@
+/** An ESP32-C3 on a development board, as far as Espressif's "Serial Protocol" describes its boot ROM. */
+import { hash } from "node:crypto";
+import { inflateSync } from "node:zlib";
+import type { FlashPort } from "../../../boards/flashers/flash-port.ts";
+
+const COMMAND = { memoryEnd: 6, sync: 8, read: 10, begin: 16, data: 17, end: 18, md5: 19, security: 20 };
+const SPI_W0 = 0x60002058;
+/** JEDEC id of a flash of 4 MB. */
+const FLASH_ID = 0x1640ef;
+export const CHIP_ID = 5;
+
+export class EspRom implements FlashPort {
+  readonly path = "COM4";
+  readonly flash = Buffer.alloc(4 * 2 ** 20, 0xff);
+  mode: "app" | "reset" | "download" = "app";
+  isWorn = false;
+  #hear = (_bytes: Uint8Array) => {};
+  #address = 0;
+  #packed: Buffer[] = [];
+
+  onData(listener: (bytes: Uint8Array) => void) {
+    this.#hear = listener;
+    return () => {};
+  }
+
+  async setBaudRate() {}
+
+  /** RTS holds EN low, DTR the boot pin. */
+  async setLines({ dtr, rts }: { dtr: boolean; rts: boolean }) {
+    if (rts && !dtr) this.mode = "reset";
+    else if (this.mode === "reset") this.mode = dtr ? "download" : "app";
+  }
+
+  write(frame: Uint8Array) {
+    if (this.mode !== "download") return;
+    const slip = Buffer.from(frame.subarray(1, -1)).toString("latin1");
+    const packet = Buffer.from(slip.replaceAll("\xdb\xdc", "\xc0").replaceAll("\xdb\xdd", "\xdb"), "latin1");
+    const command = packet.readUInt8(1);
+    const word = (n: number) => packet.readUInt32LE(8 + 4 * n);
+    switch (command) {
+      case COMMAND.sync:
+        for (let n = 0; n < 8; n += 1) this.#answer(command, 0x20120707);
+        return;
+      case COMMAND.read:
+        return this.#answer(command, word(0) === SPI_W0 ? FLASH_ID : 0);
+      case COMMAND.security:
+        return this.#answer(command, 0, new Uint8Array(20).with(12, CHIP_ID));
+      case COMMAND.md5:
+        return this.#answer(
+          command,
+          0,
+          hash("md5", this.flash.subarray(word(0), word(0) + word(1)), "buffer"),
+        );
+      case COMMAND.begin:
+        this.#address = word(3);
+        break;
+      case COMMAND.data:
+        this.#packed.push(packet.subarray(24));
+        break;
+      case COMMAND.end:
+        if (!this.isWorn) this.flash.set(inflateSync(Buffer.concat(this.#packed)), this.#address);
+    }
+    this.#answer(command, 0);
+    if (command === COMMAND.memoryEnd) this.#send(Buffer.from("OHAI"));
+  }
+
+  #answer(command: number, value: number, data: Uint8Array = new Uint8Array()) {
+    const packet = Buffer.of(1, command, data.length + 2, 0, 0, 0, 0, 0, ...data, 0, 0);
+    packet.writeUInt32LE(value, 4);
+    this.#send(packet);
+  }
+
+  #send(packet: Buffer) {
+    const slip = packet.toString("latin1").replaceAll("\xdb", "\xdb\xdd").replaceAll("\xc0", "\xdb\xdc");
+    this.#hear(Buffer.from(`\xc0${slip}\xc0`, "latin1"));
+  }
+}

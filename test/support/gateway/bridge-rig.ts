@@ -1,0 +1,51 @@
+/** The bridge topics on a real broker on 127.0.0.1, over a service of the test's. */
+import { type EmbeddedBroker, openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
+import { topicRules } from "../../../host/gateway/access/acl.ts";
+import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
+import { Bridge } from "../../../host/gateway/bridge/bridge.ts";
+import { Dispatcher } from "../../../host/gateway/operations/dispatcher.ts";
+import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
+import { OwnershipGate } from "../../../host/gateway/runtime/ownership-gate.ts";
+import type { GatewayService } from "../../../host/gateway/service.ts";
+import { systemClock } from "../../../host/io/clock.ts";
+import { quietLogger, RecordingMeter } from "../quiet.ts";
+
+const SITE = "home";
+
+export interface BridgeRig extends AsyncDisposable {
+  readonly broker: EmbeddedBroker;
+  readonly monitor: ErrorMonitor;
+  /** For a client. */
+  readonly reach: { readonly url: string; readonly site: string };
+}
+
+export async function bridgeRig(queries: GatewayService): Promise<BridgeRig> {
+  const options = { meter: new RecordingMeter(), logger: quietLogger };
+  const broker = await openEmbeddedBroker({
+    ...options,
+    port: 0,
+    rules: topicRules(SITE),
+    authenticate: () => ANONYMOUS,
+  });
+  const clock = systemClock();
+  const monitor = new ErrorMonitor({ ...options, clock });
+  const bridge = new Bridge({
+    site: SITE,
+    clock,
+    broker,
+    queries,
+    operations: new Dispatcher({ service: queries, clock }),
+    monitor,
+    ownership: new OwnershipGate(),
+  });
+  await broker.subscribe(`tardi/${SITE}/bridge/request/#`, (delivery) => bridge.request(delivery));
+  return {
+    broker,
+    monitor,
+    reach: { url: `mqtt://127.0.0.1:${broker.port}`, site: SITE },
+    [Symbol.asyncDispose]: async () => {
+      monitor.close();
+      await broker.close();
+    },
+  };
+}

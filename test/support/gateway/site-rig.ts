@@ -1,0 +1,180 @@
+/** Gateways of one site that copy each other's logs, each on a disk of its own, in virtual time. */
+
+import type { PeerTransport } from "../../../host/cluster/transport/peer-transport.ts";
+import type { CopiesOptions } from "../../../host/gateway/copies/copies.ts";
+import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
+import type { GatewayLimits, GatewayOptions } from "../../../host/gateway/options.ts";
+import type { Broker } from "../../../host/io/seams.ts";
+import { memoryState } from "../../../host/store/memory-state.ts";
+import type { StateStore } from "../../../host/store/state-store.ts";
+import { SimulatedDisk } from "../../../host/world/disk.ts";
+import { PeerNetwork } from "../../../host/world/peer-network.ts";
+import { Office } from "../../../host/world/site/office.ts";
+import { ShareTable } from "../../../host/world/site/share-table.ts";
+import { SiteReceiver } from "../../../host/world/site/site-receiver.ts";
+import { quietLogger, RecordingMeter } from "../quiet.ts";
+import { GatewayWorld, SITE } from "./gateway-world.ts";
+
+export interface Box {
+  readonly name: string;
+  readonly number: number;
+  disk: SimulatedDisk;
+  state: StateStore;
+  gateway: Gateway | undefined;
+  life: number;
+}
+
+export class SiteRig {
+  readonly world: GatewayWorld;
+  readonly table = new ShareTable();
+  readonly network: PeerNetwork;
+  /** Who forwards for the site, and to whom. */
+  office = new Office();
+  readonly receiver: SiteReceiver;
+  /** False: nothing that is sent there arrives. */
+  isReceiverUp = true;
+  readonly boxes: readonly Box[];
+  /** For the gateways that are opened from now on. */
+  copies: Pick<CopiesOptions, "version" | "catchUpBytesPerSecond"> = {};
+  segmentBytes = 64 * 1024;
+  /** Further options of the gateways that are opened from now on. */
+  more: (name: string) => Partial<GatewayOptions> = () => ({});
+  onPublish: (box: Box, topic: string, payload: Uint8Array | string) => void = () => undefined;
+  /** What ended gateways that were not killed. */
+  readonly fatal: Error[] = [];
+
+  readonly #limits: Partial<GatewayLimits>;
+
+  constructor(seed: number, names: readonly string[], limits: Partial<GatewayLimits> = {}) {
+    this.#limits = limits;
+    this.world = new GatewayWorld(seed, { isPure: true });
+    const { clock, random } = this.world;
+    this.network = new PeerNetwork({ clock, random: random.fork("network") });
+    this.receiver = new SiteReceiver(clock, random.fork("receiver"));
+    this.boxes = names.map((name, index) => ({
+      ...{ name, number: index + 1, disk: this.#newDisk(name), state: memoryState() },
+      ...{ gateway: undefined, life: 0 },
+    }));
+  }
+
+  #newDisk(name: string): SimulatedDisk {
+    const { clock, random } = this.world;
+    return new SimulatedDisk({ random: random.fork(`disk of ${name}`), clock, syncMs: 1 });
+  }
+
+  box(name: string): Box {
+    const box = this.boxes.find((one) => one.name === name);
+    if (box === undefined) throw new RangeError(name);
+    return box;
+  }
+
+  /** `isAlone`: as a gateway without a site, that forwards for itself. */
+  async open(name: string, { isAlone = false } = {}): Promise<Gateway> {
+    const box = this.box(name);
+    box.life += 1;
+    const { clock, random } = this.world;
+    const { life } = box;
+    const peers = this.network.transport(box.number, (call) => call());
+    // What a dead process would still say is not heard.
+    const send = (to: number, message: Uint8Array): boolean => box.life === life && peers.send(to, message);
+    const transport = { ...peers, send };
+    const broker = withPublish(this.world.broker, (topic, payload, options) => {
+      // A killed gateway's timers still run, so it would acknowledge messages once it found itself alone.
+      if (box.life !== life) return;
+      this.onPublish(box, topic, payload);
+      this.world.broker.publish(topic, payload, options);
+    });
+    const gateway = await this.world.settle(
+      openGateway({
+        ...{ site: SITE, disk: box.disk.mount(), clock, random: random.fork(`${name} ${box.life}`), broker },
+        ...{ state: box.state, meter: new RecordingMeter(), logger: quietLogger },
+        ...{
+          limits: this.#limits,
+          log: { segmentBytes: this.segmentBytes },
+          share: this.table.shareOf(name),
+        },
+        onFatal: (error) => {
+          if (box.life === life) this.fatal.push(error);
+        },
+        ...(isAlone ? { forwarder: this.#forwarder(box, life) } : this.#sitePart(name, life, transport)),
+        ...this.more(name),
+      }),
+    );
+    box.gateway = gateway;
+    return gateway;
+  }
+
+  #forwarder(box: Box, life: number): NonNullable<GatewayOptions["forwarder"]> {
+    return {
+      target: "receiver",
+      link: (store) => this.receiver.link(store, () => box.life === life && this.isReceiverUp),
+    };
+  }
+
+  #sitePart(
+    name: string,
+    life: number,
+    transport: PeerTransport,
+  ): Pick<GatewayOptions, "forwarder" | "copies"> {
+    const box = this.box(name);
+    return {
+      forwarder: {
+        ...this.#forwarder(box, life),
+        // Of a dead process nobody hears.
+        elect: (signal) =>
+          box.life === life ? this.office.elect(name, signal) : new Promise(() => undefined),
+        reach: async () => {
+          if (!this.office.isAble(name)) throw new Error("There is no majority.");
+        },
+      },
+      copies: {
+        ...{ gateway: name, transport, ...this.copies },
+        slot: () => box.number,
+        peers: () => this.boxes.map(({ number }) => number).filter((number) => number !== box.number),
+      },
+    };
+  }
+
+  /** Its power goes; with `isDiskLost` its disk, too. */
+  async kill(name: string, { isDiskLost = false } = {}): Promise<void> {
+    const box = this.box(name);
+    box.life += 1;
+    this.table.forget(name);
+    this.office.end(name, { isDead: true });
+    await this.network.transport(box.number, () => undefined).close();
+    box.disk.powerCut();
+    if (isDiskLost) box.disk = this.#newDisk(`${name} ${box.life}`);
+    box.state = memoryState();
+    box.gateway = undefined;
+  }
+
+  /** It ends in order, and keeps its state. */
+  async stop(name: string): Promise<void> {
+    const box = this.box(name);
+    if (box.gateway !== undefined) await this.world.settle(box.gateway.close());
+    const { state } = box;
+    await this.kill(name);
+    box.state = state;
+  }
+
+  async close(): Promise<void> {
+    for (const { gateway } of this.boxes) if (gateway !== undefined) await this.world.settle(gateway.close());
+  }
+
+  /** Values of a device's metric, as a gateway has them. */
+  values(name: string, device: string, metric = "temperature"): readonly (readonly [number, number])[] {
+    const { gateway } = this.box(name);
+    const query = { device, metric, fromMs: 0, toMs: 8e15, limit: 10_000, resolution: "raw" } as const;
+    const points = gateway?.device(device) === undefined ? [] : gateway.history(query);
+    return points.map(({ timeMs, value }) => [timeMs, value] as const);
+  }
+}
+
+function withPublish(broker: Broker, publish: Broker["publish"]): Broker {
+  return new Proxy(broker, {
+    get: (target, key) => {
+      const value = key === "publish" ? publish : Reflect.get(target, key);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+}
