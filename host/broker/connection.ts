@@ -5,6 +5,7 @@
 
 import { isTardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
+import { heartbeatClock } from "../io/heartbeat-clock.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
 import type { BrokerLogin, BrokerRules, Clock, Meter, Refusal } from "../io/seams.ts";
 import { commonNameOf } from "../io/tls/server-options.ts";
@@ -101,7 +102,7 @@ export class Connection {
     this.#host = host;
     socket.setNoDelay(true);
     this.#address = socket.remoteAddress ?? "unknown";
-    this.#heardMs = host.clock.monotonicMs();
+    this.#heardMs = heartbeatClock(host.clock).monotonicMs();
     this.#drainedMs = this.#heardMs;
     this.#outbox = new Outbox(socket, host.chunks, () => host.written(this));
     this.#framer = new Framer(Math.min(CONNECT_BYTES_MAX, host.limits.packetBytesMax), {
@@ -180,7 +181,7 @@ export class Connection {
   #hear(chunk?: Buffer): void {
     if (this.#isClosed) return;
     const { router, clock } = this.#host;
-    this.#heardMs = clock.monotonicMs();
+    this.#heardMs = heartbeatClock(clock).monotonicMs();
     router.behind = undefined;
     try {
       if (chunk === undefined) this.#framer.resume();
@@ -245,7 +246,7 @@ export class Connection {
     if (this.#client !== undefined) {
       if (type === TYPE.disconnect) this.#leave(bytes, at, end);
       else this.#client.take(first, bytes, at, end);
-      if (this.#host.clock.monotonicMs() - this.#heardMs > TURN_MS) this.#endTurn();
+      if (heartbeatClock(this.#host.clock).monotonicMs() - this.#heardMs > TURN_MS) this.#endTurn();
       return;
     }
     // [MQTT-3.1.0-1].
@@ -289,7 +290,7 @@ export class Connection {
     if (id !== clientId) rows.push([PROPERTY.assignedClientId, id]);
     if (version === 5 && expiryS !== asked) rows.push([PROPERTY.sessionExpiry, expiryS]);
     this.#begin(connect, { who, expiryS, rows });
-    this.#heardMs = host.clock.monotonicMs();
+    this.#heardMs = heartbeatClock(host.clock).monotonicMs();
     this.#framer.resume();
     this.#countHeld();
     this.go();

@@ -8,6 +8,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import { systemClock } from "../io/clock.ts";
+import { heartbeatClock } from "../io/heartbeat-clock.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
 import { systemRandom } from "../io/random.ts";
 import type {
@@ -353,10 +354,12 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
 
   #look(): void {
     const nowMs = this.clock.monotonicMs();
-    for (const connection of this.#connections) connection.look(nowMs);
+    const heartbeats = heartbeatClock(this.clock);
+    const beatMs = heartbeats.monotonicMs();
+    for (const connection of this.#connections) connection.look(beatMs);
     this.router.sessions.expire(nowMs);
     this.#system.look(nowMs);
-    this.#stopLooking = this.clock.alarm(LOOK_MS, () => this.#look(), { background: true });
+    this.#stopLooking = heartbeats.alarm(LOOK_MS, () => this.#look(), { background: true });
   }
 }
 

@@ -31,10 +31,14 @@ export function configOf(
 ): { readonly config: Config } & Pick<ConfigFile, "source" | "warning"> {
   const file = openConfig({ ...(path === undefined ? {} : { config: path }), ...(data && { data }) });
   return {
-    config: file.load(effective(latest(readVersions(file.data)))).config,
+    config: currentConfig(file),
     source: file.source,
     warning: file.warning,
   };
+}
+
+export function currentConfig(file: ConfigFile): Config {
+  return file.load(effective(latest(readVersions(file.data)))).config;
 }
 
 export interface ConfigFile {
@@ -48,7 +52,7 @@ export interface ConfigFile {
 
 /** Read once. Throws CONFIG_INVALID, FILE_UNREADABLE. */
 export function openConfig(place: ConfigPlace, environment: Environment = process.env): ConfigFile {
-  const { text, source } = read(place.config);
+  const { text, source } = readConfigText(place.config);
   const load = (overrides: Overrides): Loaded => {
     const loaded = loadLayers(text, source, {
       environment,
@@ -83,7 +87,7 @@ function dataIn(text: string, source: string, load: (overrides: Overrides) => Lo
  * must work where a gateway would not start, and without the variables of its service.
  */
 export function placeOf(options: ConfigPlace): { readonly site: string; readonly data: string } {
-  const { text, source } = read(options.config);
+  const { text, source } = readConfigText(options.config);
   const place = loadPlace(text, source);
   const data = options.data ?? place.data;
   const { site } = effective(latest(readVersions(data)));
@@ -93,20 +97,20 @@ export function placeOf(options: ConfigPlace): { readonly site: string; readonly
 /** The data folder; a named one needs no configuration. */
 export function dataOf(options: ConfigPlace): string {
   if (options.data !== undefined) return options.data;
-  const { text, source } = read(options.config);
+  const { text, source } = readConfigText(options.config);
   return loadPlace(text, source).data;
 }
 
 /** Returns the site's time zone, whatever else the file says. Undefined is the machine's. */
 export function timeZoneOf(options: ConfigPlace): string | undefined {
-  const { document } = parseTree(read(options.config).text, new LineCounter());
+  const { document } = parseTree(readConfigText(options.config).text, new LineCounter());
   const { timeZone = document.get("timeZone") } = effective(latest(readVersions(dataOf(options))));
   if (timeZone === undefined || timeZone === null) return undefined;
   if (isTimeZone(String(timeZone))) return String(timeZone);
   throw new TardigradeError("CONFIG_INVALID", "timeZone must be a name such as Europe/Berlin.");
 }
 
-function read(path: string | undefined): { readonly text: string; readonly source: string } {
+export function readConfigText(path: string | undefined): { readonly text: string; readonly source: string } {
   const here = CONFIG_FILES.filter((name) => existsSync(name));
   if (path === undefined && here.length > 1) {
     const message = `This folder has both ${here.join(" and ")}: remove one, or choose one with --config.`;

@@ -20,6 +20,8 @@ export interface Clock {
   sleptMs?(): number;
   /** Calls once after `delayMs`. With `background` the alarm does not keep the process alive. */
   alarm(delayMs: number, call: () => void, options?: { readonly background?: boolean }): Dispose;
+  /** A simulation may give heartbeats and leases a slower clock. A real clock has none. */
+  readonly heartbeats?: Clock | undefined;
 }
 
 export interface Random {

@@ -150,6 +150,9 @@ export function padded(bytes: number): number {
 /** Position of the last byte that is not zero, or -1. */
 export function lastNonZero(bytes: Uint8Array): number {
   let at = bytes.length - 1;
+  // Each start passes over megabytes of reserved zeros.
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  while (at >= 7 && (view.getInt32(at - 3, true) | view.getInt32(at - 7, true)) === 0) at -= 8;
   while (at >= 0 && bytes[at] === 0) at -= 1;
   return at;
 }

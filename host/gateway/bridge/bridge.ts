@@ -6,6 +6,7 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
+import { heartbeatDue } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited } from "../access/audit.ts";
 import { NODES_ONLY } from "../access/principal.ts";
@@ -44,6 +45,7 @@ export function bridge({ audit }: { readonly audit: Pick<Audit, "add"> | undefin
   return async ({ site, clock, broker, monitor, ownership, queries, operations }) => {
     const open = new Bridge({ site, clock, broker, monitor, ownership, audit, queries, operations });
     const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
+    const isDue = heartbeatDue(clock);
     const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
     return {
       name: "bridge",
@@ -55,7 +57,9 @@ export function bridge({ audit }: { readonly audit: Pick<Audit, "add"> | undefin
       presenceElsewhere: () => list.changed(""),
       brokerUp: () => open.announce(),
       ownershipGained: () => open.announce(),
-      tick: () => open.health(),
+      tick: () => {
+        if (isDue()) open.health();
+      },
       close: stopWatching,
       closed: () => {
         list.close();

@@ -14,6 +14,8 @@
  * them as far, because a reading whose record is still on its way would be added twice. Each node repairs
  * only itself. What cannot be repaired raises HISTORY_DIFFERS.
  */
+
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
 import {
   digestOf,
@@ -110,7 +112,7 @@ export class Comparison {
 
   constructor(parts: ComparisonParts) {
     this.#parts = parts;
-    this.#nextMs = parts.clock.monotonicMs() + FIRST_MS;
+    this.#nextMs = heartbeatClock(parts.clock).monotonicMs() + FIRST_MS;
   }
 
   /** This node's history differs from another's, and that could not be repaired. */
@@ -120,7 +122,8 @@ export class Comparison {
 
   /** Begins a round when one is due. */
   tick(): void {
-    const { clock, peers, onError, calmFactorMax = CALM_FACTOR_MAX } = this.#parts;
+    const { peers, onError, calmFactorMax = CALM_FACTOR_MAX } = this.#parts;
+    const clock = heartbeatClock(this.#parts.clock);
     const beganMs = clock.monotonicMs();
     const nodes = peers()
       .map(({ run, isHeard }) => (isHeard ? run : 0))

@@ -18,6 +18,7 @@
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
 import { guarded } from "../../io/boundary.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Dispose, Random } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
@@ -301,7 +302,8 @@ export class Copies implements Cover {
 
   async #untilLevel(limitMs: number): Promise<boolean> {
     const { clock, runs } = this.#parts;
-    const [fromMs, untilMs] = [clock.monotonicMs(), clock.monotonicMs() + limitMs];
+    const fromMs = heartbeatClock(clock).monotonicMs();
+    const untilMs = clock.monotonicMs() + limitMs;
     this.#sayAll(true);
     for (;;) {
       const heard = this.#heard().filter(({ toldAllMs }) => toldAllMs > fromMs);
@@ -406,7 +408,9 @@ export class Copies implements Cover {
     this.#backfill.look();
     this.#comparison.tick();
     this.#compareClocks();
-    this.#stopTick = this.#parts.clock.alarm(TICK_MS, () => this.#tick(), { background: true });
+    this.#stopTick = heartbeatClock(this.#parts.clock).alarm(TICK_MS, () => this.#tick(), {
+      background: true,
+    });
   }
 
   #compareClocks(): void {
@@ -420,7 +424,7 @@ export class Copies implements Cover {
   /** Whether a second disk keeps up. */
   #lookAtCover(): void {
     const { clock, appender, monitor } = this.#parts;
-    const nowMs = clock.monotonicMs();
+    const nowMs = heartbeatClock(clock).monotonicMs();
     const covered = Math.max(0, ...this.#heard().map((peer) => peer.placeOf(this.#run)));
     if (this.#isAlone) {
       if (this.#heard().length === 0) monitor.raise(ONE_COPY_ALERT, NO_REPLICA);

@@ -4,6 +4,7 @@
  * on its disk and the budget allows.
  */
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { SiteRuns } from "../state/site-runs.ts";
@@ -67,7 +68,7 @@ export class CopyPeer {
   }
 
   get silentMs(): number {
-    return this.#parts.clock.monotonicMs() - this.heardMs;
+    return heartbeatClock(this.#parts.clock).monotonicMs() - this.heardMs;
   }
   get isHeard(): boolean {
     return this.silentMs < AWAY_MS;
@@ -92,7 +93,7 @@ export class CopyPeer {
     this.hasHoles = hasHoles;
     this.differs = differs === true;
     this.version = version;
-    this.heardMs = this.#parts.clock.monotonicMs();
+    this.heardMs = heartbeatClock(this.#parts.clock).monotonicMs();
     for (const [one, place] of places) this.have.set(one, place);
     if (places.has(run) || places.size === 0) this.toldAllMs = this.heardMs;
     this.#sent ??= this.placeOf(this.#parts.run);

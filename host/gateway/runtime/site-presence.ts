@@ -10,6 +10,7 @@
  * "unknown" at the other nodes.
  */
 import { bridgeTopic } from "../../../protocols/topic.ts";
+import { heartbeatClock, heartbeatDue } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { DeviceState } from "../features/devices/types.ts";
 import type { Feature, GatewayHost } from "../features/feature.ts";
@@ -36,7 +37,7 @@ export class SitePresence {
   readonly #reports = new Map<string, Report>();
 
   constructor(clock: Clock, onChange: (device: string) => void) {
-    this.#clock = clock;
+    this.#clock = heartbeatClock(clock);
     this.#onChange = onChange;
   }
 
@@ -65,6 +66,7 @@ export class SitePresence {
     const unsubscribe = await broker.subscribe(bridgeTopic(site, "presence"), ({ payload, isLate }) => {
       if (!isLate && this.#take(payload, host)) publishSoon(projection.rows.keys());
     });
+    const isDue = heartbeatDue(clock);
     const announce = (): void => publish(host, [...projection.rows.keys()], true);
     return {
       name: "site presence",
@@ -72,6 +74,7 @@ export class SitePresence {
       brokerUp: announce,
       ownershipGained: announce,
       tick: () => {
+        if (!isDue()) return;
         publish(host, [...projection.rows.keys()], false);
         for (const [device, report] of this.#reports) {
           if (this.#isValid(report) && ownership.owner(device) === report.node) continue;

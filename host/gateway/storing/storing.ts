@@ -6,6 +6,7 @@
  * room, and for good when it is removed: it gives up its lease, and disconnects whoever sends it readings.
  */
 import { decodeMessage } from "../../../protocols/message.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Delivery, Dispose, Logger } from "../../io/seams.ts";
 import { every } from "../every.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
@@ -36,6 +37,7 @@ export interface StoringParts {
 
 export class Storing {
   readonly #parts: StoringParts;
+  readonly #clock: Clock;
   readonly #heartbeats: Heartbeats;
   readonly #standIn: StandIn;
   #isShedding = false;
@@ -44,7 +46,9 @@ export class Storing {
   #tickedMs: number;
 
   constructor(parts: StoringParts) {
-    const { site, broker, clock, ownership } = parts;
+    const { site, broker, ownership } = parts;
+    const clock = heartbeatClock(parts.clock);
+    this.#clock = clock;
     this.#parts = parts;
     this.#tickedMs = clock.monotonicMs();
     this.#disk = { isFull: false, sinceMs: this.#tickedMs };
@@ -63,8 +67,8 @@ export class Storing {
   /** To be called when ownership is open. Returns what stops it. */
   async open(): Promise<readonly Dispose[]> {
     if (!this.#parts.ownership.isShared) return [];
-    this.#tickedMs = this.#parts.clock.monotonicMs();
-    return [...(await this.#heartbeats.subscribe()), every(TICK_MS, this.#parts.clock, () => this.tick())];
+    this.#tickedMs = this.#clock.monotonicMs();
+    return [...(await this.#heartbeats.subscribe()), every(TICK_MS, this.#clock, () => this.tick())];
   }
 
   get isShedding(): boolean {
@@ -115,6 +119,7 @@ export class Storing {
     return ownership.gainedMs > clock.monotonicMs() - agoMs;
   }
 
+  /** `arrivedMs` is a time of the heartbeat clock. */
   fateOf(device: string, arrivedMs: number, isLate: boolean): Fate {
     return this.#isShedding ? "forget" : this.#standIn.fateOf(device, arrivedMs, isLate);
   }
@@ -127,8 +132,8 @@ export class Storing {
 
   /** Also to be called when ownership has changed, so that the others learn of it at once. */
   tick(): void {
-    const { clock, isFull } = this.#parts;
-    const nowMs = clock.monotonicMs();
+    const { isFull } = this.#parts;
+    const nowMs = this.#clock.monotonicMs();
     const lateMs = nowMs - this.#tickedMs - TICK_MS;
     this.#tickedMs = nowMs;
     if (isFull() !== this.#disk.isFull) this.#disk = { isFull: isFull(), sinceMs: nowMs };

@@ -6,6 +6,8 @@
  * Nodes always report their machine's time, never the corrected one, so corrections cannot feed on each
  * other.
  */
+
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
 import { CLOCK_TOLERANCE_MS, isSetTime, passedMs, STEP_MS_MIN, WallSteps } from "./wall-clock.ts";
 
@@ -25,6 +27,7 @@ interface Sample {
 export class SiteClock implements Clock {
   readonly monotonicMs: Clock["monotonicMs"];
   readonly alarm: Clock["alarm"];
+  readonly heartbeats: Clock | undefined;
   /** Says what is wrong with this machine's clock; undefined if it agrees with the others. */
   problem: string | undefined;
   readonly #machine: Clock;
@@ -38,7 +41,8 @@ export class SiteClock implements Clock {
     this.monotonicMs = () => machine.monotonicMs();
     this.alarm = (delayMs, call, options) => machine.alarm(delayMs, call, options);
     this.#steps = new WallSteps(machine);
-    this.#agreedMs = machine.monotonicMs();
+    this.heartbeats = machine.heartbeats;
+    this.#agreedMs = heartbeatClock(this).monotonicMs();
   }
 
   sleptMs(): number {
@@ -58,15 +62,15 @@ export class SiteClock implements Clock {
 
   /** Takes another node's answer to a request that was sent at `askedMs` by the monotonic clock. */
   hear(node: string, { askedMs, wallMs }: { readonly askedMs: number; readonly wallMs: number }): void {
-    const takenMs = this.monotonicMs();
-    const roundTripMs = takenMs - askedMs;
+    const takenMs = heartbeatClock(this).monotonicMs();
+    const roundTripMs = this.monotonicMs() - askedMs;
     if (roundTripMs < 0 || roundTripMs > ROUND_TRIP_MS_MAX) return;
     this.#samples.set(node, { node, takenMs, baseMs: wallMs + roundTripMs / 2 - passedMs(this.#machine) });
   }
 
   /** Corrects the clock by the latest answers. `nodeCount` includes this node. */
   judge(own: string, nodeCount: number): void {
-    const nowMs = this.monotonicMs();
+    const nowMs = heartbeatClock(this).monotonicMs();
     this.wallMs();
     const machineMs = this.#machine.wallMs();
     const others = [...this.#samples.values()]

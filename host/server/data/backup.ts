@@ -65,6 +65,16 @@ export async function backupCommand(
     );
   }
   const line = json ? undefined : progress(`Backing up ${data}`);
+  const files = await writeBackup(data, file);
+  const { size } = await stat(file);
+  line?.done(`${files} files, ${size} bytes`);
+  const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config }}`;
+  if (json) printJson({ file: resolve(file), files, bytes: size });
+  else print(`Written to ${file}. Restore with \`${restore}\`.`);
+}
+
+/** Returns the number of files in the archive. */
+export async function writeBackup(data: string, file: string): Promise<number> {
   keepPrivate(data);
   const lock = await nodeDisk(data)
     .lock(LOCK)
@@ -92,11 +102,7 @@ export async function backupCommand(
     await lock?.release();
     await rm(work, { recursive: true, force: true });
   }
-  const { size } = await stat(file);
-  line?.done(`${files} files, ${size} bytes`);
-  const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config }}`;
-  if (json) printJson({ file: resolve(file), files, bytes: size });
-  else print(`Written to ${file}. Restore with \`${restore}\`.`);
+  return files;
 }
 
 /** Reads the whole archive, so that damage shows before anything depends on it. */

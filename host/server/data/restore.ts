@@ -32,9 +32,26 @@ export async function restoreCommand(
   config?: string,
 ): Promise<void> {
   if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
-  const existed = existsSync(data);
-  if (existed) await mustBeEmpty(data);
+  if (existsSync(data)) await mustBeEmpty(data);
   const line = json ? undefined : progress(`Restoring ${backup}`);
+  const { hasNewerCredentials } = await restoreBackup(backup, data);
+  line?.done();
+  if (json) printJson({ data: resolve(data) });
+  else {
+    const run = nextStep`tardi gateway run ${{ data, config }}`;
+    print(`The backup is restored into the folder "${data}". Start the gateway on it with \`${run}\`.`);
+  }
+  if (hasNewerCredentials)
+    note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
+  else warnOfCredentials(data);
+}
+
+/** The folder must be empty or missing. */
+export async function restoreBackup(
+  backup: string,
+  data: string,
+): Promise<{ readonly hasNewerCredentials: boolean }> {
+  const existed = existsSync(data);
   const source = (await stat(backup)).isDirectory() ? await folderAt(backup, data) : await archiveAt(backup);
   const work = join(data, RESTORING);
   await rm(work, { recursive: true, force: true });
@@ -64,15 +81,7 @@ export async function restoreCommand(
   await rm(work, { recursive: true });
   await syncPath(data);
   await syncPath(dirname(resolve(data)));
-  line?.done();
-  if (json) printJson({ data: resolve(data) });
-  else {
-    const run = nextStep`tardi gateway run ${{ data, config }}`;
-    print(`The backup is restored into the folder "${data}". Start the gateway on it with \`${run}\`.`);
-  }
-  if (hasNewerCredentials)
-    note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
-  else warnOfCredentials(data);
+  return { hasNewerCredentials };
 }
 
 interface Source {

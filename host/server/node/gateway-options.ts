@@ -7,7 +7,6 @@ import type { Audit } from "../../gateway/access/audit.ts";
 import { DEFAULT_THRESHOLDS } from "../../gateway/runtime/error-monitor.ts";
 import { packageVersion } from "../process/package-version.ts";
 import type { BrokerParts } from "../setup/broker.ts";
-import { releaseTools } from "../tasks/release-tools.ts";
 
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;
@@ -25,7 +24,7 @@ export async function gatewayOptions(config: Config, parts: BrokerParts & { read
     disk: machine.disk(resolve(config.data)),
     clock,
     random,
-    releases: releaseTools(),
+    releases: machine.connections.releases(),
     stampClock: (floor: bigint) =>
       createHybridClock(core, clock, { floor, driftMsMax: Number.POSITIVE_INFINITY }),
     retentionMs: {
@@ -50,6 +49,6 @@ export async function gatewayOptions(config: Config, parts: BrokerParts & { read
     thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
     ...(forward === undefined
       ? {}
-      : { forwarder: (await import("../uplink/open-uplink.ts")).uplinkOptions(forward, site, parts) }),
+      : { forwarder: await (await import("../uplink/open-uplink.ts")).uplinkOptions(forward, site, parts) }),
   };
 }

@@ -2,6 +2,9 @@
  * What a node takes from the machine that it runs on. A process passes systemMachine(), and a simulation
  * passes its own. The small files of a data folder, such as access.json, are real files in both.
  */
+import { hostname } from "node:os";
+import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import type { Gateway, GatewayOptions } from "../../gateway/options.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { ownAddresses } from "../../io/machine/own-addresses.ts";
@@ -10,15 +13,28 @@ import { systemRandom } from "../../io/random.ts";
 import type { Clock, Disk, Network, Random } from "../../io/seams.ts";
 import { type MutualTls, SYSTEM_TLS } from "../../io/tls/mutual-tls.ts";
 import type { LineSink } from "../../observe/logger.ts";
+import { note, print, progress } from "../../terminal/output.ts";
 import { openCheckedLmdb } from "../data/checked-lmdb.ts";
 import { type MachineWatch, watchMachine } from "../setup/machine-resources.ts";
+import { type Connections, SYSTEM_CONNECTIONS } from "./connections.ts";
 
 export interface Machine {
+  readonly name: string;
   readonly clock: Clock;
   readonly random: Random;
   /** Returns a folder as the disk of logs and journals. */
   disk(folder: string): Disk;
   readonly openDatabase: typeof openCheckedLmdb;
+  readonly openConfig: (place: ConfigPlace) => ConfigFile;
+  /** A simulation replaces it to look inside the gateway. */
+  readonly openGateway?: (options: GatewayOptions) => Promise<Gateway>;
+  readonly connections: Connections;
+  /** Shows messages to the person who has started the process. */
+  readonly terminal: {
+    readonly note: typeof note;
+    readonly print: typeof print;
+    readonly progress: typeof progress;
+  };
   /** Connects the nodes of a site. */
   readonly tls: MutualTls;
   /** Lists its IP addresses, including loopback. The list is empty if the system does not reveal them. */
@@ -36,6 +52,10 @@ export interface Machine {
 export function systemMachine(): Machine {
   const clock = systemClock();
   return {
+    name: hostname(),
+    openConfig,
+    connections: SYSTEM_CONNECTIONS,
+    terminal: { note, print, progress },
     clock,
     random: systemRandom(),
     disk: nodeDisk,

@@ -106,7 +106,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   closers.unshift(watch.close);
   const site = await siteOptions(config, shared, parts, { ...options, closers });
   let current = config;
-  const gateway = await openGateway({
+  const gateway = await (machine.openGateway ?? openGateway)({
     ...options,
     alerts,
     machine: watch.resources,

@@ -1,5 +1,6 @@
 /** Notices that a node must restart because it has entered or left a site. */
 import { every } from "../../gateway/every.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
 import { isMember } from "../site/membership-file.ts";
 
@@ -12,7 +13,7 @@ export function whenSiteChanged(
   clock: Clock,
 ): { readonly promise: Promise<"changed">; stop(): void } {
   const { promise, resolve } = Promise.withResolvers<"changed">();
-  const stop = every(LOOK_MS, clock, () => {
+  const stop = every(LOOK_MS, heartbeatClock(clock), () => {
     if (isMember(data) === wasAlone) resolve("changed");
   });
   return { promise, stop };

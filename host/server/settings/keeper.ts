@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import type { ConfigFile, ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import {
   confirmed,
@@ -25,7 +25,7 @@ import { changeVersions, readVersions, stampOf } from "../../config/versions-fil
 import { every } from "../../gateway/every.ts";
 import type { Gateway } from "../../gateway/options.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
-import { note } from "../../terminal/output.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";
 import { changesBetween } from "./edit.ts";
@@ -102,7 +102,7 @@ export class SettingsKeeper {
    * trial would meet a gateway that runs.
    */
   async begin(): Promise<{ readonly config: Config; readonly source: string }> {
-    const file = (this.#isBack ? this.#proven : undefined) ?? openConfig(this.#place);
+    const file = (this.#isBack ? this.#proven : undefined) ?? this.#machine.openConfig(this.#place);
     this.#isBack = false;
     this.#begunMs = this.#machine.clock.monotonicMs();
     this.#file = file;
@@ -182,12 +182,12 @@ export class SettingsKeeper {
       seen = stamp;
       if (await this.#takeUp(running)) begin("settings");
     };
-    const stop = every(Math.min(LOOK_MS, this.#times.settledMs), this.#machine.clock, () => {
+    const stop = every(Math.min(LOOK_MS, this.#times.settledMs), heartbeatClock(this.#machine.clock), () => {
       if (isBusy) return;
       isBusy = true;
       look()
         .catch((error: Error) => {
-          note(`Could not check for new settings: ${error.message}`);
+          this.#machine.terminal.note(`Could not check for new settings: ${error.message}`);
         })
         .finally(() => {
           isBusy = false;
@@ -202,7 +202,7 @@ export class SettingsKeeper {
     const next = waiting(all);
     if (next === undefined) return false;
     try {
-      const file = openConfig(this.#place);
+      const file = this.#machine.openConfig(this.#place);
       const [before, after] = [file.load(effective(inForce(all))), file.load(effective(next))];
       if (!isLive(changesBetween(before.filled, after.filled))) {
         const wellBefore = wellNow(running.gateway);
@@ -228,7 +228,7 @@ export class SettingsKeeper {
   async #takeBack({ number }: Version, reason: Reason): Promise<void> {
     this.#isBack = this.#trial !== undefined;
     this.#end();
-    note(`Version ${number} of the settings is being rolled back: ${reason.message}`);
+    this.#machine.terminal.note(`Version ${number} of the settings is being rolled back: ${reason.message}`);
     await this.#change((all) => takenBack(all, number, reason));
   }
 

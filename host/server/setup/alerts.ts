@@ -5,7 +5,7 @@ import type { AlertSettings, AlertsOptions } from "../../gateway/features/alerts
 import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Broker, Templates } from "../../io/seams.ts";
-import { receiverOf } from "../../observe/receivers.ts";
+import type { Machine } from "../node/machine.ts";
 import { problemReader } from "../proxy/problems-file.ts";
 import type { ShareParts } from "../site/device-ownership.ts";
 import type { SiteAccess } from "../site/site-access.ts";
@@ -18,6 +18,7 @@ export interface AlertsSetup extends AlertsOptions {
 export async function openAlerts(
   config: Config,
   parts: Pick<ShareParts, "core" | "clock" | "random"> & {
+    readonly machine: Machine;
     readonly broker: Broker;
     readonly shared: SiteAccess | undefined;
   },
@@ -46,7 +47,7 @@ export async function openAlerts(
   };
   const settingsOf = ({ alerts }: Config): AlertSettings => ({
     ...alerts,
-    receivers: alerts.receivers.map((one) => receiverOf(one, ways)),
+    receivers: alerts.receivers.map((one) => parts.machine.connections.receiver(one, ways)),
   });
   let settings = settingsOf(config);
   const site = shared && (await import("../site/site-alerts.ts")).siteAlerts(config.site, shared, parts);

@@ -14,6 +14,7 @@ import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.t
 import { brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
 import { readCarried } from "../../gateway/ingest/carried-journal.ts";
 import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
 import type { Closers } from "../node/closers.ts";
@@ -51,8 +52,7 @@ export async function openBroker(
   const { meter, logger, clock, access, audit, machine } = parts;
   const { random, mqttNetwork } = machine;
   if (mqtt.mode === "external") {
-    const { openExternalBroker } = await import("../../io/mqtt/external-broker.ts");
-    return openExternalBroker({
+    return machine.connections.externalBroker({
       ...mqtt,
       url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
       clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
@@ -116,7 +116,7 @@ export async function openBroker(
     // Notes that it asks, also while no device comes.
     access.asks("mqtt");
     broker.endWhere((principal) => !isStillConnected(principal, asked));
-    clock.alarm(REVOKED_LOOK_MS, look, { background: true });
+    heartbeatClock(clock).alarm(REVOKED_LOOK_MS, look, { background: true });
   };
   look();
   return broker;

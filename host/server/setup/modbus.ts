@@ -7,9 +7,13 @@ import { loadSerial, systemSerial, tcpAddress } from "../../io/devices/serial.ts
 import { nodeNetwork } from "../../io/network.ts";
 
 /** A wrong map or a missing package stops the start, because only the user can fix either. */
-export async function modbusSource(modbus: ModbusConfig, isReplicated: boolean): Promise<ModbusSource> {
+export async function loadModbusLines(modbus: ModbusConfig): Promise<readonly LineBinding[]> {
   const lines = modbusLines(modbus);
   if (lines.some(({ isNetwork }) => !isNetwork)) await loadSerial();
+  return lines;
+}
+
+export function modbusSource(lines: readonly LineBinding[], isReplicated: boolean): ModbusSource {
   return new ModbusSource(lines, { driver: modbusSerial(), isReplicated });
 }
 

@@ -24,6 +24,7 @@ export interface OpenedPlugins {
 export async function openPlugins(
   plugins: readonly PluginConfig[],
   parts: { readonly core: Core; readonly clock: Clock; readonly meter: Meter },
+  open: typeof openPluginFile = openPluginFile,
 ): Promise<OpenedPlugins> {
   const twice = plugins.find(({ family }, at) => plugins.findIndex((it) => it.family === family) !== at);
   if (twice !== undefined) {
@@ -37,7 +38,7 @@ export async function openPlugins(
   try {
     const decoders: Decoder[] = [];
     for (const { file, timeMs, memoryMb, ...plugin } of plugins) {
-      const runner = await openPluginFile(file, {
+      const runner = await open(file, {
         name: plugin.family,
         timeMs,
         memoryMb,

@@ -6,18 +6,23 @@ import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Clock, Network } from "../../io/seams.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
+import type { Machine } from "../node/machine.ts";
 import { type Membership, openIdentity } from "./membership-file.ts";
 
 const ANSWER_MS = 2_000;
 
 /** For commands: by the key of the box whose data folder that is. */
-export async function askMembers(data: string, membership: Membership): Promise<SiteBoxes> {
+export async function askMembers(
+  data: string,
+  membership: Membership,
+  { clock = systemClock(), tls }: Partial<Machine> = {},
+): Promise<SiteBoxes> {
   const identity = await openIdentity(data, membership.gateway);
   const known = new Set(membership.members.map(({ fingerprint }) => fingerprint));
   const isMember = (fingerprint: string): boolean => known.has(fingerprint);
   const asking = {
-    network: memberNetwork({ identity, isMember }, "tardigrade-status"),
-    clock: systemClock(),
+    network: memberNetwork({ identity, isMember, tls }, "tardigrade-status"),
+    clock,
   };
   return askBoxes(membership, (member) => askBox(member, asking));
 }

@@ -6,9 +6,9 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
-import { configOf } from "../../config/config-file.ts";
+import { configOf, currentConfig } from "../../config/config-file.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
-import { note, progress } from "../../terminal/output.ts";
+import { note } from "../../terminal/output.ts";
 import { setMark } from "../data/folder-marks.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";
 import { keepAuthority } from "../setup/authority.ts";
@@ -36,7 +36,7 @@ export async function takeUp(
   line: string,
   options: BoxOptions,
   isWitness = false,
-  { clock, tls }: Machine = systemMachine(),
+  { clock, tls, terminal, openConfig }: Machine = systemMachine(),
 ): Promise<Admission> {
   const invitation = readInvitation(line);
   if (invitation === undefined)
@@ -44,8 +44,7 @@ export async function takeUp(
       "INVITATION_INVALID",
       "That is not an invitation: copy the whole line that `tardi cluster invite` prints, HOST:PORT/…/….",
     );
-  const { config } = configOf(options.config, options.data);
-  const { data } = config;
+  const { data } = currentConfig(openConfig(options));
   if (isMember(data) && readRemoval(data) === undefined)
     throw new TardigradeError(
       "REQUEST_INVALID",
@@ -63,7 +62,7 @@ export async function takeUp(
     setMark(data, "restored");
     setMembershipAside(data);
   }
-  const shown = progress(`Joining through ${invitation.address.host}`);
+  const shown = terminal.progress(`Joining through ${invitation.address.host}`);
   const identity = await openIdentity(data, gateway);
   const stream = await dial(invitation.address, {
     identity,

@@ -1,5 +1,4 @@
 /** `tardi cluster remove` for a node of a site. What the removed node does is in removal.ts. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
@@ -9,10 +8,8 @@ import { type Member, membersOf, removeMember } from "../../cluster/members/memb
 import type { AskedBox } from "../../cluster/members/site-boxes.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
-import { systemClock } from "../../io/clock.ts";
-import { systemRandom } from "../../io/random.ts";
 import { nextStep } from "../../terminal/next-step.ts";
-import { print, progress } from "../../terminal/output.ts";
+import { type Machine, systemMachine } from "../node/machine.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { forgetCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";
@@ -42,16 +39,22 @@ export function mustLeaveMajority(boxes: readonly AskedBox[], gateway: string): 
 }
 
 /** Returns false if the site has no node of that name, and waits for none. */
-export async function removeBox(kv: KvClient, name: string, options: RemoveOptions): Promise<boolean> {
+export async function removeBox(
+  kv: KvClient,
+  name: string,
+  options: RemoveOptions,
+  machine: Machine = systemMachine(),
+): Promise<boolean> {
   const { membership, isImmediate } = options;
   const coordination = new KvCoordination(
-    { core: openCore(readCoreBytes()), clock: systemClock(), random: systemRandom() },
+    { core: openCore(readCoreBytes()), clock: machine.clock, random: machine.random },
     { kv, site: membership.site },
   );
   try {
     const member = membership.members.find(({ gateway }) => gateway === name);
-    if (member !== undefined) print(await remove({ kv, coordination }, member, options));
-    else if (isImmediate && (await endLeaving(coordination, name))) print(refusedText(name));
+    if (member !== undefined)
+      machine.terminal.print(await remove({ kv, coordination }, member, options, machine));
+    else if (isImmediate && (await endLeaving(coordination, name))) machine.terminal.print(refusedText(name));
     else return false;
     return true;
   } finally {
@@ -75,11 +78,12 @@ async function remove(
   { kv, coordination }: { readonly kv: KvClient; readonly coordination: Coordination },
   member: Member,
   { data, membership, isImmediate }: RemoveOptions,
+  machine: Machine,
 ): Promise<string> {
   const { gateway: name, fingerprint } = member;
-  const { boxes } = await askMembers(data, membership);
+  const { boxes } = await askMembers(data, membership, machine);
   mustLeaveMajority(boxes, name);
-  await changed(() => kv.removeNode(member.node)).catch(async (error: unknown) => {
+  await changed(() => kv.removeNode(member.node), machine.clock).catch(async (error: unknown) => {
     const isRefused = isTardigradeError(error) && error.code === "ARGUMENT";
     if (!isRefused || (await kv.status()).members.some(({ id }) => id === member.node)) throw error;
   });
@@ -88,14 +92,14 @@ async function remove(
     await forgetMember(coordination, member);
     return isImmediate ? refusedText(name) : `The witness ${name} is removed from the site.`;
   }
-  await beginLeaving(coordination, { ...member, untilMs: systemClock().wallMs() + HANDOVER_MS });
+  await beginLeaving(coordination, { ...member, untilMs: machine.clock.wallMs() + HANDOVER_MS });
   const status = boxes.find(({ gateway }) => gateway === name)?.status;
   // This node's own key stops working as soon as it has reported.
   const hasHandedOver = async (): Promise<boolean> =>
     name === membership.gateway
       ? readRemoval(data)?.uncopiedBytes === 0
       : (await findLeaving(coordination, fingerprint)) === undefined;
-  if (status?.credentials !== undefined && (await waitFor(name, hasHandedOver)))
+  if (status?.credentials !== undefined && (await waitFor(name, hasHandedOver, machine)))
     return `${name} is removed from the site. It has handed over all of its readings, and stops.`;
   await forgetMember(coordination, member);
   if (status !== undefined && status.credentials === undefined)
@@ -107,10 +111,15 @@ async function remove(
   );
 }
 
-async function waitFor(name: string, isDone: () => Promise<boolean>): Promise<boolean> {
-  const line = progress(`Waiting for ${name} to hand over its readings`);
+async function waitFor(
+  name: string,
+  isDone: () => Promise<boolean>,
+  { clock, terminal }: Machine,
+): Promise<boolean> {
+  const pause = (): Promise<void> => new Promise((resolve) => clock.alarm(LOOK_MS, resolve));
+  const line = terminal.progress(`Waiting for ${name} to hand over its readings`);
   try {
-    for (const endMs = performance.now() + WAIT_MS; performance.now() < endMs; await sleep(LOOK_MS))
+    for (const endMs = clock.monotonicMs() + WAIT_MS; clock.monotonicMs() < endMs; await pause())
       if (await isDone().catch(() => false)) return true;
     return false;
   } finally {

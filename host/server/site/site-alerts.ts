@@ -1,6 +1,7 @@
 /** Where the boxes of a site keep their alerts, and how they choose the one that sends. */
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import type { SiteAlerts } from "../../gateway/features/alerts/settings.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import { copyingGateways } from "./log-replication.ts";
 import type { SiteAccess } from "./site-access.ts";
@@ -11,7 +12,7 @@ export function siteAlerts(
   { core, clock, random }: Pick<ShareParts, "core" | "clock" | "random">,
 ): SiteAlerts & { close(): Promise<void> } {
   const kv = openKv();
-  const store = new KvCoordination({ core, clock, random }, { kv, site });
+  const store = new KvCoordination({ core, clock: heartbeatClock(clock), random }, { kv, site });
   return {
     gateway,
     store,

@@ -10,6 +10,7 @@ import { answer } from "../../cluster/members/greeting.ts";
 import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
 import type { Core } from "../../core/core.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Dispose, Logger } from "../../io/seams.ts";
 import { JOIN_PROTOCOL, MemberPort } from "../../io/tls/member-port.ts";
 import type { Machine } from "../node/machine.ts";
@@ -57,9 +58,10 @@ export interface SiteBox
 export async function openSiteBox(
   data: string,
   membership: Membership,
-  { core, machine, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
+  { core, machine: given, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
 ): Promise<SiteBox> {
   const { site, gateway, node: id } = membership;
+  const machine = { ...given, clock: heartbeatClock(given.clock) };
   const { clock, random, tls } = machine;
   const noted = readRemoval(data);
   if (noted?.uncopiedBytes === 0) throw removedError(membership, noted);
@@ -157,7 +159,7 @@ export async function openSiteBox(
       const { role, leader } = running.node.status;
       return { node: { id, role, leader }, ...attached?.status() };
     };
-    const statuses = { network: port.network("tardigrade-status"), clock };
+    const statuses = { network: port.network("tardigrade-status"), clock: given.clock };
     await statuses.network.listen(listen, (stream) => {
       stream.write(
         new TextEncoder().encode(`${JSON.stringify({ ...status(), credentials: users?.digest() })}\n`),

@@ -2,6 +2,7 @@
 
 import type { Config } from "../../config/load.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
+import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import { isMember } from "./membership-file.ts";
 import type { SiteAccess } from "./site-access.ts";
@@ -10,10 +11,11 @@ import type { SiteBoxParts } from "./site-node.ts";
 export async function siteOptions(
   { site, limits }: Config,
   access: SiteAccess | undefined,
-  parts: ShareParts,
+  given: ShareParts,
   { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
 ): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder" | "transactions">> {
   if (access === undefined) return {};
+  const parts = { ...given, clock: heartbeatClock(given.clock) };
   const { shareOf } = await import("./device-ownership.ts");
   const share = shareOf(site, access, parts);
   const kv = access.openKv();

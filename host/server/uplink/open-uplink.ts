@@ -1,10 +1,10 @@
-/** The uplink on a real connection. It is loaded only if the configuration has the section `forward`. */
+/** Sets the uplink up. It is loaded only if the configuration has the section `forward`. */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Audit } from "../../gateway/access/audit.ts";
 import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
 import type { ForwardingOptions } from "../../gateway/features/forwarding/forwarding.ts";
 import { UplinkLive } from "../../gateway/features/forwarding/live/live-side.ts";
-import { DEFAULT_CLIENT_ID, forwardLink } from "../../io/mqtt/forward-connection.ts";
+import { DEFAULT_CLIENT_ID } from "../../io/mqtt/forward-connection.ts";
 import { payloadDigest } from "../../io/mqtt/payload-digest.ts";
 import { clientTlsOptions } from "../../io/tls/client-options.ts";
 import { withoutSecrets } from "../../io/yaml/secrets.ts";
@@ -14,11 +14,11 @@ import { planUplink } from "./plan.ts";
 /** The batches in the journal. Those that are held after their acknowledgement count too. */
 const OPEN_BATCHES_MAX = 24;
 
-export function uplinkOptions(
+export async function uplinkOptions(
   forward: ForwardConfig,
   site: string,
   { logger, core, machine, shared, audit }: BrokerParts & { readonly audit: Audit },
-): ForwardingOptions {
+): Promise<ForwardingOptions> {
   const { link, format, batch } = planUplink(forward, site);
   const { kinds, requests } = forward;
   const [target, role] = [withoutSecrets(forward.url), requests === "off" ? undefined : requests];
@@ -38,7 +38,7 @@ export function uplinkOptions(
     batch,
     takesCorrections: forward.preset === "fleet",
     ...(batch && { inFlightMax: OPEN_BATCHES_MAX }),
-    link: forwardLink({
+    link: await machine.connections.uplink({
       ...link,
       // A service knows a client by its exact id.
       ...(link.clientId !== undefined &&

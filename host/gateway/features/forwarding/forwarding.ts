@@ -3,6 +3,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
 import { runSingleton, type Singleton, untilAborted } from "../../../cluster/coordination/singleton.ts";
+import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { LiveTraffic } from "../../../io/seams.ts";
 import { ALONE_MS } from "../../copies/copies.ts";
 import { every } from "../../every.ts";
@@ -300,7 +301,7 @@ class SharedForwarding {
     const { promise: over, resolve: end } = Promise.withResolvers<void>();
     void untilAborted(signal).then(end);
     // With a full disk this node would hold up the forwarding of the whole site.
-    const stopWatching = every(LOOK_MS, clock, () => {
+    const stopWatching = every(LOOK_MS, heartbeatClock(clock), () => {
       if (this.#host.storing.isShedding) end();
     });
     try {

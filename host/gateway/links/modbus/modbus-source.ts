@@ -4,6 +4,7 @@
  */
 
 import type { ModbusDriver } from "../../../io/devices/modbus-driver.ts";
+import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
 import { codeOf } from "../../ports.ts";
@@ -55,7 +56,7 @@ export class ModbusSource implements ProxySource {
       for (const slot of this.#slots) this.#look(slot, isOverdue);
     };
     look();
-    this.#stopLooking = every(LOOK_MS, host.clock, look);
+    this.#stopLooking = every(LOOK_MS, heartbeatClock(host.clock), look);
   }
 
   close(): void {

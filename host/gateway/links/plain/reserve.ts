@@ -6,6 +6,8 @@
  * Such messages have no identity. So a reading in reserve counts as stored already if the history has the
  * same value at nearly the same time.
  */
+
+import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
 import type { TakeStep } from "../../time/gateway-time.ts";
@@ -51,11 +53,11 @@ export class Reserve {
       for (const oldest of this.#messages.splice(0, RESERVE_MESSAGES_MAX / 10)) this.#giveUp(oldest);
     this.#messages.push({
       ...message,
-      arrivedMs: clock.monotonicMs(),
+      arrivedMs: heartbeatClock(clock).monotonicMs(),
       takeStep: time.follow(),
       move: time.lastMove,
     });
-    this.#stop ??= every(TICK_MS, clock, () => this.#tick());
+    this.#stop ??= every(TICK_MS, heartbeatClock(clock), () => this.#tick());
   }
 
   close(): void {
@@ -64,7 +66,7 @@ export class Reserve {
 
   #tick(): void {
     const { clock, storing, time } = this.#host;
-    const nowMs = clock.monotonicMs();
+    const nowMs = heartbeatClock(clock).monotonicMs();
     const matched = new Set<string>();
     this.#messages = this.#messages.filter((message) => {
       const { device, arrivedMs, isLate, readings, store } = message;

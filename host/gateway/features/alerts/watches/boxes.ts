@@ -1,4 +1,6 @@
 /** The boxes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
+
+import { heartbeatDue } from "../../../../io/heartbeat-clock.ts";
 import { DIGESTS_VERSION } from "../../../copies/versions.ts";
 import type { SiteAlerts } from "../settings.ts";
 import { duration, size } from "../wording.ts";
@@ -53,8 +55,9 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
   const ask = async (): Promise<void> => {
     unanswered = (await site.boxes()).flatMap(({ name, answers }) => (answers === false ? [name] : []));
   };
+  const isDue = heartbeatDue(host.clock);
   return () => {
-    if (isRemoved) return;
+    if (isRemoved || (askedMs === undefined && !isDue())) return;
     askedMs ??= host.clock.monotonicMs();
     store.get("alerts").then(answered, () => undefined);
     if (silentMs() < MINUTE_MS / 2) unanswered = [];
@@ -106,9 +109,10 @@ function members(
     for (const [key, { gateway }] of findings.conditions.all())
       if (gateway && !known.has(gateway)) findings.clear(key);
   };
+  const isDue = heartbeatDue(clock);
   return () => {
     if (!alerting.leads) return missedMs.clear();
-    if (clock.monotonicMs() - askedMs < ASK_MS) return;
+    if (clock.monotonicMs() - askedMs < ASK_MS || (missedMs.size === 0 && !isDue())) return;
     askedMs = clock.monotonicMs();
     // A store that does not answer is NO_MAJORITY.
     site.boxes().then(judge, () => undefined);

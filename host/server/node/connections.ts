@@ -1,0 +1,35 @@
+/** What a node reaches outside its site and its thread. Each real part is loaded only when it is used. */
+import type { Learning } from "../../gateway/features/insight/types.ts";
+import type { ReleaseTools } from "../../gateway/features/rollouts/types.ts";
+import type { ModbusConfig } from "../../gateway/links/modbus/config.ts";
+import type { LineBinding } from "../../gateway/links/modbus/modbus-source.ts";
+import type { portsFor } from "../../io/devices/serial.ts";
+import type { openExternalBroker } from "../../io/mqtt/external-broker.ts";
+import type { ForwardLinkOptions, forwardLink } from "../../io/mqtt/forward-connection.ts";
+import type { Broker } from "../../io/seams.ts";
+import { receiverOf } from "../../observe/receivers.ts";
+import type { openPluginFile } from "../setup/plugins.ts";
+import { pooledLearning } from "../tasks/learning.ts";
+import { releaseTools } from "../tasks/release-tools.ts";
+
+export interface Connections {
+  externalBroker(options: Parameters<typeof openExternalBroker>[0]): Promise<Broker & { begin(): void }>;
+  uplink(options: ForwardLinkOptions): Promise<ReturnType<typeof forwardLink>>;
+  readonly receiver: typeof receiverOf;
+  readonly serialPorts: typeof portsFor;
+  modbusLines(config: ModbusConfig): Promise<readonly LineBinding[]>;
+  readonly plugin: typeof openPluginFile;
+  releases(): ReleaseTools;
+  learning(): Learning;
+}
+
+export const SYSTEM_CONNECTIONS: Connections = {
+  externalBroker: async (options) => (await import("../../io/mqtt/external-broker.ts")).openExternalBroker(options),
+  uplink: async (options) => (await import("../../io/mqtt/forward-connection.ts")).forwardLink(options),
+  receiver: receiverOf,
+  serialPorts: async (links) => (await import("../../io/devices/serial.ts")).portsFor(links),
+  modbusLines: async (config) => (await import("../setup/modbus.ts")).loadModbusLines(config),
+  plugin: async (file, options) => (await import("../setup/plugins.ts")).openPluginFile(file, options),
+  releases: releaseTools,
+  learning: pooledLearning,
+};
