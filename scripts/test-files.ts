@@ -42,7 +42,7 @@ export const PARTS: Readonly<Record<string, readonly string[]>> = {
   concurrency: ["test/interleavings/**", "test/host/{concurrency,library,transactions}/**"],
   store: ["test/host/{store,broker}/**"],
   cluster: ["test/host/cluster/**"],
-  simulation: ["test/host/world/**"],
+  simulation: ["test/host/{simulation,world}/**"],
   fleet: ["test/host/fleet/**", "test/*/{fleet,uplink,forwarder}*"],
   commands: ["test/host/cli/**"],
   soak: ["test/host/testing/soak.*"],

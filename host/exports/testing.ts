@@ -44,6 +44,9 @@ export { Stepper, Uln2003 } from "../../boards/parts/stepper.ts";
 export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
 export { Ws2812 } from "../../boards/parts/ws2812.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export type * from "../simulation/devices/types.ts";
+export { createSimulation } from "../simulation/simulation.ts";
+export type * from "../simulation/types.ts";
 export { displayText } from "../testing/display-text.ts";
 export {
   buildFirmware,

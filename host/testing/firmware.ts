@@ -5,7 +5,6 @@
  *   parts ── wires ── board ── simulated broker or serial line ── gateway ── simulated disk
  */
 
-import { fileURLToPath } from "node:url";
 import { isPico } from "../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../boards/definitions/targets.ts";
 import { Circuit, type Part } from "../../boards/parts/circuit.ts";
@@ -20,9 +19,10 @@ import { SimulatedClock } from "../world/clock.ts";
 import { SimulatedDisk } from "../world/disk.ts";
 import { seededRandom } from "../world/random.ts";
 import { SimulatedState } from "../world/state.ts";
+import { pathOf } from "./path-of.ts";
 import { type OpenTarget, SITE } from "./target.ts";
 import { SETTLE_MS, type TestBoard, testBoard } from "./test-board.ts";
-import { type TestClock, VirtualTime } from "./test-clock.ts";
+import { type TestClock, VirtualTime, wallMsOf } from "./test-clock.ts";
 import { type BoardRecord, type TestGateway, testGateway } from "./test-gateway.ts";
 import { virtualTarget } from "./virtual-target.ts";
 import { assemble, type Parts } from "./wiring.ts";
@@ -82,7 +82,7 @@ export async function buildFirmware<Wired = Parts>(
   options: FirmwareOptions = {},
 ): Promise<Firmware<Wired>> {
   checkOptionsOrWarn("testing", options, { board: "string" });
-  const path = typeof app === "string" && !app.startsWith("file:") ? app : fileURLToPath(app);
+  const path = pathOf(app);
   const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
   if (board !== "virtual" && !isPico(board))
     throw new TardigradeError(
@@ -189,13 +189,6 @@ async function start(
     }),
     gateway: testGateway(gateway, time, records),
   };
-}
-
-function wallMsOf(at: string | Date): number {
-  // Without its zone a time would be another on each machine.
-  const ms = typeof at !== "string" || /(Z|[+-]\d\d:\d\d)$/.test(at) ? new Date(at).getTime() : Number.NaN;
-  if (ms > 0) return ms;
-  throw new TardigradeError("ARGUMENT", `"${at}" is not a time with a zone, such as 2026-07-01T06:00+02:00.`);
 }
 
 /** A restart is critical after the watchdog or a fault, and not after `reset()`. */

@@ -90,11 +90,24 @@ export class VirtualTime implements TestClock {
   }
 }
 
-function msOf(time: Duration): number {
+export function msOf(time: Duration): number {
   const ms = typeof time === "number" ? time : parseDuration(time);
   if (ms >= 0 && Number.isFinite(ms)) return ms;
   throw new TardigradeError(
     "ARGUMENT",
     `"${time}" is not a duration; write milliseconds, or "1.5s", "10m", "24h".`,
   );
+}
+
+export function wallMsOf(at: string | Date): number {
+  // Without its zone a time would be another on each machine.
+  const ms = typeof at !== "string" || /(Z|[+-]\d\d:\d\d)$/.test(at) ? new Date(at).getTime() : Number.NaN;
+  if (ms > 0) return ms;
+  throw new TardigradeError("ARGUMENT", `"${at}" is not a time with a zone, such as 2026-07-01T06:00+02:00.`);
+}
+
+/** Returns a rounded text such as "90 s" or "2.5 days". */
+export function durationText(ms: number): string {
+  const unit = (["d", "h", "min", "s"] as const).find((one) => ms >= 2 * UNIT_MS[one]) ?? "ms";
+  return `${Number((ms / UNIT_MS[unit]).toFixed(1))} ${unit === "d" ? "days" : unit}`;
 }

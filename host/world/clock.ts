@@ -101,14 +101,14 @@ export class SimulatedClock implements Clock {
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await this.settle();
-    while (this.#ringNext(untilMs)) await this.settle();
+    while (this.ringNext(untilMs)) await this.settle();
     this.#nowMs = Math.max(this.#nowMs, untilMs);
   }
 
   /** Works like advance(), for synchronous code. No promise continues in between. */
   advanceSync(ms: number): void {
     const untilMs = this.#nowMs + ms;
-    while (this.#ringNext(untilMs));
+    while (this.ringNext(untilMs));
     this.#nowMs = Math.max(this.#nowMs, untilMs);
   }
 
@@ -117,7 +117,7 @@ export class SimulatedClock implements Clock {
     const limitMs = this.#nowMs + (options.limitMs ?? 3_600_000);
     await this.settle();
     while (!condition()) {
-      if (!this.#ringNext(limitMs)) {
+      if (!this.ringNext(limitMs)) {
         const why = this.#peek() === undefined ? "no alarm is left" : "the limit is reached";
         throw new Error(`The condition did not come true by ${this.#nowMs} ms: ${why}.`);
       }
@@ -125,7 +125,7 @@ export class SimulatedClock implements Clock {
     }
   }
 
-  #ringNext(untilMs: number): boolean {
+  protected ringNext(untilMs: number): boolean {
     const alarm = this.#peek();
     if (alarm === undefined || alarm.timeMs > untilMs) return false;
     this.#pop();

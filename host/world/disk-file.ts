@@ -20,19 +20,34 @@ export interface DiskRandom {
   chance(probability: number): boolean;
 }
 
+/** Logs reserve megabytes by writing zeros. All such writes share this buffer, which nothing changes. */
+const ZEROS = new ArrayBuffer(2 ** 21);
+
+/** Returns where the zeros at the end of a large write begin, at the start of a sector. */
+function reservedFrom(offset: number, { buffer, byteOffset, length }: Uint8Array): number {
+  if (length < 4096 || length > ZEROS.byteLength || (offset | byteOffset | length) % SECTOR_BYTES !== 0)
+    return length;
+  const words = new Int32Array(buffer, byteOffset, length / 4);
+  let count = words.length;
+  while (count > 0 && words[count - 1] === 0) count -= 1;
+  return Math.ceil((4 * count) / SECTOR_BYTES) * SECTOR_BYTES;
+}
+
+/** What lies between the end of `bytes` and `size` reads as zeros. */
 class Growable {
   bytes = new Uint8Array(0);
   size = 0;
 
   set(offset: number, bytes: Uint8Array): void {
     const end = offset + bytes.length;
+    this.size = Math.max(this.size, end);
+    if (bytes.buffer === ZEROS) return void this.bytes.fill(0, offset, end);
     if (end > this.bytes.length) {
       const grown = new Uint8Array(Math.max(end, this.bytes.length * 2, 4096));
       grown.set(this.bytes);
       this.bytes = grown;
     }
     this.bytes.set(bytes, offset);
-    this.size = Math.max(this.size, end);
   }
 
   copyFrom(other: Growable): void {
@@ -52,13 +67,21 @@ export class SimulatedFileBytes {
   }
 
   read(offset: number, length: number): Uint8Array<ArrayBuffer> {
-    return this.#cache.bytes.slice(offset, Math.min(offset + length, this.#cache.size));
+    const read = new Uint8Array(Math.max(0, Math.min(length, this.#cache.size - offset)));
+    read.set(this.#cache.bytes.subarray(offset, offset + read.length));
+    return read;
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    const copy = bytes.slice() as Uint8Array<ArrayBuffer>;
-    this.#cache.set(offset, copy);
-    this.#pending.push({ offset, bytes: copy });
+    const end = reservedFrom(offset, bytes);
+    if (end > 0) this.#add({ offset, bytes: new Uint8Array(bytes.subarray(0, end)) });
+    if (end < bytes.length)
+      this.#add({ offset: offset + end, bytes: new Uint8Array(ZEROS, 0, bytes.length - end) });
+  }
+
+  #add(write: Write): void {
+    this.#cache.set(write.offset, write.bytes);
+    this.#pending.push(write);
   }
 
   /** Begins a sync of pending writes; the returned call makes them durable, with abandoned ones. */
@@ -88,7 +111,7 @@ export class SimulatedFileBytes {
   /** Damages a byte that the medium holds, for tests of rot. */
   corrupt(offset: number, mask: number): void {
     for (const side of [this.#cache, this.#durable]) {
-      if (offset < side.size) side.bytes[offset] = (side.bytes[offset] as number) ^ mask;
+      if (offset < side.size) side.set(offset, Uint8Array.of((side.bytes[offset] ?? 0) ^ mask));
     }
   }
 

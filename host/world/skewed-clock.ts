@@ -5,6 +5,7 @@
 import type { Clock, Dispose } from "../io/seams.ts";
 
 export class SkewedClock implements Clock {
+  pendingAlarms = 0;
   readonly #world: Clock;
   /** Own milliseconds for one of the world. */
   #rate: number;
@@ -39,16 +40,22 @@ export class SkewedClock implements Clock {
   }
 
   alarm(delayMs: number, call: () => void): Dispose {
-    let wanted = true;
-    const ring = (): void => {
-      this.run(() => {
-        if (wanted) call();
-      });
+    return this.alarmOn(this.#world, delayMs / this.#rate, call);
+  }
+
+  /** Sets an alarm that pauses and ends with this process. */
+  protected alarmOn(clock: Clock, delayMs: number, call: () => void): Dispose {
+    let isPending = true;
+    const take = (): boolean => {
+      if (!isPending) return false;
+      isPending = false;
+      this.pendingAlarms -= 1;
+      return true;
     };
-    const dispose = this.#world.alarm(delayMs / this.#rate, ring);
+    const dispose = clock.alarm(delayMs, () => this.run(() => take() && call()));
+    this.pendingAlarms += 1;
     return () => {
-      wanted = false;
-      dispose();
+      if (take()) dispose();
     };
   }
 

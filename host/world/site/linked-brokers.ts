@@ -9,8 +9,8 @@ import { readCarried } from "../../gateway/ingest/carried-journal.ts";
 import type { ByteStream, Clock, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { PeerNetwork } from "../peer-network.ts";
 import type { SkewedClock } from "../skewed-clock.ts";
+import { type Host, TcpConnection } from "../tcp.ts";
 import { nameOf } from "./node-names.ts";
-import { type Host, TcpConnection } from "./tcp.ts";
 
 const SEGMENT_BYTES = 64 * 1024;
 const DEVICE: Host = { run: (call) => call() };

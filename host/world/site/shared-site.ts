@@ -10,13 +10,13 @@ import type { Clock } from "../../io/seams.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import { PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
+import type { Host } from "../tcp.ts";
 import { DiskWatch } from "./disk-watch.ts";
 import { LinkedBrokers } from "./linked-brokers.ts";
 import { nameOf } from "./node-names.ts";
 import { Office } from "./office.ts";
 import { ShareTable } from "./share-table.ts";
 import { SiteReceiver } from "./site-receiver.ts";
-import type { Host } from "./tcp.ts";
 
 const BATCH = { bytes: 4096, waitMs: 300 };
 const LOOK_MS = 500;

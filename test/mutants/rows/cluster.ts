@@ -59,6 +59,6 @@ export const ROWS: readonly Mutant[] = [
     file: "host/server/node/site-change.ts",
     find: "isMember(data) === wasAlone",
     replace: "false",
-    test: "test/host/server/simulated-site.test.ts",
+    test: "test/host/simulation/site.test.ts",
   },
 ];

@@ -1,14 +1,16 @@
 /** The logs and databases of a simulated node. They lie on a disk that can fill up and lose unsynced data. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join, posix, relative } from "node:path";
-import { replaceFile } from "../../../host/io/replace-file.ts";
-import type { Clock, Disk } from "../../../host/io/seams.ts";
-import type { Machine } from "../../../host/server/node/machine.ts";
-import { openLmdbState } from "../../../host/store/lmdb-state.ts";
-import type { StateStore } from "../../../host/store/state-store.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import type { SeededRandom } from "../../../host/world/random.ts";
-import { SimulatedState } from "../../../host/world/state.ts";
+import { replaceFile } from "../io/replace-file.ts";
+import type { Clock, Disk } from "../io/seams.ts";
+import type { Machine } from "../server/node/machine.ts";
+import { openLmdbState } from "../store/lmdb-state.ts";
+import type { StateStore } from "../store/state-store.ts";
+import { SimulatedDisk } from "../world/disk.ts";
+import type { SeededRandom } from "../world/random.ts";
+import { SimulatedState } from "../world/state.ts";
+import type { NodeUsage } from "./types.ts";
 
 const STATE = "state";
 
@@ -46,6 +48,35 @@ export class Storage {
     for (const database of this.#databases.values()) database.crash(hasPower);
   }
 
+  /** As on a copy-on-write file system, not even the space that a log has reserved can then be written. */
+  setFull(isFull: boolean): void {
+    this.disk.capacityBytes = isFull ? 0 : Number.POSITIVE_INFINITY;
+    this.disk.isCopyOnWrite = isFull;
+  }
+
+  /** The gateway's own database. */
+  get state(): SimulatedState {
+    return this.#database(STATE);
+  }
+
+  /** The next start must rebuild the gateway's database from the log. */
+  loseState(): void {
+    this.#databases.delete(STATE);
+  }
+
+  async measure(): Promise<Omit<NodeUsage, "timers">> {
+    const bytesOf = async (path: string): Promise<number> => {
+      let bytes = (await this.disk.open(path).catch(() => undefined))?.sizeBytes() ?? 0;
+      for (const name of await this.disk.list(path)) bytes += await bytesOf(posix.join(path, name));
+      return bytes;
+    };
+    const fileBytes: Record<string, number> = {};
+    for (const name of await this.disk.list(".")) fileBytes[name] = await bytesOf(name);
+    const entries = [...this.state.mount().range({ from: "", to: "\uffff" })];
+    const stateBytes = entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+    return { fileBytes, stateKeys: entries.length, stateBytes };
+  }
+
   /** Writes the files and the gateway's database into a real folder, for a command such as `tardi backup`. */
   async saveTo(folder: string): Promise<void> {
     const save = async (path: string): Promise<void> => {
@@ -56,7 +87,7 @@ export class Storage {
     };
     await save(".");
     const real = await openLmdbState({ path: join(folder, STATE) });
-    await copyEntries(this.#database(STATE).mount(), real);
+    await copyEntries(this.state.mount(), real);
     await real.close();
   }
 
@@ -65,9 +96,9 @@ export class Storage {
     const state = join(this.#data, STATE);
     if (existsSync(state)) {
       const real = await openLmdbState({ path: state });
-      await copyEntries(real, this.#database(STATE).mount());
+      await copyEntries(real, this.state.mount());
       await real.close();
-      rmSync(state, { recursive: true });
+      await rm(state, { recursive: true });
     }
     const load = async (path: string): Promise<void> => {
       const real = join(this.#data, path);

@@ -1,10 +1,10 @@
 /** The local network of a simulated site. All connections of its nodes and devices go through it. */
 import { EventEmitter } from "node:events";
-import { connectionError, listenError } from "../../../host/io/network.ts";
-import type { ByteStream, Clock } from "../../../host/io/seams.ts";
-import type { MutualTls, TlsConnection } from "../../../host/io/tls/mutual-tls.ts";
-import { TcpConnection } from "../../../host/world/site/tcp.ts";
-import type { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { connectionError, listenError } from "../io/network.ts";
+import type { ByteStream, Clock } from "../io/seams.ts";
+import type { MutualTls, TlsConnection } from "../io/tls/mutual-tls.ts";
+import type { SkewedClock } from "../world/skewed-clock.ts";
+import { TcpConnection } from "../world/tcp.ts";
 
 const LOOPBACK = "127.0.0.1";
 const CONNECT_MS = { answered: 1, unanswered: 10_000 };
@@ -19,11 +19,23 @@ export class Lan {
   readonly clock: Clock;
   /** The key is HOST:PORT. */
   readonly listeners = new Map<string, Listener>();
-  /** Says whether the packets between two hosts are lost. */
-  isCut = (_one: string, _other: string): boolean => false;
+  /** Sees each new connection, with the protocol that its TLS handshake names. */
+  onConnection: (connection: TcpConnection, protocol: string) => void = () => undefined;
+  readonly #cuts = new Set<(one: string, other: string) => boolean>();
 
   constructor(clock: Clock) {
     this.clock = clock;
+  }
+
+  /** Loses the packets between all pairs of hosts that match. Returns what heals the cut. */
+  cut(matches: (one: string, other: string) => boolean): () => void {
+    this.#cuts.add(matches);
+    return () => void this.#cuts.delete(matches);
+  }
+
+  isCut(one: string, other: string): boolean {
+    for (const matches of this.#cuts) if (matches(one, other)) return true;
+    return false;
   }
 }
 
@@ -46,7 +58,7 @@ export class Sockets {
     this.#clock = clock;
   }
 
-  async listen(port: number, accept: Listener["accept"], fingerprint = "") {
+  async listen(port: number, accept: Listener["accept"], fingerprint = ""): ReturnType<MutualTls["listen"]> {
     const { listeners } = this.#lan;
     const key = `${this.#host}:${port}`;
     if (listeners.has(key) || this.#isEnded)
@@ -59,7 +71,7 @@ export class Sockets {
     address: { host: string; port: number },
     fingerprint = "",
     protocol = "",
-  ): Promise<TlsConnection> {
+  ): Promise<TlsConnection & { isPeerAlive(): boolean }> {
     const host = address.host === LOOPBACK ? this.#host : address.host;
     const from = address.host === LOOPBACK ? LOOPBACK : this.#host;
     const isCut = (): boolean => host !== this.#host && this.#lan.isCut(this.#host, host);
@@ -69,7 +81,9 @@ export class Sockets {
     const listener = this.#lan.listeners.get(`${host}:${address.port}`);
     if (listener === undefined || isCut()) throw connectionError(address, new Error("no answer"));
     const { owner } = listener;
-    const { near, far } = new TcpConnection(this.#lan.clock, { near: this.#clock, far: owner.#clock }, isCut);
+    const connection = new TcpConnection(this.#lan.clock, { near: this.#clock, far: owner.#clock }, isCut);
+    const { near, far } = connection;
+    this.#lan.onConnection(connection, protocol);
     const accepted = {
       ...owner.#socketOf(far),
       fingerprint,
@@ -80,6 +94,7 @@ export class Sockets {
     owner.#clock.run(() => listener.accept(accepted));
     return {
       ...this.#socketOf(near),
+      isPeerAlive: () => !owner.#isEnded && owner.#open.has(far),
       fingerprint: listener.fingerprint,
       protocol,
       localHost: from,

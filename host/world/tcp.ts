@@ -3,7 +3,7 @@
  * and the sender tries again after ever longer pauses, as the kernel does. So a connection stays stuck long
  * after its network has healed, unless the program gives it up.
  */
-import type { ByteStream, Clock, Dispose } from "../../io/seams.ts";
+import type { ByteStream, Clock, Dispose } from "../io/seams.ts";
 
 const LATENCY_MS = 0.5;
 const RETRY_MS = { first: 200, max: 120_000 } as const;
@@ -52,7 +52,7 @@ class TcpEnd implements ByteStream {
   }
 
   write(bytes: Uint8Array): boolean {
-    if (!this.isClosed) this.#send(Uint8Array.from(bytes));
+    if (!this.isClosed) this.#send(new Uint8Array(bytes));
     return true;
   }
 

@@ -1,0 +1,52 @@
+/** The entry to the simulator. Its nodes are opened by openNode(), as in production. */
+import { TardigradeError } from "../../protocols/error.ts";
+import { checkOptions } from "../../protocols/options.ts";
+import { readConfigText } from "../config/config-file.ts";
+import { pathOf } from "../testing/path-of.ts";
+import { SimulatedSite } from "./site.ts";
+import type { FleetServer, Simulation, SimulationOptions, SiteOptions } from "./types.ts";
+import { World } from "./world.ts";
+
+const NODES_MAX = 9;
+
+/**
+ * Begins a simulation of whole sites. To test one app alone, buildFirmware() is simpler.
+ *
+ *     const simulation = createSimulation();
+ *     const site = await simulation.addSite("tardigrade.yaml");
+ *     const pump = await site.addBoard("pump", "pump/app.ts");
+ *     simulation.always("the pump stops", () => !pump.parts.relay.isOn, { grace: "30m" });
+ *     site.injectRandomly();
+ *     await simulation.pass("7d");
+ *     await simulation.close();
+ */
+export function createSimulation(options?: SimulationOptions): Simulation {
+  return new SiteSimulation(options);
+}
+
+export class SiteSimulation extends World implements Simulation {
+  readonly sites: SimulatedSite[] = [];
+
+  async addSite(file: string | URL, options: SiteOptions = {}): Promise<SimulatedSite> {
+    checkOptions("simulation", options, { nodes: "number", set: "object" });
+    const { nodes = 1, set = {} } = options;
+    if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX)
+      throw new TardigradeError("ARGUMENT", `A simulated site has 1 to ${NODES_MAX} nodes, not ${nodes}.`);
+    const site = new SimulatedSite(this, { file: readConfigText(pathOf(file)), set, nodes });
+    if (this.sites.some(({ name }) => name === site.name))
+      throw new TardigradeError(
+        "ARGUMENT",
+        `There already is a site "${site.name}". Give this one its own name with { set: { site: "NAME" } }.`,
+      );
+    this.sites.push(site);
+    return site.open();
+  }
+
+  addFleetServer(file: string | URL, options: { readonly database: string }): Promise<FleetServer> {
+    checkOptions("simulation", options, { database: "string" });
+    return this.clock.outside(async () => {
+      const { openFleetServer } = await import("./fleet-server.ts");
+      return openFleetServer(this, this.sites, { ...options, ...readConfigText(pathOf(file)) });
+    });
+  }
+}

@@ -1,0 +1,48 @@
+/** What the nodes and the devices of one simulated site have around them. */
+import type { Receiver } from "../gateway/features/alerts/settings.ts";
+import type { Dispose } from "../io/seams.ts";
+import type { SimulatedBroker } from "../world/broker.ts";
+import type { SeededRandom } from "../world/random.ts";
+import type { ModbusLines } from "./devices/modbus-lines.ts";
+import type { SparseHeartbeats } from "./heartbeats.ts";
+import type { Lan } from "./network.ts";
+import type { Uplink } from "./uplink.ts";
+import type { World } from "./world.ts";
+
+export interface Surroundings {
+  readonly name: string;
+  readonly world: World;
+  readonly random: SeededRandom;
+  readonly heartbeats: SparseHeartbeats | undefined;
+  readonly lan: Lan;
+  readonly uplink: Uplink;
+  readonly modbus: ModbusLines;
+  readonly externalBroker: SimulatedBroker | undefined;
+  readonly nodes: readonly { readonly name: string; readonly address: string; readonly isRunning: boolean }[];
+  /** Takes the place of a receiver's server. */
+  notify(receiver: string, ...sent: Parameters<Receiver["send"]>): void;
+  /** Must be called when something happens that only heartbeats can reveal. */
+  wake(): void;
+}
+
+/** A state, such as being without power, that lasts while at least one of its causes does. */
+export class Outage {
+  readonly #causes = new Set<object>();
+  readonly #onChange: (isActive: boolean) => void;
+
+  constructor(onChange: (isActive: boolean) => void = () => undefined) {
+    this.#onChange = onChange;
+  }
+
+  get isActive(): boolean {
+    return this.#causes.size > 0;
+  }
+
+  begin(): Dispose {
+    const cause = {};
+    if (this.#causes.add(cause).size === 1) this.#onChange(true);
+    return () => {
+      if (this.#causes.delete(cause) && !this.isActive) this.#onChange(false);
+    };
+  }
+}

@@ -1,0 +1,150 @@
+// @module-tag slow
+/** Nodes that openNode() has opened on simulated machines. The tests watch the devices' own relays. */
+import { describe, expect, test } from "vitest";
+import { readVersions } from "../../../host/config/versions-file.ts";
+import { found } from "../../../host/simulation/membership.ts";
+import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import { SimulatedSite } from "../../../host/simulation/site.ts";
+import { World } from "../../../host/simulation/world.ts";
+import { byTier } from "../../support/tier.ts";
+import { timeoutFor } from "../../support/timeout.ts";
+
+const PLAIN = {
+  families: ["tasmota"],
+  rules: [
+    {
+      family: "s",
+      topic: "s/{device}",
+      fields: [
+        { path: "press", event: "press" },
+        { path: "state.*", state: "{1}" },
+      ],
+    },
+  ],
+};
+
+/** A button switches the output on, and the last step switches it off 30 seconds later. */
+async function watering(
+  output: "board" | "plug",
+  { nodes = 1, seed = 1, heartbeats = "sparse" as "sparse" | "all" } = {},
+) {
+  const [device, state] = output === "board" ? ["pump", "running"] : ["tasmota-pump", "power"];
+  const steps = [
+    { device, set: { [state]: true } },
+    { waitSeconds: 30 },
+    { device, set: { [state]: false }, always: true },
+  ];
+  const automations = [{ name: "water", device: "s-button", event: "press", steps }];
+  const world = new World({ seed, heartbeats });
+  const site = await new SimulatedSite(world, { nodes, set: { plain: PLAIN, automations } }).open();
+  const app = "docs/examples/irrigation/pump/app.ts";
+  const relay =
+    output === "board"
+      ? (await site.addBoard<{ relay: { isOn: boolean } }>("pump", app, { nodes: site.nodes.toReversed() }))
+          .parts.relay
+      : site.addTasmotaPlug("pump");
+  const button = site.addMqttDevice("button");
+  await world.pass(heartbeats === "all" ? "50s" : "20m");
+  button.publish("s/button", { press: 1 });
+  await world.until(() => relay.isOn, "1s");
+  await world.pass("2s");
+  const first = site.nodes[0] as SimulatedNode;
+  const last = site.nodes.at(-1) as SimulatedNode;
+  return { world, site, first, last, relay, button, [Symbol.asyncDispose]: () => world.close() };
+}
+
+test.each([
+  ["board", 1],
+  ["plug", 1],
+  ["board", 3],
+] as const)("a %s goes off on time in a healthy site of size %i", async (output, nodes) => {
+  await using run = await watering(output, { nodes });
+  await run.world.pass("27s");
+  expect(run.relay.isOn).toBe(true);
+  await run.world.pass("2s");
+  expect(run.relay.isOn).toBe(false);
+});
+
+test("the other nodes finish a run after the leader's power is cut, and a seed repeats it all", {
+  timeout: timeoutFor(12, 30_000),
+}, async () => {
+  const play = async (seed: number) => {
+    await using run = await watering("plug", { nodes: 3, seed });
+    const { site, first, last, relay } = run;
+    const leader = async () =>
+      (await run.world.clock.finish(Promise.resolve(last.running?.shared?.boxes?.())))?.leader;
+    expect(await leader()).toBe(first.name);
+    first.kill({ hasPower: false });
+    await run.world.until(() => !relay.isOn, "120s");
+    expect(await leader()).toMatch(/^node-[23]$/);
+    await first.started();
+    await run.world.pass("15s");
+    expect(first.gateway.shadow("tasmota-pump").reported).toEqual({ power: false });
+    return [...site.world.timeline, site.world.clock.monotonicMs(), first.host?.log.end].join("\n");
+  };
+  for (let seed = 1; seed <= byTier({ short: 1, deep: 12 }); seed += 1)
+    expect(await play(seed)).toBe(await play(seed));
+});
+
+test("a setting that needs a restart is tried and confirmed, and the run goes on", async () => {
+  await using run = await watering("board");
+  const { site, first, relay } = run;
+  const before = first.gateway;
+  await site.configure({ "limits.devices": 50 });
+  await run.world.pass("40s");
+  expect(first.gateway === before).toBe(false);
+  expect(readVersions(first.data).versions.at(-1)?.state).toBe("confirmed");
+  expect(relay.isOn).toBe(false);
+});
+
+/**
+ * Real processes show the same faults. In each of them the output should be off, so the fix of a fault must
+ * change its test to expect false.
+ */
+describe("known faults that leave an output on", () => {
+  test.each(["sparse", "all"] as const)(
+    "the board's node is partitioned, with %s heartbeats",
+    async (heartbeats) => {
+      await using run = await watering("board", { nodes: 3, heartbeats });
+      const heal = run.site.inject("partition", { at: run.last });
+      await run.world.pass("90s");
+      expect(run.relay.isOn).toBe(true);
+      heal();
+      await run.world.until(() => !run.relay.isOn, "180s");
+    },
+  );
+
+  test("a backup from the middle of a finished run is restored", async () => {
+    await using run = await watering("board");
+    const { site, first, relay } = run;
+    const archive = await first.backUp();
+    await run.world.until(() => !relay.isOn);
+    await run.world.pass("5s");
+    const powerOn = site.inject("power cut", { at: "pump" });
+    await first.restore(archive);
+    powerOn();
+    await run.world.pass("100s");
+    expect(relay.isOn).toBe(true);
+  });
+
+  test.each(["board", "plug"] as const)("the disk fills up while a %s is on", async (output) => {
+    await using run = await watering(output);
+    const { site, first, relay } = run;
+    const makeRoom = site.inject("full disk");
+    run.button.publish("s/meter", { state: { mode: "eco" } });
+    await run.world.pass("65s");
+    expect(first.gateway.alerts().map(({ code }) => code)).toContain("DISK_FULL");
+    expect(relay.isOn).toBe(true);
+    makeRoom();
+    await run.world.until(() => !relay.isOn, "120s");
+  });
+
+  test("a single gateway becomes the first node of a site", async () => {
+    await using run = await watering("plug");
+    await found(run.site, run.first);
+    await run.world.pass("6m");
+    expect(run.first.running?.shared?.gateway).toBe("node-1");
+    expect(run.first.gateway.device("tasmota-pump")?.state).toBe("online");
+    expect(run.relay.isOn).toBe(true);
+  });
+});
