@@ -313,9 +313,12 @@ export class KvNode {
   #tick(): void {
     if (this.#isTicking || this.#machine.meta.leases === 0 || !this.isLeader) return;
     // The time that the leaders before have given goes on; it may stand a little, and never jumps ahead.
-    this.#base ??= { logMs: this.#machine.timeMs, clockMs: this.#clock.monotonicMs() };
-    const base = this.#base;
-    const timeMs = Math.floor(base.logMs + this.#clock.monotonicMs() - base.clockMs);
+    // A new leader may apply their last ticks only after it has sent its first, above all after a power cut.
+    const clockMs = this.#clock.monotonicMs();
+    const logMs = this.#machine.timeMs;
+    if (this.#base === undefined || logMs > this.#base.logMs + clockMs - this.#base.clockMs)
+      this.#base = { logMs, clockMs };
+    const timeMs = Math.floor(this.#base.logMs + clockMs - this.#base.clockMs);
     this.#isTicking = true;
     this.execute(encodeCommand({ op: "tick", timeMs })).then(
       (result) => {
