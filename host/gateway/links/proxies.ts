@@ -226,6 +226,9 @@ export class Proxies {
         return { label, metrics: Object.keys(values), model, isRemoved, values, reported: reported.entries };
       },
       knownOf: (app) => [...this.#options.rows.values()].filter((row) => row.app === app).map(({ id }) => id),
+      wasGone: (id) => {
+        if (this.#options.rows.has(id) && storing.attends(id)) presence.wasGone(id);
+      },
       remove: (id) => guarded(() => this.#remove(id)),
       device: (id, handlers, { silenceMs, isFree = false, isLocal = false } = {}) => {
         checkDeviceId(id);

@@ -138,6 +138,8 @@ export class PlainDevices {
     // The last will of a device that is gone makes no device.
     if (isLastWill && !this.#devices.has(id)) {
       if (this.#gone.size < GONE_MAX) this.#gone.add(id);
+      const known = this.#host.known(id);
+      if (known?.model !== undefined && !known.isRemoved) this.#host.wasGone?.(id);
       return undefined;
     }
     const device = this.#devices.get(id) ?? this.#welcome(id, decoded, received.decoder);

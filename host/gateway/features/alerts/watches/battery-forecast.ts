@@ -27,7 +27,7 @@ export function batteryForecastWatch({ host, findings, settings }: WatchParts): 
   const judge = (row: DeviceRow, metric: string, latest: Timed): void => {
     const id = `${GROUP} ${row.id} ${metric}`;
     const toMs = host.clock.wallMs();
-    const span = { fromMs: toMs - TREND_DAYS * DAY_MS, toMs, limit: 24 * TREND_DAYS + 2 };
+    const span = { fromMs: Math.max(0, toMs - TREND_DAYS * DAY_MS), toMs, limit: 24 * TREND_DAYS + 2 };
     const hourly = host.queries.history({ ...span, device: row.id, metric, resolution: "hour" });
     const loss = dailyLoss([...hourly, latest], toMs);
     if (loss === undefined) return;
