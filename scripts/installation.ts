@@ -13,11 +13,11 @@ program
   .option("--days <number>", "simulated days", whole(1, 1500), 7)
   .option("--seed <number>", "the same seed and days repeat a run", whole(0, 2 ** 32 - 1), 1)
   .option("--story", "print each event and each notification")
-  .option("--exact", "coalesce no timers, which is much slower")
+  .option("--exact", "send every heartbeat, which is much slower")
   .parse();
 
 const [[name], { days, seed, story, exact }] = [program.processedArgs, program.opts()];
-const { failures, events, incidents, notifications, figures } = await runInstallation({
+const { failures, events, incidents, notifications, figures, summary } = await runInstallation({
   name,
   days,
   seed,
@@ -30,6 +30,7 @@ console.log(
     .map(([event, count]) => `${event} (${count})`)
     .join(", ")}.`,
 );
+console.log(summary);
 for (const failure of failures) console.log(failure);
 console.log(
   `${name}, seed ${seed}, ${days} days: ${failures.length} failures. ${incidents} deadlines were met, and ${notifications} notifications and ` +

@@ -1,5 +1,6 @@
 /**
  * tardigrade/testing: an app on a simulated board with its parts, and a real gateway, in virtual time.
+ * createSimulation() does the same for whole sites with their rules.
  *
  *     const app = await buildFirmware("app.ts");
  *     const { clock, parts, gateway } = await app.start({ parts: { cellar: new Ds18b20({ pin: 22 }) } });
@@ -44,9 +45,34 @@ export { Stepper, Uln2003 } from "../../boards/parts/stepper.ts";
 export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
 export { Ws2812 } from "../../boards/parts/ws2812.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type * from "../simulation/devices/types.ts";
+export type { ReportPage, ReportQuery, ReportRow } from "../gateway/features/reports/types.ts";
+export type {
+  BoardOptions,
+  DeviceOptions,
+  ModbusAddress,
+  ModbusModel,
+  MqttModel,
+  SiteBoard,
+  SiteDevice,
+  SiteMqttDevice,
+  TasmotaOptions,
+  TasmotaPlug,
+  ZigbeeSensor,
+} from "../simulation/devices/types.ts";
 export { createSimulation } from "../simulation/simulation.ts";
-export type * from "../simulation/types.ts";
+export type {
+  FaultName,
+  FaultOptions,
+  FleetServer,
+  NodeUsage,
+  RandomFaultOptions,
+  SentNotification,
+  Simulation,
+  SimulationOptions,
+  Site,
+  SiteNode,
+  SiteOptions,
+} from "../simulation/types.ts";
 export { displayText } from "../testing/display-text.ts";
 export {
   buildFirmware,

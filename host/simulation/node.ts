@@ -219,11 +219,13 @@ export class SimulatedNode implements SiteNode, Hardware {
       this.#site.wake();
       this.#options.onOpen?.(this);
       const reason = await Promise.race([node.failed, ...reasons.map(({ promise }) => promise)]);
-      if (reason instanceof Error) throw reason;
+      // A removed node reports its handover while it closes.
+      if (reason instanceof Error && readRemoval(this.data) === undefined) throw reason;
       if (this.running !== node) return;
       this.#stopFollowing();
       this.running = undefined;
       await node.close();
+      if (reason instanceof Error) throw reason;
     }
   }
 

@@ -16,6 +16,9 @@ import type { Surroundings } from "./surroundings.ts";
 
 /** The store's client gives a request up after this long. */
 const STORE_TIMEOUT_MS = 10_000;
+const STORE_REQUESTS = ["get", "list", "range", "put", "swap", "compareAndSet", "delete"];
+/** Notifications show the alerts, and the other warning is about the computer that runs the simulation. */
+const NOT_NOTED = /^alert raised|put `data` on/;
 const nothing = (): void => undefined;
 
 /** What outlives a process. */
@@ -69,8 +72,7 @@ export class SimulatedProcess {
       logSink: {
         write: (line) => {
           const { message, code } = JSON.parse(line);
-          // That is about the computer that runs the simulation.
-          if (!message.includes("put `data` on")) note(code === undefined ? message : `${message} (${code})`);
+          if (!NOT_NOTED.test(message)) note(code === undefined ? message : `${message} (${code})`);
         },
       },
       connections: simulatedConnections(site, {
@@ -79,7 +81,7 @@ export class SimulatedProcess {
         closers: this.#closers,
         isOnline: () => this.isAlive && node.hasNetwork,
         connectToBroker: () => {
-          this.client = site.externalBroker?.connect({ clientId: node.name });
+          this.client = site.externalBroker?.connect({ clientId: "gateway" });
           return this.client as SimulatedClient;
         },
       }),
@@ -109,23 +111,19 @@ export class SimulatedProcess {
   #withTimeouts(options: GatewayOptions): GatewayOptions {
     const { transactions, alerts } = options;
     if (this.clock.heartbeats === undefined || !transactions || !alerts?.site) return options;
-    const limit = (answer: unknown): unknown => {
-      if (!(answer instanceof Promise)) return answer;
+    const limit = (answer: Promise<unknown>): Promise<unknown> => {
       return new Promise((resolve, reject) => {
         const fail = (): void => reject(new TardigradeError("TIMED_OUT", "The site's store did not answer."));
         answer.then(resolve, reject).finally(this.clock.alarm(STORE_TIMEOUT_MS + 200, fail));
       });
     };
-    const limited = <T extends object>(store: T): T =>
-      new Proxy(store, {
-        get: (target, key) => {
-          const member: unknown = Reflect.get(target, key);
-          return typeof member === "function"
-            ? (...args: unknown[]) => limit(member.apply(target, args))
-            : member;
-        },
-      });
-    const site = { ...alerts.site, store: limited(alerts.site.store) };
-    return { ...options, transactions: limited(transactions), alerts: { ...alerts, site } };
+    // The features have been given these objects already, so they are changed in place.
+    for (const store of [transactions, alerts.site.store])
+      for (const name of STORE_REQUESTS) {
+        const ask: unknown = Reflect.get(store, name);
+        if (typeof ask === "function")
+          Reflect.set(store, name, (...args: unknown[]) => limit(ask.apply(store, args)));
+      }
+    return options;
   }
 }

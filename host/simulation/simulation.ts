@@ -9,17 +9,7 @@ import { World } from "./world.ts";
 
 const NODES_MAX = 9;
 
-/**
- * Begins a simulation of whole sites. To test one app alone, buildFirmware() is simpler.
- *
- *     const simulation = createSimulation();
- *     const site = await simulation.addSite("tardigrade.yaml");
- *     const pump = await site.addBoard("pump", "pump/app.ts");
- *     simulation.always("the pump stops", () => !pump.parts.relay.isOn, { grace: "30m" });
- *     site.injectRandomly();
- *     await simulation.pass("7d");
- *     await simulation.close();
- */
+/** Begins a simulation of whole sites. To test one app alone, buildFirmware() is simpler. */
 export function createSimulation(options?: SimulationOptions): Simulation {
   return new SiteSimulation(options);
 }

@@ -1,15 +1,14 @@
 /** A simulated site: its nodes, its devices, and what an operator can do with them. */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Config } from "../config/load.ts";
-import { readVersions } from "../config/versions-file.ts";
 import { checkedRequest } from "../gateway/bridge/requests.ts";
 import type { Notification } from "../gateway/features/alerts/settings.ts";
 import type { InputOf, OutputOf, Verb } from "../gateway/operations/table.ts";
 import type { Gateway } from "../gateway/options.ts";
 import type { Dispose } from "../io/seams.ts";
-import { editSettings } from "../server/settings/edit.ts";
 import type { SimulatedBroker } from "../world/broker.ts";
 import type { SeededRandom } from "../world/random.ts";
+import { configure } from "./configure.ts";
 import { Board, loadApp } from "./devices/board.ts";
 import type { Device } from "./devices/device.ts";
 import { ModbusLines } from "./devices/modbus-lines.ts";
@@ -179,17 +178,7 @@ export class SimulatedSite implements Site, FaultySite {
   }
 
   async configure(set: Readonly<Record<string, unknown>>): Promise<void> {
-    const { node, world } = this;
-    const author = { who: "operator", via: "cli", timeMs: node.process.clock.wallMs() } as const;
-    world.note(`An operator changes ${Object.keys(set).join(", ")} at ${this.name}.`);
-    await world.clock.outside(() => editSettings(node.openConfig(), { set }, author));
-    const isPending = ({ data, down }: SimulatedNode): boolean =>
-      !down.isActive &&
-      readVersions(data).versions.some(({ state }) => state === "waiting" || state === "trial");
-    do {
-      this.wake();
-      await world.pass(LOOK_MS);
-    } while (this.nodes.some(isPending));
+    await configure(this, this.node, set);
   }
 
   async replace(node: SimulatedNode): Promise<void> {

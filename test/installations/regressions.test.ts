@@ -1,46 +1,49 @@
 // @module-tag slow
 /** Short forms of the faults that the simulated years have found. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { Button, Ds18b20, PulseMeter, Relay } from "../../host/exports/testing.ts";
 import { conditionsOf } from "../../host/fleet/alerts/conditions.ts";
 import { counterIncreases } from "../../host/gateway/features/consumption/counter.ts";
 import { Pace } from "../../host/gateway/features/consumption/pace.ts";
 import { findUnsafeSteps } from "../../host/server/unsafe-steps.ts";
-import { Board, buildExampleApp } from "../support/installations/board.ts";
+import type { Board } from "../../host/simulation/devices/board.ts";
+import type { SimulatedNode } from "../../host/simulation/node.ts";
+import type { SimulatedSite } from "../../host/simulation/site.ts";
+import { addBoard } from "../support/installations/devices.ts";
 import { replaceBoard, updateFirmware } from "../support/installations/events.ts";
 import { Life } from "../support/installations/life.ts";
-import { type Node, Site } from "../support/installations/site.ts";
-import { ZigbeeSensor } from "../support/installations/third-party.ts";
+import { openSite } from "../support/installations/site.ts";
 import { DAY, HOUR, MINUTE } from "../support/installations/time.ts";
 
-/** Starts an example's site with only one board, whose id begins with the name of its app. */
+type Parts = { door: Button; meter: PulseMeter; relay: Relay; probe: Ds18b20 };
+
+const setClock = (node: SimulatedNode, offMs: number) => node.stepClock(offMs - node.clockOffMs);
+
+/** Starts an example's site with its meters and only one board, which connects to the last node. */
 async function rig(name: string, id: string, nodes = 1) {
-  const app = id.replace(/-\d$/, "");
-  const lines: string[] = [];
-  const life = new Life({ name, seed: 1, days: 1, log: (line) => lines.push(line) });
-  const site = new Site(life, "home", nodes);
-  const board = new Board<{ door: Button; meter: PulseMeter; relay: Relay; probe: Ds18b20 }>(
-    site,
-    id,
-    await buildExampleApp(life, app),
-    {
-      hasBattery: app === "soil",
-      analog: () => 0.5,
-    },
-  );
-  const node = site.nodes[0] as Node;
-  const play = <T>(story: Promise<T>) => life.play(story, 9 * DAY);
-  const pass = (ms: number) => play(life.pass(ms));
+  const life = new Life({ name, seed: 1, days: 1 });
+  onTestFinished(() => life.simulation.close());
+  const example = await openSite(life, "home", nodes);
+  const site = example.simulated as SimulatedSite;
+  const { serial = [], tcp = [] } = site.config.modbus ?? {};
+  for (const { device } of [...serial, ...tcp].flatMap(({ devices }) => devices))
+    site.addModbusDevice(device, { read: () => [0, 1, 2, 3, 1] });
+  const options = { hasBattery: id === "soil", analog: () => 0.5, nodes: site.nodes.toReversed() };
+  const board = (await addBoard(example, id, options)) as Board<Parts>;
+  const bridge = site.addMqttDevice("zigbee-bridge");
+  const node = site.nodes[0] as SimulatedNode;
+  const pass = (ms: number) => life.pass(ms);
   const restart = async (clockOffMs = 0): Promise<void> => {
-    site.kill(node);
-    site.setClock(node, clockOffMs);
-    await play(site.start(node));
+    node.kill({ hasPower: false });
+    setClock(node, clockOffMs);
+    await node.started();
   };
-  const release = site.pace.hold();
-  await play(site.setPower(true));
   await pass(MINUTE);
-  const told = (code: string) => lines.filter((line) => line.includes(`firing ${code}`));
-  return { life, site, board, node, play, pass, restart, release, told };
+  const told = (code: string) =>
+    site.notifications.flatMap(({ status, alert, timeMs }) =>
+      status === "firing" && !alert.isPast && alert.code === code ? `${timeMs} ${alert.summary}` : [],
+    );
+  return { life, example, site, board, bridge, node, pass, restart, told };
 }
 
 test("a sleeper without a last will is not called silent after a restart of the gateway", async () => {
@@ -52,12 +55,10 @@ test("a sleeper without a last will is not called silent after a restart of the 
 });
 
 test("a dead sensor is missed although its gateway restarts more often than the sensor must report", async () => {
-  const { site, pass, restart, release, told } = await rig("cold-chain", "freezer");
-  const { device } = new ZigbeeSensor(site, "floor", () => ({ water_leak: false }));
-  device.update();
+  const { bridge, pass, restart, told } = await rig("cold-chain", "freezer");
+  bridge.publish("zigbee2mqtt/floor/availability", "online", { retain: true });
+  bridge.publish("zigbee2mqtt/floor", { water_leak: false, battery: 90 });
   await pass(MINUTE);
-  release();
-  device.setFault("power", true);
   for (let hours = 6; hours <= 30; hours += 6) {
     await restart();
     await pass(6 * HOUR);
@@ -66,14 +67,12 @@ test("a dead sensor is missed although its gateway restarts more often than the 
 });
 
 test("the time in which no gateway listened does not make a sensor silent", async () => {
-  const { site, play, pass, restart, release, told } = await rig("cold-chain", "freezer");
-  const bridge = site.broker.connect({ clientId: "bridge" });
-  bridge.publish("zigbee2mqtt/floor", '{"water_leak":false,"battery":90}', { qos: 1 });
+  const { site, bridge, pass, restart, told } = await rig("cold-chain", "freezer");
+  bridge.publish("zigbee2mqtt/floor", '{"water_leak":false,"battery":90}');
   await pass(MINUTE);
-  release();
-  await play(site.setPower(false));
+  const restorePower = site.inject("power cut");
   await pass(2 * DAY);
-  await play(site.setPower(true));
+  restorePower();
   await pass(HOUR);
   await restart();
   await pass(20 * HOUR);
@@ -85,10 +84,10 @@ test("the time in which no gateway listened does not make a sensor silent", asyn
 test.each(["valve", "pump"])(
   "a %s that dies together with its gateway is missed within minutes",
   async (app) => {
-    const { board, pass, restart, told } = await rig("irrigation", app);
+    const { site, board, pass, restart, told } = await rig("irrigation", app);
     await pass(HOUR);
     await restart();
-    board.device.setFault("power", true);
+    site.inject("power cut", { at: board });
     await pass(7 * MINUTE);
     expect(told("DEVICE_SILENT")).toHaveLength(1);
   },
@@ -97,20 +96,19 @@ test.each(["valve", "pump"])(
 test.each([0, 1])("a partition of node %i does not explain a last will that comes later", async (at) => {
   const { site, board, pass, told } = await rig("irrigation", "valve-1", 3);
   await pass(3 * HOUR);
-  site.pace.wake(MINUTE);
-  site.consensus?.partition(site.nodes[at]);
+  site.inject("partition", { at: site.nodes[at] });
   await pass(4 * MINUTE);
-  board.device.setFault("network", true);
+  site.inject("network outage", { at: board });
   await pass(6 * MINUTE);
   expect(told("DEVICE_SILENT")).toHaveLength(1);
 });
 
 test("a valve that hangs after idle days, without a last will, is missed within 90 minutes", async () => {
-  const { board, pass, release, told } = await rig("irrigation", "valve");
-  release();
+  const { board, pass, told } = await rig("irrigation", "valve");
   await pass(5 * DAY);
   expect(told("DEVICE_SILENT")).toEqual([]);
-  board.device.publish = () => true;
+  // Its radio keeps the connection alive.
+  board.virtual.powerCut();
   await pass(90 * MINUTE);
   expect(told("DEVICE_SILENT")).toHaveLength(1);
 });
@@ -128,21 +126,20 @@ test("an idle valve that has missed a question is asked again", async () => {
 
 test("nobody hears of a single copy at the moment when a partition ends", async () => {
   const { site, pass, told } = await rig("irrigation", "pump", 3);
-  for (const node of site.nodes.flatMap((one) => [one, undefined])) {
-    site.pace.wake(MINUTE);
-    site.consensus?.partition(node);
-    await pass(10 * MINUTE);
+  for (const node of site.nodes) {
+    site.inject("partition", { at: node, for: "10m" });
+    await pass(20 * MINUTE);
   }
   expect(told("BOX_GONE")).toHaveLength(3);
   expect(told("ONE_COPY")).toEqual([]);
 });
 
 test("an alert without receivers is not raised again after a crash in its first second", async () => {
-  const { site, pass, restart } = await rig("cold-chain", "freezer");
-  site.config = { ...site.config, alerts: { ...site.config.alerts, receivers: [] } };
+  const { site, bridge, pass, restart } = await rig("cold-chain", "freezer");
+  await site.configure({ "alerts.receivers": [] });
   await restart();
   await pass(11_000);
-  site.broker.connect({ clientId: "bridge" }).publish("zigbee2mqtt/floor", '{"water_leak":true}', { qos: 1 });
+  bridge.publish("zigbee2mqtt/floor", '{"water_leak":true}');
   await pass(1000);
   const shown = () =>
     site.gateway.alerts().flatMap(({ code, raisedMs }) => (code === "WATER_LEAK" ? [raisedMs] : []));
@@ -165,15 +162,15 @@ test("a metric that returns to its slower pace is not stale", async () => {
 test.each([0, 10, 20])(
   "a probe that dies during a power cut is missed after three readings, with %i minutes in 1970",
   async (minutes) => {
-    const { life, site, board, node, play, pass, told } = await rig("cold-chain", "freezer");
+    const { life, site, board, node, pass, told } = await rig("cold-chain", "freezer");
     await pass(2 * HOUR);
-    await play(site.setPower(false));
+    const restorePower = site.inject("power cut");
     await pass(HOUR / 2);
-    board.virtual.circuit.unplug(board.parts.probe);
-    if (minutes > 0) site.setClock(node, MINUTE - life.nowMs);
-    await play(site.setPower(true));
+    board.unplug(board.parts.probe);
+    if (minutes > 0) setClock(node, MINUTE - life.nowMs);
+    restorePower();
     await pass(minutes * MINUTE);
-    site.setClock(node, 0);
+    setClock(node, 0);
     await pass((20 - minutes) * MINUTE);
     expect(told("READING_STALE")).toHaveLength(1);
   },
@@ -182,7 +179,7 @@ test.each([0, 10, 20])(
 test("a restart of the gateway does not restart the wait for a dead probe", async () => {
   const { board, pass, restart, told } = await rig("cold-chain", "freezer");
   await pass(2 * HOUR);
-  board.virtual.circuit.unplug(board.parts.probe);
+  board.unplug(board.parts.probe);
   await pass(9 * MINUTE);
   await restart();
   await pass(9 * MINUTE);
@@ -198,22 +195,21 @@ test("head office does not hurry to announce a long breach that has ended", () =
 });
 
 test("a state that the log had to refuse is asked for again", async () => {
-  const { site, board, node, play, pass } = await rig("cold-chain", "freezer");
-  site.pace.wake(MINUTE);
+  const { site, board, node, pass } = await rig("cold-chain", "freezer");
   await pass(1100);
   board.parts.door.isPressed = true;
-  site.setClock(node, HOUR);
+  setClock(node, HOUR);
   await pass(20_000);
   expect(site.gateway.errors().map(({ code }) => code)).toContain("QUEUE_FULL");
-  expect((await play(site.ask("shadow/get", { device: "freezer" }))).reported.doorOpen).toBe(true);
+  expect((await site.request("shadow/get", { device: "freezer" })).reported.doorOpen).toBe(true);
 });
 
 test("a clock that was briefly ahead blames no board, shifts no hour, and is no news after a start in 1970", async () => {
   const { life, site, node, pass, restart, told } = await rig("cold-chain", "freezer");
   await pass(35 * MINUTE);
-  site.setClock(node, 20 * MINUTE);
+  setClock(node, 20 * MINUTE);
   await pass(43 * MINUTE);
-  site.setClock(node, 0);
+  setClock(node, 0);
   await pass(2 * HOUR);
   const before = told("CLOCK_SET");
   await restart(MINUTE - life.nowMs);
@@ -233,7 +229,7 @@ test("a clock that was briefly ahead blames no board, shifts no hour, and is no 
 test("a restart does not announce a step of the clock again", async () => {
   const { site, node, pass, restart, told } = await rig("cold-chain", "freezer");
   await pass(HOUR / 2);
-  site.setClock(node, HOUR);
+  setClock(node, HOUR);
   await pass(HOUR / 2);
   await restart(HOUR);
   await pass(10 * MINUTE);
@@ -244,15 +240,16 @@ test("a restart does not announce a step of the clock again", async () => {
 });
 
 test("a wrong clock does not bring the alert of a stopped rollout back", async () => {
-  const { life, site, board, node, play, pass, restart, told } = await rig("energy", "water");
-  life.clock.alarm(8 * MINUTE, () => board.device.setFault("power", true));
-  await play(updateFirmware(board));
+  const { life, example, board, node, pass, restart, told } = await rig("energy", "water");
+  const cutPower = example.fault("power cut", { at: board });
+  life.simulation.after("8m", () => cutPower(true));
+  await updateFirmware(example, board);
   await pass(HOUR / 2);
-  board.device.setFault("power", false);
+  cutPower(false);
   await pass(HOUR / 2);
   expect(told("ROLLOUT_STOPPED")).toHaveLength(1);
   for (const offMs of [DAY, 0]) {
-    site.setClock(node, offMs);
+    setClock(node, offMs);
     await pass(10 * MINUTE);
   }
   await restart(MINUTE - life.nowMs);
@@ -262,7 +259,7 @@ test("a wrong clock does not bring the alert of a stopped rollout back", async (
 
 test("expressions know an unchanged state after a start in 1970", async () => {
   const { life, site, pass, restart, told } = await rig("cold-chain", "freezer");
-  new ZigbeeSensor(site, "floor", () => ({ water_leak: false })).device.update();
+  site.addZigbeeSensor("floor", () => ({ water_leak: false }));
   await pass(MINUTE);
   await restart(MINUTE - life.nowMs);
   await pass(20 * MINUTE);
@@ -270,53 +267,50 @@ test("expressions know an unchanged state after a start in 1970", async () => {
 });
 
 test("a sum is not called unknown at the moment when its meter returns", async () => {
-  const { site, play, pass, told } = await rig("energy", "water");
-  await play(site.ask("device/note", { device: "flat-1", tags: ["tenant"] }));
+  const { site, pass, told } = await rig("energy", "water");
+  await site.request("device/note", { device: "flat-1", tags: ["tenant"] });
   await pass(HOUR / 2);
-  site.bus.delayMs = ({ unit }) => (unit === 1 ? undefined : 5);
+  site.inject("network outage", { at: "flat-1", for: "90m" });
   await pass(90 * MINUTE);
-  site.bus.delayMs = () => 5;
   await pass(10 * MINUTE);
   expect(told("MODBUS_SILENT")).toHaveLength(1);
   expect(told("VALUE_UNKNOWN")).toEqual([]);
 });
 
 test("a node whose timers were held up does not think that it has lost its majority", async () => {
-  const { site, pass, release } = await rig("irrigation", "pump", 3);
-  release();
+  const { site, pass } = await rig("irrigation", "pump", 3);
+  site.inject("freeze", { for: "15m" });
   await pass(HOUR);
   expect(site.gateway.alerts().map(({ code }) => code)).not.toContain("NO_MAJORITY");
 });
 
 test("a new node shows the newest value, in whichever order it copies the logs", async () => {
-  const { site, board, play, pass } = await rig("irrigation", "pump", 3);
+  const { example, site, board, pass } = await rig("irrigation", "pump", 3);
   for (let round = 0; round < 3; round += 1) {
-    await (round === 0 ? pass(HOUR / 2) : play(replaceBoard(board)));
+    await (round === 0 ? pass(HOUR / 2) : replaceBoard(example, board));
     await pass(10 * MINUTE);
-    const node = site.consensus?.ownerOf("pump") as Node;
-    site.kill(node);
-    Object.assign(node, site.newDisk());
+    const node = site.ownerOf("pump") as SimulatedNode;
+    node.kill({ hasPower: false });
     await pass(HOUR / 2);
-    await play(site.start(node));
+    await node.replace();
     await pass(MINUTE);
-    const shown = site.nodes.map(({ process }) => process?.gateway?.device("pump")?.metrics);
+    const shown = site.nodes.map(({ gateway }) => gateway.device("pump")?.metrics);
     expect(shown).toEqual([shown[0], shown[0], shown[0]]);
     await pass(HOUR / 2);
   }
 });
 
 test("the descriptions of a device do not pile up in a log that is copied from node to node", async () => {
-  const { site, play, pass } = await rig("irrigation", "pump", 3);
+  const { site, pass } = await rig("irrigation", "pump", 3);
   const rounds = [...site.nodes, ...site.nodes, ...site.nodes, ...site.nodes];
   for (const node of rounds) {
-    site.kill(node);
-    Object.assign(node, site.newDisk());
-    await play(site.start(node));
+    node.kill({ hasPower: false });
+    await node.replace();
     await pass(16 * MINUTE);
   }
-  const log = Buffer.from((rounds.at(-1) as Node).disk.peek("log/0000000000000000.segment")).toString(
-    "latin1",
-  );
+  const log = Buffer.from(
+    (rounds.at(-1) as SimulatedNode).storage.disk.peek("log/0000000000000000.segment"),
+  ).toString("latin1");
   const count = log.split('"helloBoot"').length - 1;
   expect(count).toBeGreaterThan(0);
   expect(count).toBeLessThanOrEqual(2 * rounds.length);
@@ -325,37 +319,36 @@ test("the descriptions of a device do not pile up in a log that is copied from n
 /** An automation has switched the pump on a minute ago. */
 async function runningPump() {
   const parts = await rig("irrigation", "pump", 3);
-  const { life, site, board, play, pass } = parts;
+  const { life, site, board, pass } = parts;
   const steps = [
     { set: { running: true } },
     { waitSeconds: 1200 },
     { set: { running: false }, always: true },
   ];
-  site.config = { ...site.config, automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] };
-  await play(life.untilHour([15], 1000));
-  site.pace.wake(MINUTE);
+  await site.configure({ automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] });
+  await life.untilHour([15], 1000);
   await pass(MINUTE);
   expect(board.parts.relay.isOn).toBe(true);
   return parts;
 }
 
 test("the example's pump reports that it is off when its output has tripped", async () => {
-  const { site, board, play, pass, told } = await rig("irrigation", "pump");
+  const { site, board, pass, told } = await rig("irrigation", "pump");
   board.parts.relay.onChange = (isOn) => (board.parts.meter.hertz = isOn ? 0.1 : 0);
   for (const running of [true, false, true]) {
-    await play(site.ask("shadow/set", { device: "pump", desired: { running } }));
+    await site.request("shadow/set", { device: "pump", desired: { running } });
     await pass((running ? 22 : 2) * MINUTE);
   }
-  expect((await play(site.ask("shadow/get", { device: "pump" }))).reported.running).toBe(false);
+  expect((await site.request("shadow/get", { device: "pump" })).reported.running).toBe(false);
   expect([board.parts.relay.isOn, told("CONDITION")]).toEqual([false, []]);
 });
 
 test("people hear when a pump that could not be reached has been switched off", async () => {
-  const { board, pass, told } = await runningPump();
-  board.device.setFault("network", true);
+  const { site, board, pass, told } = await runningPump();
+  const reconnect = site.inject("network outage", { at: board });
   await pass(25 * MINUTE);
   expect(told("AUTOMATION_FAILED").at(-1)).toContain("has not succeeded yet");
-  board.device.setFault("network", false);
+  reconnect();
   await pass(2 * MINUTE);
   expect(told("AUTOMATION_FAILED").at(-1)).toContain("has succeeded late");
 });
@@ -367,11 +360,11 @@ test.each([
 ])(
   "a pump starts $starts times after a power cut that was $cut",
   async ({ minutes, hasTime, starts, alert }) => {
-    const { life, site, board, play, pass, told } = await runningPump();
-    await play(site.setPower(false));
+    const { life, site, board, pass, told } = await runningPump();
+    const restorePower = site.inject("power cut");
     await pass(minutes * MINUTE);
-    for (const node of hasTime ? [] : site.nodes) site.setClock(node, MINUTE - life.nowMs);
-    await play(site.setPower(true));
+    for (const node of hasTime ? [] : site.nodes) setClock(node, MINUTE - life.nowMs);
+    restorePower();
     const changes: boolean[] = [];
     board.parts.relay.onChange = (isOn) => changes.push(isOn);
     await pass(3 * MINUTE);
@@ -381,19 +374,21 @@ test.each([
 );
 
 test("a change of one setting does not bring back a desired value that a lost node had changed", async () => {
-  const { site, play, pass } = await rig("irrigation", "pump", 3);
+  const { site, pass } = await rig("irrigation", "pump", 3);
   const set = async (desired: Record<string, boolean | number>) => {
-    await play(
-      site.ask("shadow/set", { device: "pump", desired }, site.consensus?.ownerOf("pump")?.process?.gateway),
-    );
+    await site.request("shadow/set", { device: "pump", desired }, site.ownerOf("pump"));
     await pass(1000);
   };
-  site.pace.wake(MINUTE);
+  const owner = site.ownerOf("pump") as SimulatedNode;
+  const allowOtherNodes = site.lan.cut((...ends) => ends.includes("pump") && !ends.includes(owner.address));
+  await pass(MINUTE);
   await set({ running: true });
-  site.consensus?.partition(site.consensus.ownerOf("pump"));
+  site.inject("partition", { at: owner });
   await set({ running: false });
-  await pass(30_000);
-  const reported = async () => (await play(site.ask("shadow/get", { device: "pump" }))).reported;
+  site.inject("network outage", { at: owner });
+  allowOtherNodes();
+  await pass(MINUTE);
+  const reported = async () => (await site.request("shadow/get", { device: "pump" })).reported;
   expect(await reported()).toMatchObject({ running: false });
   await set({ limitMinutes: 25 });
   expect(await reported()).toEqual({ running: false, limitMinutes: 25 });
@@ -450,4 +445,36 @@ test("the doctor warns of a step that switches off without always", () => {
   expect(JSON.stringify(warnings({ set: { on: false } }))).toContain("step 3 sets on back");
   expect(warnings({ set: { on: false }, always: true })).toEqual([]);
   expect(warnings({ set: { on: false }, device: "lamp" })).toEqual([]);
+});
+
+test("a plug whose last will came just before a restart of the gateway is missed within minutes", async () => {
+  const { site, pass, restart, told } = await rig("energy", "water");
+  const plug = site.addTasmotaPlug("boiler", { watts: 100, reportsEvery: "15m" });
+  await pass(3 * HOUR);
+  site.inject("power cut", { at: plug });
+  await pass(30_000);
+  await restart();
+  await pass(5 * MINUTE);
+  expect(told("DEVICE_SILENT")).toHaveLength(1);
+});
+
+test("the leases of dead processes end soon after a power cut of all nodes, so that alerts go out", async () => {
+  const { site, board, pass, told } = await rig("irrigation", "pump", 3);
+  for (let round = 1; round <= 3; round += 1) {
+    site.heartbeats?.wake(MINUTE);
+    await pass(10 * MINUTE);
+    site.inject("power cut", { for: "1m" });
+    site.inject("power cut", { at: board, for: "9m" });
+    await pass(8 * MINUTE);
+    expect(told("DEVICE_SILENT")).toHaveLength(round);
+    await pass(HOUR / 2);
+  }
+});
+
+test("the forecast of a battery reports no error after a start in 1970", async () => {
+  const { life, site, pass, restart } = await rig("irrigation", "soil");
+  await pass(HOUR);
+  await restart(MINUTE - life.nowMs);
+  await pass(5 * MINUTE);
+  expect(site.gateway.errors().map(({ code }) => code)).not.toContain("REQUEST_INVALID");
 });

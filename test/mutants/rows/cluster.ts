@@ -61,4 +61,25 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/host/simulation/site.test.ts",
   },
+  {
+    name: "a new leader's lease time stands still until it has made up for the ticks that it applied late",
+    file: "host/cluster/kv-node.ts",
+    find: " || logMs > this.#base.logMs + clockMs - this.#base.clockMs",
+    replace: "",
+    test: "test/installations/regressions.test.ts",
+  },
+  {
+    name: "a restart forgets the last will of a third-party device",
+    file: "host/gateway/links/plain/plain-devices.ts",
+    find: "this.#host.wasGone?.(id)",
+    replace: "void 0",
+    test: "test/installations/regressions.test.ts",
+  },
+  {
+    name: "the forecast of a battery asks for history before 1970",
+    file: "host/gateway/features/alerts/watches/battery-forecast.ts",
+    find: "Math.max(0, toMs - TREND",
+    replace: "(toMs - TREND",
+    test: "test/installations/regressions.test.ts",
+  },
 ];

@@ -1,5 +1,5 @@
 /** What really went through a meter on each day, and how much of it no gateway could know. */
-import type { ReportRow } from "../../../host/gateway/features/reports/types.ts";
+import type { ReportRow } from "../../../host/exports/testing.ts";
 import type { Site } from "./site.ts";
 import { dayOf, HOUR } from "./time.ts";
 

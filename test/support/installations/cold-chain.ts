@@ -1,51 +1,50 @@
 /** The world of docs/examples/cold-chain: three shops and their head office. */
 
-import { every } from "../../../host/gateway/every.ts";
-import { type App, buildExampleApp } from "./board.ts";
+import { join } from "node:path";
+import type { ZigbeeSensor } from "../../../host/exports/testing.ts";
+import { startPostgres } from "../fleet/postgres.ts";
+import { addPlug } from "./devices.ts";
 import { cutUplink, DISTURBANCES, type Events, loseDevice, replaceBoard, updateFirmware } from "./events.ts";
 import { Freezer } from "./freezer.ts";
-import { openHeadOffice } from "./head-office.ts";
 import type { Life } from "./life.ts";
-import { connectMeters, Meter } from "./meter.ts";
+import { Meter } from "./meter.ts";
 import type { Installation } from "./run.ts";
-import { Site } from "./site.ts";
-import { Plug, ZigbeeSensor } from "./third-party.ts";
+import { openSite, type Site } from "./site.ts";
 import { HOUR, MINUTE } from "./time.ts";
 
 class Shop {
   readonly site: Site;
   readonly freezers: readonly Freezer[];
-  readonly plug: Plug;
+  readonly plug: ReturnType<typeof addPlug>;
   readonly meter: Meter;
   readonly floor: ZigbeeSensor;
   readonly room: ZigbeeSensor;
   isWet = false;
 
-  constructor(site: Site, app: App) {
+  constructor(site: Site, freezers: readonly Freezer[]) {
     const [{ life }, random] = [site, site.life.random.fork(`room of ${site.name}`)];
     this.site = site;
-    this.freezers = ["freezer-1", "freezer-2", "freezer-3"].map((id) => new Freezer(site, id, app));
-    this.plug = new Plug(site, "ice-maker", 300);
+    this.freezers = freezers;
+    this.plug = addPlug(site, "ice-maker", 300);
     this.meter = new Meter(site, "mains", () => 1200 + random.below(600));
-    connectMeters(site, [this.meter]);
-    this.floor = new ZigbeeSensor(site, "floor", () => ({ water_leak: this.isWet }));
-    this.room = new ZigbeeSensor(site, "store-room", () => ({
+    this.floor = site.simulated.addZigbeeSensor("floor", () => ({ water_leak: this.isWet }));
+    this.room = site.simulated.addZigbeeSensor("store-room", () => ({
       temperature: 18 + random.below(30) / 10,
       humidity: 45 + random.below(20),
     }));
     // Customers open the doors briefly, which is no reason for an alert.
-    every(3.1 * HOUR, life.clock, async () => {
+    life.every(3.1 * HOUR, async () => {
       const { board } = life.pick(this.freezers);
       if (board.parts.door.isPressed) return;
-      const wasHeard = board.device.isConnected;
+      const wasHeard = board.isConnected;
       this.setDoor(board, true);
       await life.pass(20_000);
       this.setDoor(board, false);
       // No gateway can know when a door was closed during an outage.
-      if (wasHeard && !board.device.isConnected)
+      if (wasHeard && !board.isConnected)
         life.ledger.begin({
           site: site.name,
-          device: board.device.id,
+          device: board.id,
           what: "was last seen open",
           allows: ["STATE"],
         })();
@@ -62,40 +61,49 @@ class Shop {
 }
 
 export async function coldChain(life: Life, closers: AsyncDisposableStack): Promise<Installation> {
-  const app = await buildExampleApp(life, "freezer");
-  const sites = ["north", "east", "south"].map((name) => new Site(life, name));
-  const shops = sites.map((site) => new Shop(site, app));
-  const office = await openHeadOffice(life, sites, closers);
+  const postgres = closers.use(await startPostgres(["fsync=off", "jit=off", "autovacuum=off"]));
+  const shops: Shop[] = [];
+  for (const name of ["north", "east", "south"]) {
+    const site = await openSite(life, name);
+    shops.push(
+      new Shop(site, await Promise.all([1, 2, 3].map((at) => new Freezer().open(site, `freezer-${at}`)))),
+    );
+  }
+  const sites = shops.map(({ site }) => site);
+  const office = await life.simulation.addFleetServer(join(life.folder, "fleet.yaml"), {
+    database: await postgres.create(),
+  });
+  office.onNotification = (notification) => life.ledger.notified("office", notification);
   const shopAt = (site: Site): Shop => shops[sites.indexOf(site)] as Shop;
   const freezerAt = (site: Site): Freezer => life.pick(shopAt(site).freezers);
   const incidents: Events = {
-    "broken compressor": (site) => breakCompressor(freezerAt(site)),
+    "broken compressor": (site) => breakCompressor(site, freezerAt(site)),
     "open door": (site) => {
       const { board } = freezerAt(site);
       const duty = { codes: ["STATE"], withinMs: 7 * MINUTE, to: site.everybody };
       return life.during(
-        { site: site.name, device: board.device.id, what: "stands open", duty },
+        { site: site.name, device: board.id, what: "stands open", duty },
         life.minutes(10, 70),
         (isSo) => shopAt(site).setDoor(board, isSo),
       );
     },
-    "dead probe": (site) => unplugProbe(freezerAt(site)),
-    "replaced board": (site) => replaceBoard(freezerAt(site).board),
+    "dead probe": (site) => unplugProbe(site, freezerAt(site)),
+    "replaced board": (site) => replaceBoard(site, freezerAt(site).board),
     "replaced meter": (site) => shopAt(site).meter.replace(),
     leak: (site) => leak(shopAt(site)),
-    "flat battery": (site) => drainBattery(life.pick([shopAt(site).floor, shopAt(site).room])),
+    "flat battery": (site) => drainBattery(site, life.pick([shopAt(site).floor, shopAt(site).room])),
   };
   const disturbances: Events = {
     ...DISTURBANCES,
     "uplink outage": cutUplink,
-    "Wi-Fi outage": (site) => loseDevice(freezerAt(site).board.device, "network"),
+    "Wi-Fi outage": (site) => loseDevice(site, freezerAt(site).board, "network"),
     "firmware update": (site) => {
       const freezer = freezerAt(site);
-      return updateFirmware(freezer.board, () => freezer.restarted());
+      return updateFirmware(site, freezer.board, () => freezer.restarted());
     },
     "new set point": (site) =>
-      site.ask("shadow/set", {
-        device: freezerAt(site).board.device.id,
+      site.simulated.request("shadow/set", {
+        device: freezerAt(site).board.id,
         desired: { setPoint: life.pick([-21, -20, -19]) },
       }),
     "fleet server restart": () => office.restart(),
@@ -108,8 +116,8 @@ export async function coldChain(life: Life, closers: AsyncDisposableStack): Prom
   return { sites, office, incidents, disturbances, truths, busyHours: [3, 0] };
 }
 
-function breakCompressor(freezer: Freezer): Promise<void> {
-  const { site, id } = freezer.board.device;
+function breakCompressor(site: Site, freezer: Freezer): Promise<void> {
+  const { id } = freezer.board;
   const { life } = site;
   return life.during(
     { site: site.name, device: id, what: "does not cool" },
@@ -120,8 +128,8 @@ function breakCompressor(freezer: Freezer): Promise<void> {
   );
 }
 
-function unplugProbe({ board, samples }: Freezer): Promise<void> {
-  const { site, id } = board.device;
+function unplugProbe(site: Site, { board, samples }: Freezer): Promise<void> {
+  const { id } = board;
   const duty = { codes: ["READING_STALE"], withinMs: 20 * MINUTE, to: site.everybody };
   let plugIn = (): void => undefined;
   samples.mayLose(site.life.nowMs - 1000);
@@ -136,7 +144,7 @@ function unplugProbe({ board, samples }: Freezer): Promise<void> {
     },
     site.life.minutes(40, 150),
     (isSo) => {
-      if (isSo) plugIn = board.virtual.circuit.unplug(board.parts.probe);
+      if (isSo) plugIn = board.unplug(board.parts.probe);
       else plugIn();
     },
   );
@@ -149,22 +157,22 @@ async function leak(shop: Shop): Promise<void> {
     codes: ["WATER_LEAK"],
     withinMs: MINUTE,
     to: site.everybody,
-    isRecorded: floor.device.isConnected,
+    isRecorded: floor.isConnected,
   };
-  const about = { site: site.name, device: floor.device.id };
+  const about = { site: site.name, device: floor.id };
   const wet = life.during({ ...about, what: "is wet", duty }, life.minutes(15, 60), (isSo) => {
     shop.isWet = isSo;
     floor.report();
   });
   await life.pass(30_000);
-  if (plug.isOn && !life.ledger.wasDisturbed(site.name, [floor.device.id], life.nowMs - MINUTE))
+  if (plug.isOn && !life.ledger.wasDisturbed(site.name, [floor.id], life.nowMs - MINUTE))
     life.ledger.fail(`The ice maker of ${site.name} is still on, 30 seconds into a leak.`);
   await wet;
   plug.switch(true);
 }
 
-async function drainBattery(sensor: ZigbeeSensor): Promise<void> {
-  const { site, id } = sensor.device;
+async function drainBattery(site: Site, sensor: ZigbeeSensor): Promise<void> {
+  const { id } = sensor;
   const duty = { codes: ["BATTERY_LOW"], withinMs: 12 * MINUTE, to: ["site"] } as const;
   await site.life.during(
     { site: site.name, device: id, what: "has a low battery", duty },
@@ -175,7 +183,7 @@ async function drainBattery(sensor: ZigbeeSensor): Promise<void> {
       const repair = (): void => {
         sensor.battery = 100;
       };
-      return isSo || loseDevice(sensor.device, "power", { repair });
+      return isSo || loseDevice(site, sensor, "power", { repair });
     },
   );
 }

@@ -1,10 +1,8 @@
 /** The events that can happen to any installation. Each resolves when it is over. */
-import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { KEY } from "../updates/releases.ts";
-import type { Board } from "./board.ts";
-import type { Device } from "./device.ts";
+
+import type { SiteBoard, SiteDevice, SiteNode } from "../../../host/exports/testing.ts";
 import type { Fact } from "./ledger.ts";
-import type { Node, Site } from "./site.ts";
+import type { Site } from "./site.ts";
 import { DAY, HOUR, MINUTE } from "./time.ts";
 
 export type Events = Readonly<Record<string, (site: Site) => Promise<unknown>>>;
@@ -20,11 +18,13 @@ function outage(site: Site, what: string): Fact {
 
 /** Takes a device's power or network away. `repair` runs just before it returns. */
 export function loseDevice(
-  device: Device,
+  site: Site,
+  device: SiteDevice,
   kind: "power" | "network",
   { withinMs = 5 * MINUTE, repair = (): void => undefined } = {},
 ): Promise<void> {
-  const { name, life, everybody } = device.site;
+  const { name, life, everybody } = site;
+  const set = site.fault(kind === "power" ? "power cut" : "network outage", { at: device });
   const duty = { codes: ["DEVICE_SILENT"], hiddenBy: "BOX_GONE", withinMs, to: everybody };
   const fact = {
     site: name,
@@ -37,33 +37,31 @@ export function loseDevice(
   };
   return life.during(fact, withinMs + life.minutes(5, 90), (isSo) => {
     if (!isSo) repair();
-    device.setFault(kind, isSo);
+    set(isSo);
   });
 }
 
-export function replaceBoard(board: Board): Promise<void> {
-  return loseDevice(board.device, "power", { repair: board.replace });
+export function replaceBoard(site: Site, board: SiteBoard<unknown>): Promise<void> {
+  return loseDevice(site, board, "power", { repair: () => board.replace() });
 }
 
 /** Rolls a new version of a board's app out, and checks that it arrives. */
 export async function updateFirmware(
-  { device, app: { built } }: Board,
+  site: Site,
+  board: SiteBoard<unknown>,
   onRestart = (): void => undefined,
 ): Promise<void> {
-  const [{ site, id }, { life }] = [device, device.site];
+  const { id } = board;
+  const { life } = site;
   while (life.ledger.wasDisturbed(site.name, [id], life.nowMs)) await life.pass(MINUTE);
-  const [sinceMs, sequence] = [life.nowMs, Math.ceil((life.nowMs - life.startMs) / HOUR)];
-  const manifest = { ...built.manifest, version: `1.${sequence}.0` };
-  const file = await life.outside(() =>
-    makeRelease({ ...built, manifest }, { key: KEY, sequence, boards: ["virtual"] }),
-  );
+  const sinceMs = life.nowMs;
+  const version = `1.${Math.ceil((life.nowMs - life.startMs) / HOUR)}.0`;
   await life.during(
     { site: site.name, device: id, what: "is updated", blinds: site.everybody },
     MINUTE,
     async (isSo) => {
       if (!isSo) return;
-      const release = await site.gateway.addRelease(file);
-      await site.ask("rollout/start", { release: release.id, target: id });
+      await board.update(version);
       onRestart();
     },
   );
@@ -76,27 +74,21 @@ export async function updateFirmware(
   });
   for (let minutes = 0; minutes < 20; minutes += 1) {
     await life.pass(MINUTE);
-    isLost(!device.isConnected);
+    isLost(!board.isConnected);
   }
   isLost(false);
-  const [rollout] = (await site.ask("firmware", {})).rollouts;
+  const [rollout] = (await site.simulated.request("firmware", {})).rollouts;
   if (
-    (rollout?.state !== "done" || site.gateway.device(id)?.version !== manifest.version) &&
+    (rollout?.state !== "done" || site.simulated.gateway.device(id)?.version !== version) &&
     !life.ledger.wasDisturbed(site.name, [id], sinceMs + 6 * MINUTE)
   )
     life.ledger.fail(`${id} did not get its update: ${JSON.stringify(rollout)}`);
 }
 
-/** `stop` ends the node, and it starts again after the time. */
-export function loseNode(
-  site: Site,
-  what: string,
-  forMs: number,
-  stop: (node: Node) => unknown,
-): Promise<void> {
+function loseNode(site: Site, what: string, forMs: number, fault: "power cut" | "shutdown"): Promise<void> {
   const node = site.life.pick(site.nodes);
-  const set = (isSo: boolean) => (isSo ? stop(node) : site.start(node));
-  return site.consensus
+  const set = site.fault(fault, { at: node });
+  return site.nodes.length > 1
     ? withoutNode(site, `${node.name} ${what}`, forMs, set)
     : site.life.during(outage(site, what), forMs, set);
 }
@@ -116,7 +108,7 @@ export function withoutNode(
   });
 }
 
-function wrongClock(site: Site, nodes: readonly Node[], offMs: number, hidesPast = false): Promise<void> {
+function wrongClock(site: Site, nodes: readonly SiteNode[], offMs: number, hidesPast = false): Promise<void> {
   const fact = {
     hidesPast,
     site: site.name,
@@ -124,55 +116,51 @@ function wrongClock(site: Site, nodes: readonly Node[], offMs: number, hidesPast
     // The uplink says that it holds messages back while the clock is not set.
     allows: offMs < -DAY ? [...CLOCK_ALERTS, "FORWARD_BLOCKED"] : CLOCK_ALERTS,
   };
+  const faults = nodes.map((at) => site.fault("wrong clock", { at, by: offMs }));
   return site.life.during(fact, site.life.minutes(3, 40), (isSo) => {
-    for (const node of nodes) site.setClock(node, isSo ? offMs : 0);
+    for (const set of faults) set(isSo);
   });
 }
 
 export const DISTURBANCES: Events = {
   "power cut": (site) =>
-    site.life.during(outage(site, "has no power"), site.life.minutes(1, 120), (isSo) => site.setPower(!isSo)),
+    site.life.during(outage(site, "has no power"), site.life.minutes(1, 120), site.fault("power cut")),
   "start with a wrong clock": async (site) => {
     const { life } = site;
     const forMs = life.minutes(2, 60);
+    const cutPower = site.fault("power cut");
     let corrected: Promise<void> | undefined;
     await life.during(outage(site, "has no power"), forMs, (isSo) => {
       // A machine without a clock chip starts in 1970, or at the time that it last saved.
       if (!isSo) corrected = wrongClock(site, site.nodes, life.pick([MINUTE - life.nowMs, -forMs]), true);
-      return site.setPower(!isSo);
+      cutPower(isSo);
     });
     await corrected;
   },
   "clock step": (site) =>
     wrongClock(site, [site.life.pick(site.nodes)], site.life.pick([-HOUR, 10 * MINUTE, HOUR, DAY])),
-  "gateway crash": (site) =>
-    loseNode(site, "has crashed", site.life.minutes(1, 90), (node) => site.kill(node)),
-  "gateway restart": (site) =>
-    loseNode(site, "restarts", 5000, async (node) => {
-      await node.process?.gateway?.close();
-      site.kill(node);
-    }),
+  "gateway crash": (site) => loseNode(site, "has crashed", site.life.minutes(1, 90), "power cut"),
+  "gateway restart": (site) => loseNode(site, "restarts", 5000, "shutdown"),
   "edit of the rules": async (site) => {
-    const { alerts } = site.config;
+    const alerts: { rules: { name: string; metric?: string }[] } = site.config.alerts;
     const own = alerts.rules.filter(({ name }) => name !== "added");
     const { metric = "" } = own.find((rule) => rule.metric) ?? {};
     const added =
       own.length < alerts.rules.length
         ? []
         : [{ name: "added", metric, below: -1000, forSeconds: 60, severity: "error" as const }];
-    site.config = structuredClone({ ...site.config, alerts: { ...alerts, rules: [...added, ...own] } });
+    alerts.rules = [...added, ...own];
+    await site.simulated.configure({ "alerts.rules": alerts.rules });
   },
   "receiver outage": (site) =>
     site.life.during(
       { site: site.name, what: "cannot reach its receiver", blinds: ["site"], allows: ["RECEIVER_FAILING"] },
       site.life.minutes(2, 60),
-      (isSo) => {
-        site.isReceiverDown = isSo;
-      },
+      site.fault("receiver outage"),
     ),
 };
 
 export function cutUplink(site: Site): Promise<void> {
   const fact = { ...outage(site, "has no uplink"), blinds: ["office"], allows: ["FORWARD_BLOCKED"] } as const;
-  return site.life.during(fact, site.life.minutes(60, 300), (isSo) => site.uplink.setUp(!isSo));
+  return site.life.during(fact, site.life.minutes(60, 300), site.fault("uplink outage"));
 }

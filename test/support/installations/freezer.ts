@@ -1,7 +1,6 @@
 /** A freezer's air, which follows the relays of its board, and what people should hear about it. */
-import type { Button, Ds18b20, Relay } from "../../../host/exports/testing.ts";
-import { every } from "../../../host/gateway/every.ts";
-import { type App, Board } from "./board.ts";
+import type { Button, Ds18b20, Relay, SiteBoard } from "../../../host/exports/testing.ts";
+import { addBoard } from "./devices.ts";
 import { Samples } from "./samples.ts";
 import type { Site } from "./site.ts";
 import { MINUTE } from "./time.ts";
@@ -9,8 +8,8 @@ import { MINUTE } from "./time.ts";
 const [ROOM_C, LIMIT_C] = [20, -15];
 
 export class Freezer {
-  readonly board: Board<{ probe: Ds18b20; door: Button; compressor: Relay; heater: Relay }>;
-  readonly samples: Samples;
+  board!: SiteBoard<{ probe: Ds18b20; door: Button; compressor: Relay; heater: Relay }>;
+  samples!: Samples;
   celsius = -20;
   isBroken = false;
   /** The last temperatures that the probe has measured, the newest first. */
@@ -19,11 +18,11 @@ export class Freezer {
   #defrostEndsMs = 0;
   #isExcused = false;
 
-  constructor(site: Site, id: string, app: App) {
+  async open(site: Site, id: string): Promise<this> {
     const { life } = site;
     const random = life.random.fork(`air of ${site.name} ${id}`);
     this.samples = new Samples(site, id, "temperature", LIMIT_C);
-    this.board = new Board(site, id, app, {
+    this.board = await addBoard(site, id, {
       onLoss: (sinceMs) => {
         this.samples.mayLose(sinceMs);
         this.restarted();
@@ -53,13 +52,13 @@ export class Freezer {
       },
     });
     let [seemsWarmMinutes, warmMinutes] = [0, 0];
-    every(MINUTE, life.clock, () => {
+    life.every(MINUTE, () => {
       const { compressor, heater, door } = this.board.parts;
       this.celsius += (ROOM_C - this.celsius) / (door.isPressed ? 60 : 250) + (random.unit() - 0.5) / 10;
       if (compressor.isOn && !this.isBroken) this.celsius -= (this.celsius + 30) / 25;
       if (heater.isOn) this.celsius += 0.5;
       // A freezer that nothing measures is an incident of its own.
-      const isMeasured = life.nowMs - this.#measuredMs <= 5 * MINUTE && this.board.device.isOn;
+      const isMeasured = life.nowMs - this.#measuredMs <= 5 * MINUTE && this.board.hasPower;
       const isDefrosting = life.nowMs < this.#defrostEndsMs;
       warmMinutes = this.celsius > LIMIT_C && isMeasured && !isDefrosting ? warmMinutes + 1 : 0;
       seemsWarmMinutes =
@@ -70,6 +69,7 @@ export class Freezer {
       mustAlert(warmMinutes >= 27);
       if (warmMinutes >= 27 && warmMinutes % 5 === 0) this.#checkAlert(site, id);
     });
+    return this;
   }
 
   /** A restart of the board ends a defrost. */
@@ -81,7 +81,7 @@ export class Freezer {
   #checkAlert(site: Site, id: string): void {
     const { ledger, nowMs } = site.life;
     if (ledger.wasDisturbed(site.name, [id], nowMs)) return;
-    for (const { code, endedMs, clearedMs, values = [] } of site.gateway.alerts())
+    for (const { code, endedMs, clearedMs, values = [] } of site.simulated.gateway.alerts())
       for (const { device, value } of code === "THRESHOLD" && !endedMs && !clearedMs ? values : [])
         if (device === id)
           ledger.expect(

@@ -1,7 +1,6 @@
 /** Judges whether memory or disks keep growing. */
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import type { SimulatedDisk } from "../../../host/world/disk.ts";
 import type { Life } from "./life.ts";
 import type { Installation } from "./run.ts";
 import { DAY } from "./time.ts";
@@ -14,31 +13,36 @@ const KEY_BYTES = 400;
  * A feature's store is compacted at about five segments of 1 MB. Two more are partly used, and one is spare.
  */
 const FEATURE_MB = 8;
+/** The broker's log is compacted at four segments of 5 MB, and the replicated store has segments of 16 MB. */
+const OTHER_MB: Record<string, number> = { broker: 7 * 5 + 1, member: 3 * 16 + 1 };
+/** Counts the rows of the fleet's tables that follow `retention.rawDays`. */
+const ROWS = `select ${["readings", "events", "message_ids", "message_ranges", "records", "rejected"]
+  .map((table) => `(select count(*) from fleet.${table})`)
+  .join(" + ")} as rows`;
 const MB = 2 ** 20;
 
 export async function measureSizes(life: Life, { sites, office }: Installation) {
   const sizes = {
     timeMs: life.nowMs,
-    timers: life.clock.pendingAlarms,
+    timers: 0,
     keys: 0,
     stateBytes: 0,
     fileBytes: 0,
     metrics: 0,
     heapBytes: 0,
-    rows: (await office?.rows()) ?? 0,
+    rows: Number((await office?.query(ROWS))?.[0]?.rows ?? 0),
   };
   for (const site of sites)
-    for (const { state, disk } of site.nodes) {
-      for (const [key, value] of state.mount().range({ from: "", to: "\uffff" })) {
-        sizes.keys += 1;
-        sizes.stateBytes += key.length + value.length;
-      }
-      sizes.metrics += site.gateway.devices().flatMap(({ metrics }) => metrics).length;
-      sizes.fileBytes += disk.usedBytes;
+    for (const node of site.nodes) {
+      const { stateKeys, stateBytes, fileBytes, timers } = await node.measure();
+      sizes.keys += stateKeys;
+      sizes.stateBytes += stateBytes;
+      sizes.timers += timers;
+      sizes.metrics += site.simulated.gateway.devices().flatMap(({ metrics }) => metrics).length;
       const { retentionMb, segmentMb } = site.config.store;
-      for (const name of await disk.list("")) {
-        const bytes = await bytesOf(disk, name);
-        if (bytes > (name === "log" ? retentionMb + 3 * segmentMb : FEATURE_MB) * MB)
+      for (const [name, bytes] of Object.entries(fileBytes)) {
+        sizes.fileBytes += bytes;
+        if (bytes > (name === "log" ? retentionMb + 3 * segmentMb : (OTHER_MB[name] ?? FEATURE_MB)) * MB)
           life.ledger.fail(`Growth: "${name}" of ${site.name} takes ${bytes} bytes.`);
       }
     }
@@ -49,15 +53,6 @@ export async function measureSizes(life: Life, { sites, office }: Installation) 
     if (!/code|trusted/.test(space_name)) sizes.heapBytes += space_used_size;
   life.log(`sizes: ${JSON.stringify(sizes)}`);
   return sizes;
-}
-
-/** Returns the size of a file or a folder. */
-async function bytesOf(disk: SimulatedDisk, path: string): Promise<number> {
-  const file = await disk.open(path).catch(() => undefined);
-  let bytes = file?.sizeBytes() ?? 0;
-  await file?.close();
-  for (const name of await disk.list(path)) bytes += await bytesOf(disk, `${path}/${name}`);
-  return bytes;
 }
 
 export type Sizes = Awaited<ReturnType<typeof measureSizes>>;

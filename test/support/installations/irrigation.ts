@@ -1,14 +1,12 @@
 /** The world of docs/examples/irrigation: two beds, their valves and a pump, on a site of three nodes. */
-import type { PulseMeter, Relay } from "../../../host/exports/testing.ts";
-import { every } from "../../../host/gateway/every.ts";
+import type { PulseMeter, Relay, SiteBoard } from "../../../host/exports/testing.ts";
 import { Amounts } from "./amounts.ts";
-import { type App, Board, buildExampleApp } from "./board.ts";
+import { addBoard } from "./devices.ts";
 import {
   CONSEQUENCES,
   DISTURBANCES,
   type Events,
   loseDevice,
-  loseNode,
   replaceBoard,
   updateFirmware,
   withoutNode,
@@ -16,7 +14,7 @@ import {
 import type { Life } from "./life.ts";
 import type { Installation } from "./run.ts";
 import { Samples } from "./samples.ts";
-import { Site } from "./site.ts";
+import { openSite, type Site } from "./site.ts";
 import { HOUR, hourOf, MINUTE } from "./time.ts";
 
 const LITRES = { aMinute: 20, aPulse: 10 };
@@ -32,7 +30,6 @@ function guard(site: Site, id: string, hours: readonly number[], relay: Relay, o
   let stops: (() => void)[] = [];
   relay.onChange = (isOn) => {
     const sinceMs = life.nowMs;
-    life.log(`${id} goes ${isOn ? "on" : "off"}`);
     onChange();
     for (const stop of stops) stop();
     if (!isOn) return;
@@ -43,25 +40,25 @@ function guard(site: Site, id: string, hours: readonly number[], relay: Relay, o
     const fail = (what: string): void => life.ledger.fail(`Water left running: ${id} ${what}.`);
     if (!isDue) fail("went on outside its hours");
     stops = [
-      life.clock.alarm(
+      life.simulation.after(
         21 * MINUTE,
         () => life.ledger.wasDisturbed(site.name, ACTORS, sinceMs) || fail("is on after 21 minutes"),
       ),
-      life.clock.alarm(30.5 * MINUTE, () => fail("is on after 30 minutes")),
+      life.simulation.after(30.5 * MINUTE, () => fail("is on after 30 minutes")),
     ];
   };
 }
 
 class Bed {
-  readonly sensor: Board;
-  readonly valve: Board<{ relay: Relay }>;
-  readonly samples: Samples;
+  sensor!: SiteBoard<unknown>;
+  valve!: SiteBoard<{ relay: Relay }>;
+  samples!: Samples;
   moisture = 28;
   battery = 90;
   hasProbe = true;
   wateredMs = 0;
 
-  constructor(site: Site, number: number, apps: Record<"soil" | "valve", App>, onValve: () => void) {
+  async open(site: Site, number: number, onValve: () => void): Promise<this> {
     const hours = HOURS[number - 1] ?? [];
     let deliveredMs = site.life.nowMs;
     const isStale = site.life.tracker({
@@ -71,23 +68,24 @@ class Bed {
       // A run is really skipped when its condition has no recent moisture.
       allows: ["READING_STALE", "AUTOMATION_FAILED"],
     });
-    every(MINUTE, site.life.clock, () => isStale(site.life.nowMs - deliveredMs >= 74 * MINUTE));
+    site.life.every(MINUTE, () => isStale(site.life.nowMs - deliveredMs >= 74 * MINUTE));
     this.samples = new Samples(site, `soil-${number}`, "moisture");
-    this.sensor = new Board(site, `soil-${number}`, apps.soil, {
+    this.sensor = await addBoard(site, `soil-${number}`, {
       hasBattery: true,
       onLoss: (sinceMs) => this.samples.mayLose(sinceMs),
       analog: (channel) => {
         if (channel === 1) return this.battery / 100;
         const percent = this.hasProbe ? Math.round(this.moisture * 10) / 10 : 0;
         if (this.hasProbe) this.samples.add(percent);
-        if (this.hasProbe && this.sensor.device.isConnected) deliveredMs = site.life.nowMs;
+        if (this.hasProbe && this.sensor.isConnected) deliveredMs = site.life.nowMs;
         return percent / 100;
       },
     });
-    this.valve = new Board(site, `valve-${number}`, apps.valve, {
+    this.valve = await addBoard(site, `valve-${number}`, {
       wire: ({ relay }) => guard(site, `valve-${number}`, hours, relay, onValve),
     });
-    void this.#watchSchedule(site, hours);
+    site.life.simulation.after(0, () => this.#watchSchedule(site, hours));
+    return this;
   }
 
   /** A dry bed gets its water or somebody hears why not, and a wet bed gets none. */
@@ -100,8 +98,7 @@ class Bed {
       do await life.pass(10 * MINUTE);
       while (!site.isUp || nodes.some(({ clockOffMs }) => clockOffMs < 0));
       await life.pass(6 * MINUTE);
-      if (moisture > 31 && this.wateredMs > sinceMs)
-        life.ledger.fail(`${this.valve.device.id} watered a wet bed.`);
+      if (moisture > 31 && this.wateredMs > sinceMs) life.ledger.fail(`${this.valve.id} watered a wet bed.`);
       if (moisture > 29 || this.wateredMs > sinceMs) continue;
       const duty = {
         codes: ["AUTOMATION_FAILED"],
@@ -109,27 +106,25 @@ class Bed {
         to: ["site"],
         isRecorded: true,
       } as const;
-      life.ledger.begin({ site: name, what: `has not opened ${this.valve.device.id} for a dry bed`, duty })();
+      life.ledger.begin({ site: name, what: `has not opened ${this.valve.id} for a dry bed`, duty })();
     }
   }
 }
 
 class Garden {
-  readonly site: Site;
-  readonly beds: readonly Bed[];
-  readonly pump: Board<{ relay: Relay; meter: PulseMeter }>;
-  readonly water: Amounts;
+  beds!: readonly Bed[];
+  pump!: SiteBoard<{ relay: Relay; meter: PulseMeter }>;
+  water!: Amounts;
   isWellDry = false;
   hasBurst = false;
 
-  constructor(site: Site, apps: Record<"soil" | "valve" | "pump", App>) {
+  async open(site: Site): Promise<void> {
     const { life } = site;
-    const flow = (): void => void life.clock.alarm(0, () => this.#flow());
-    this.site = site;
+    const flow = (): void => void life.simulation.after(0, () => this.#flow());
     this.water = new Amounts(site, "pump", "water");
-    this.beds = [1, 2].map((number) => new Bed(site, number, apps, flow));
+    this.beds = [await new Bed().open(site, 1, flow), await new Bed().open(site, 2, flow)];
     let counted = 0;
-    this.pump = new Board(site, "pump", apps.pump, {
+    this.pump = await addBoard(site, "pump", {
       onLoss: (sinceMs) =>
         this.water.lose(LITRES.aMinute * (1 + Math.min((life.nowMs - sinceMs) / MINUTE, 30))),
       wire: ({ relay }) => {
@@ -149,16 +144,16 @@ class Garden {
       duty: { codes: ["THRESHOLD"], lastedMs: 33 * MINUTE, withinMs: 6 * MINUTE, to: ["site"] },
     });
     let flowMinutes = 0;
-    every(MINUTE, life.clock, () => {
+    life.every(MINUTE, () => {
       const { meter, relay } = this.pump.parts;
       this.#flow();
       this.water.add((meter.count - counted) * LITRES.aPulse);
       counted = meter.count;
       // The board's minutes are not those of the model, so midnight lies within a few of them.
-      if (this.pump.device.isOn && Math.abs(hourOf(life.nowMs) - 12) < 11.97) this.water.read();
+      if (this.pump.hasPower && Math.abs(hourOf(life.nowMs) - 12) < 11.97) this.water.read();
       flowMinutes =
-        meter.hertz > 0 || !this.pump.device.isOn
-          ? flowMinutes + Number(flowMinutes > 0 || this.pump.device.isOn)
+        meter.hertz > 0 || !this.pump.hasPower
+          ? flowMinutes + Number(flowMinutes > 0 || this.pump.hasPower)
           : 0;
       runsDry(relay.isOn && meter.hertz === 0);
       overflows(flowMinutes >= 33);
@@ -179,14 +174,11 @@ class Garden {
 }
 
 export async function irrigation(life: Life): Promise<Installation> {
-  const site = new Site(life, "garden", 3);
-  const garden = new Garden(site, {
-    soil: await buildExampleApp(life, "soil"),
-    valve: await buildExampleApp(life, "valve"),
-    pump: await buildExampleApp(life, "pump"),
-  });
+  const site = await openSite(life, "garden", 3);
+  const garden = new Garden();
+  await garden.open(site);
   const { beds, pump, water } = garden;
-  const actor = (): Board => life.pick([pump, life.pick(beds).valve]);
+  const actor = (): SiteBoard<unknown> => life.pick([pump, life.pick(beds).valve]);
   const trouble = (key: "isWellDry" | "hasBurst", what: string) => () =>
     life.during({ site: site.name, what }, life.minutes(45, 120), (isSo) => {
       garden[key] = isSo;
@@ -196,23 +188,29 @@ export async function irrigation(life: Life): Promise<Installation> {
     "burst pipe": trouble("hasBurst", "has a burst pipe"),
     "dead probe": () => breakProbe(site, life.pick(beds)),
     "flat battery": () => drainBattery(site, life.pick(beds)),
-    "replaced board": () => replaceBoard(actor()),
-    "Wi-Fi outage": () => loseDevice(actor().device, "network"),
+    "replaced board": () => replaceBoard(site, actor()),
+    "Wi-Fi outage": () => loseDevice(site, actor(), "network"),
   };
   const edit = () =>
-    site.ask("shadow/set", { device: "pump", desired: { limitMinutes: 25 + life.random.below(6) } });
+    site.simulated.request("shadow/set", {
+      device: "pump",
+      desired: { limitMinutes: 25 + life.random.below(6) },
+    });
   const disturbances: Events = {
     ...DISTURBANCES,
-    "firmware update": () => updateFirmware(actor(), () => water.lose(LITRES.aMinute)),
+    "firmware update": () => updateFirmware(site, actor(), () => water.lose(LITRES.aMinute)),
     "new setting": edit,
-    "replaced node": () =>
-      loseNode(site, "is replaced", life.minutes(10, 120), (node) => {
-        site.kill(node);
-        Object.assign(node, site.newDisk());
-      }),
+    "replaced node": () => {
+      const node = life.pick(site.nodes);
+      const cutPower = site.fault("power cut", { at: node });
+      return withoutNode(site, `${node.name} is replaced`, life.minutes(10, 120), async (isSo) => {
+        if (!isSo) await node.replace();
+        cutPower(isSo);
+      });
+    },
     partition: async () => {
       const node = life.pick(site.nodes);
-      const cut = (isSo: boolean): void => site.consensus?.partition(isSo ? node : undefined);
+      const cut = site.fault("partition", { at: node });
       await withoutNode(site, `${node.name} is cut off`, life.minutes(1, 90), cut, [
         "NO_MAJORITY",
         "ONE_COPY",
@@ -235,7 +233,7 @@ function breakProbe({ life, name }: Site, bed: Bed): Promise<void> {
   const duty = { codes: ["READING_STALE"], withinMs: 80 * MINUTE, to: ["site"] } as const;
   const fact = {
     site: name,
-    device: bed.sensor.device.id,
+    device: bed.sensor.id,
     what: "has a dead probe",
     duty,
     allows: CONSEQUENCES,
@@ -246,7 +244,8 @@ function breakProbe({ life, name }: Site, bed: Bed): Promise<void> {
   });
 }
 
-function drainBattery({ life, name }: Site, bed: Bed): Promise<void> {
+function drainBattery(site: Site, bed: Bed): Promise<void> {
+  const { life, name } = site;
   const duty = { codes: ["BATTERY_LOW"], withinMs: 32 * MINUTE, to: ["site"] } as const;
   const repair = (): void => {
     bed.battery = 100;
@@ -254,13 +253,13 @@ function drainBattery({ life, name }: Site, bed: Bed): Promise<void> {
   bed.battery = 6;
   const fact = {
     site: name,
-    device: bed.sensor.device.id,
+    device: bed.sensor.id,
     what: "has a low battery",
     duty,
   };
   return life.during(
     fact,
     HOUR,
-    (isSo) => isSo || loseDevice(bed.sensor.device, "power", { withinMs: 80 * MINUTE, repair }),
+    (isSo) => isSo || loseDevice(site, bed.sensor, "power", { withinMs: 80 * MINUTE, repair }),
   );
 }

@@ -1,5 +1,5 @@
 /** What really happened, and what people were told. It judges each by the other, and asks no gateway. */
-import type { Notification } from "../../../host/gateway/features/alerts/settings.ts";
+import type { Notification } from "../../../host/exports/gateway.ts";
 import { MINUTE, timeText } from "./time.ts";
 
 /** A notification may be this much behind the truth. */
@@ -104,7 +104,6 @@ export class Ledger {
     const { code, devices = [], summary } = alert;
     const [nowMs, key] = [this.#nowMs(), `${to} ${site} ${alert.id} ${alert.raisedMs}`];
     const before = this.#told.filter((one) => one.key === key);
-    this.#log(`${site} tells the ${to}: ${alert.isPast ? "past" : status} ${code} [${devices}] ${summary}`);
     this.counts.notifications += 1;
     for (const one of before) one.toMs = Math.min(one.toMs, nowMs);
     if (status === "resolved" && before.length > 0) return;

@@ -1,51 +1,44 @@
 /** What all parts of a simulated installation share: the time, the seed and the ledger. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { createSimulation, type Simulation } from "../../../host/exports/testing.ts";
 import { type Fact, Ledger } from "./ledger.ts";
-import { Pace } from "./pace.ts";
-import { hourOf, MINUTE, timeText } from "./time.ts";
+import { hourOf, MINUTE } from "./time.ts";
 
 export interface LifeOptions {
   readonly name: string;
   readonly seed: number;
   readonly days: number;
-  /** No timer is coalesced. */
+  /** Every heartbeat is sent. */
   readonly isExact?: boolean | undefined;
   readonly log?: ((line: string) => void) | undefined;
 }
 
 export class Life {
-  readonly clock: SimulatedClock;
-  readonly random: SeededRandom;
+  readonly simulation: Simulation;
+  readonly random: Simulation["random"];
   readonly ledger: Ledger;
   readonly folder: string;
   readonly startMs: number;
   readonly log: (line: string) => void;
-  readonly #paces = new Map<string, Pace>();
-  readonly isExact: boolean;
-  readonly #outside: (() => Promise<void>)[] = [];
 
   constructor({ name, seed, isExact = false, log }: LifeOptions) {
     // Even a short run has a change of daylight saving time.
     this.startMs = seed % 2 === 1 ? Date.UTC(2027, 2, 26, 13) : Date.UTC(2027, 9, 29, 13);
-    this.clock = new SimulatedClock({ isPure: true, wallMs: this.startMs });
-    this.random = seededRandom(seed).fork(name);
-    this.log = (line) => log?.(`${timeText(this.nowMs)} ${line}`);
+    const heartbeats = isExact ? "all" : "sparse";
+    this.simulation = createSimulation({ seed, at: new Date(this.startMs), heartbeats, log });
+    this.random = this.simulation.random.fork(name);
+    this.log = (line) => this.simulation.note(line);
     this.ledger = new Ledger(() => this.nowMs, this.log);
-    this.isExact = isExact;
     this.folder = join(import.meta.dirname, "../../../docs/examples", name);
   }
 
   get nowMs(): number {
-    return this.clock.wallMs();
+    return this.simulation.nowMs;
   }
 
-  paceOf(site: string): Pace {
-    const pace = this.#paces.get(site) ?? new Pace(this.clock, this.isExact);
-    this.#paces.set(site, pace);
-    return pace;
+  every(ms: number, call: () => unknown): void {
+    this.simulation.every(ms, call);
   }
 
   read(file: string): string {
@@ -62,7 +55,7 @@ export class Life {
   }
 
   pass(ms: number): Promise<void> {
-    return new Promise((resolve) => this.clock.alarm(ms, resolve));
+    return this.simulation.pass(Math.max(ms, 0));
   }
 
   /** Waits until `earlyMs` before the next of these local hours. */
@@ -74,11 +67,9 @@ export class Life {
 
   /** Makes a fact true for a time. `set` changes the world at its start and its end. */
   async during(fact: Fact, forMs: number, set: (isSo: boolean) => unknown): Promise<void> {
-    const end = this.#begin(fact);
-    this.paceOf(fact.site).wake(MINUTE / 3);
+    const end = this.ledger.begin(fact);
     await set(true);
     await this.pass(forMs);
-    this.paceOf(fact.site).wake(MINUTE / 3);
     await set(false);
     end();
   }
@@ -88,35 +79,7 @@ export class Life {
     let ends: (() => void)[] = [];
     return (isSo) => {
       if (!isSo) for (const end of ends.splice(0)) end();
-      else if (ends.length === 0) ends = [this.#begin(fact), this.paceOf(fact.site).hold()];
+      else if (ends.length === 0) ends = [this.ledger.begin(fact)];
     };
-  }
-
-  /** Coalesced timers must not be the reason for a missed deadline. */
-  #begin(fact: Fact): () => void {
-    this.clock.alarm((fact.duty?.withinMs ?? 0) - 4 * MINUTE, () =>
-      this.paceOf(fact.site).attend(4 * MINUTE),
-    );
-    return this.ledger.begin(fact);
-  }
-
-  /** Does real work, such as a query or a build, while the simulated time stands still. */
-  outside<T>(work: () => Promise<T>): Promise<T> {
-    return new Promise((resolve, reject) => this.#outside.push(() => work().then(resolve, reject)));
-  }
-
-  /** Lets time pass until the story has ended. */
-  async play<T>(story: Promise<T>, limitMs: number): Promise<T> {
-    let isOver = false;
-    void Promise.allSettled([story]).then(() => {
-      isOver = true;
-    });
-    while (!isOver) {
-      await this.clock.runUntil(() => isOver || this.#outside.length > 0, {
-        limitMs: limitMs - this.clock.monotonicMs(),
-      });
-      await this.#outside.shift()?.();
-    }
-    return story;
   }
 }

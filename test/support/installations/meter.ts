@@ -1,6 +1,5 @@
 /** An electricity meter or an inverter that a site polls over Modbus. */
 import assert from "node:assert/strict";
-import { every } from "../../../host/gateway/every.ts";
 import { Amounts } from "./amounts.ts";
 import { CONSEQUENCES } from "./events.ts";
 import { Samples } from "./samples.ts";
@@ -12,11 +11,9 @@ export class Meter {
   readonly id: string;
   readonly amounts: Amounts;
   readonly samples: Samples;
-  readonly unitId: number;
   readonly #pollMs: number;
   watts = 0;
   totalWh = 9_000_000;
-  isSilent = false;
   /** A tenant overloads the line, or the inverter has a fault. */
   hasTrouble = false;
   /** So many of the next readings have a wrong digit. */
@@ -26,15 +23,18 @@ export class Meter {
     const { serial = [], tcp = [] } = site.config.modbus ?? {};
     const entry = [...serial, ...tcp].flatMap(({ devices }) => devices).find(({ device }) => device === id);
     assert(entry?.everyMs, `The example does not poll ${id}.`);
-    this.unitId = entry.unitId;
     this.#pollMs = entry.everyMs;
     this.site = site;
     this.id = id;
     this.amounts = new Amounts(site, id, "energy");
     this.samples = new Samples(site, id, "power");
-    every(MINUTE, site.life.clock, () => {
+    const device = site.simulated.addModbusDevice(id, {
+      // After a timeout, the gateway first makes a shorter request, whose values it does not use.
+      read: ({ count }) => (count === (id === "inverter" ? 5 : 4) ? this.poll() : Array(count).fill(0)),
+    });
+    site.life.every(MINUTE, () => {
       this.watts = Math.round(wattsAt(hourOf(site.life.nowMs), this.hasTrouble));
-      if (!site.hasPower) return;
+      if (!device.hasPower) return;
       this.totalWh += this.watts / 60;
       this.amounts.add(this.watts / 60_000);
     });
@@ -49,7 +49,7 @@ export class Meter {
     this.misreadings = Math.max(this.misreadings - 1, 0);
     this.samples.add(this.watts);
     // A reading is on disk within a second.
-    life.clock.alarm(1000, () => this.site.isUp || this.samples.mayLose(life.nowMs - 1000));
+    life.simulation.after(1000, () => this.site.isUp || this.samples.mayLose(life.nowMs - 1000));
     return [0, this.watts, wh >>> 16, wh & 0xffff, this.hasTrouble ? 2 : Number(!isAsleep)];
   }
 
@@ -75,9 +75,7 @@ export class Meter {
     return life.during(
       { site: name, device: this.id, what, duty, allows: CONSEQUENCES, lagMs: this.#pollMs },
       life.minutes(25, 150),
-      (isSo) => {
-        this.isSilent = isSo;
-      },
+      this.site.fault("network outage", { at: this.id }),
     );
   }
 
@@ -86,15 +84,4 @@ export class Meter {
     this.totalWh = 0;
     this.amounts.lose();
   }
-}
-
-export function connectMeters(site: Site, meters: readonly Meter[]): void {
-  const meterAt = (unit: number): Meter => meters.find(({ unitId }) => unitId === unit) as Meter;
-  site.bus.delayMs = ({ unit }) => (meterAt(unit).isSilent ? undefined : 20);
-  site.bus.read = ({ unit, count }) => {
-    site.bus.requests.length = 0;
-    // After a timeout, the gateway first makes a shorter request, whose values it does not use.
-    const isPoll = count === (meterAt(unit).id === "inverter" ? 5 : 4) && !meterAt(unit).isSilent;
-    return isPoll ? meterAt(unit).poll().slice(0, count) : Array(count).fill(0);
-  };
 }

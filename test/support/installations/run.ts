@@ -1,16 +1,10 @@
 /** Draws the events of an installation's life from a seed, and compares its reports with the truth. */
-// Simulated time would run on while a gateway loads these.
-import "../../../host/gateway/features/apply/group-transactions.ts";
-import "../../../host/gateway/features/consumption/calculation.ts";
-import "../../../host/gateway/features/reports/page.ts";
-import "../../../host/gateway/features/rollouts/open-rollouts.ts";
-import type { ReportPage, ReportQuery } from "../../../host/gateway/features/reports/types.ts";
+import type { FleetServer, ReportPage, ReportQuery } from "../../../host/exports/testing.ts";
 import type { Amounts } from "./amounts.ts";
 import { coldChain } from "./cold-chain.ts";
 import { energy } from "./energy.ts";
 import type { Events } from "./events.ts";
 import { judgeGrowth, measureSizes } from "./growth.ts";
-import type { HeadOffice } from "./head-office.ts";
 import { irrigation } from "./irrigation.ts";
 import { Life, type LifeOptions } from "./life.ts";
 import type { Samples } from "./samples.ts";
@@ -26,7 +20,7 @@ const STEADY_DAYS = { from: 120, to: 180 };
 
 export interface Installation {
   readonly sites: readonly Site[];
-  readonly office?: HeadOffice;
+  readonly office?: FleetServer;
   /** What people must hear of. */
   readonly incidents: Events;
   /** What makes that harder. */
@@ -39,9 +33,15 @@ export interface Installation {
 export async function runInstallation(options: LifeOptions & { readonly name: keyof typeof INSTALLATIONS }) {
   await using closers = new AsyncDisposableStack();
   const life = new Life(options);
+  await using simulation = life.simulation;
   const story = new Story(life, await INSTALLATIONS[options.name](life, closers), options.days);
-  await life.play(story.tell(), (options.days + 3) * DAY);
-  return { failures: life.ledger.failures, ...life.ledger.counts, events: story.events };
+  await story.tell();
+  return {
+    failures: life.ledger.failures,
+    ...life.ledger.counts,
+    events: story.events,
+    summary: simulation.summary(),
+  };
 }
 
 class Story {
@@ -61,7 +61,7 @@ class Story {
 
   async tell(): Promise<void> {
     const [life, installation] = [this.#life, this.#installation];
-    await Promise.all(installation.sites.map((site) => site.open()));
+    await Promise.all(installation.sites.map((site) => site.setUp()));
     await life.pass(5 * HOUR);
     await this.#checkDashboards();
     if (this.#days >= STEADY_DAYS.to) {
@@ -88,13 +88,11 @@ class Story {
       if (life.nowMs >= endMs) return;
       if (life.random.chance(0.5)) await life.untilHour(busyHours, HOUR / 2);
       const site = life.pick(sites);
-      const release = site.pace.hold();
       await Promise.all([
         this.#draw(incidents, site, life.minutes(0, 45)),
         isDisturbed && this.#draw(disturbances, site, life.minutes(0, 70)),
       ]);
       await life.pass(45 * MINUTE);
-      release();
       await this.#audit();
     }
   }
@@ -131,19 +129,19 @@ class Story {
           this.#life.ledger.fail(`Wrong report: ${what} lacks ${range.from}.`);
         for (const row of rows) truth.check(`${what}, ${row.name},`, row);
       };
-      for (const { name, process } of site.nodes)
-        check(name, await site.ask("report", Object(query), process?.gateway));
+      for (const node of site.nodes)
+        check(node.name, await site.simulated.request("report", Object(query), node));
       if (office) check("head office", await office.report(site.name, query));
     }
   }
 
   async #checkDashboards(): Promise<void> {
     for (const site of this.#installation.sites) {
-      const { tiles = [] } = (await site.ask("dashboards", {})).dashboards[0] ?? {};
+      const { tiles = [] } = (await site.simulated.request("dashboards", {})).dashboards[0] ?? {};
       this.#life.ledger.expect("the number of tiles", tiles.length, site.setup.dashboard.tiles.length);
       for (const { device, name } of tiles) {
-        const { metrics } = await site.ask("device", { device });
-        const { reported } = await site.ask("shadow/get", { device });
+        const { metrics } = await site.simulated.request("device", { device });
+        const { reported } = await site.simulated.request("shadow/get", { device });
         if (!metrics.some((one) => one.name === name) && !(name in reported))
           this.#life.ledger.fail(
             `The dashboard shows ${name}, but ${device} has only ${[metrics.map((one) => one.name), Object.keys(reported)]}.`,

@@ -1,5 +1,5 @@
 /** What a sensor really measured, and when. */
-import type { ReportRow } from "../../../host/gateway/features/reports/types.ts";
+import type { ReportRow } from "../../../host/exports/testing.ts";
 import type { Site } from "./site.ts";
 import { dayOf, MINUTE } from "./time.ts";
 
