@@ -1,23 +1,18 @@
-/**
- * A real gateway in virtual time, with devices that report what a scenario tells them and obey every action.
- */
+/** One simulated node, with devices that report what a scenario tells them and obey every action. */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { Config } from "../config/load.ts";
 import { every } from "../gateway/every.ts";
 import type { WatchParts } from "../gateway/features/alerts/watches/watch.ts";
-import { openAutomations } from "../gateway/features/automations/automations.ts";
 import type { Expression } from "../gateway/features/expressions/expression.ts";
 import { Formula } from "../gateway/features/expressions/formula.ts";
-import type { GatewayHost } from "../gateway/features/feature.ts";
-import { type Gateway, openGateway } from "../gateway/gateway.ts";
 import type { ProxyHost, ProxyPort } from "../gateway/links/proxy-port.ts";
-import { memoryState } from "../store/memory-state.ts";
+import { DEFAULT_LIMITS, type Gateway, type GatewayOptions } from "../gateway/options.ts";
+import { SimulatedSite } from "../simulation/site.ts";
+import type { SimulationTime } from "../simulation/time.ts";
+import { World } from "../simulation/world.ts";
+import { RETENTION_MS } from "../store/history/history.ts";
 import { SimulatedBroker } from "../world/broker.ts";
-import { SimulatedClock } from "../world/clock.ts";
-import { SimulatedDisk } from "../world/disk.ts";
-import { seededRandom } from "../world/random.ts";
-import { SkewedClock } from "../world/skewed-clock.ts";
 
 export interface ScriptedDevice {
   readonly id: string;
@@ -36,37 +31,56 @@ const WARM_UP_MS = 40_000;
 const nothing = (): void => undefined;
 
 export class ScriptedSite {
-  readonly clock: SimulatedClock;
+  readonly clock: SimulationTime;
   /** What the gateway has sent, such as "plug set power=false". */
   readonly actions: string[] = [];
-  readonly #config: Config;
+  readonly #site: SimulatedSite;
   readonly #devices: readonly ScriptedDevice[];
   readonly #log: (line: string) => void;
-  readonly #random = seededRandom(1);
-  readonly #disk: SimulatedDisk;
   readonly #ports = new Map<ScriptedDevice, ProxyPort>();
-  #processClock!: SkewedClock;
-  #host!: GatewayHost;
-  gateway!: Gateway;
+  #onEnd: (error: Error) => void = nothing;
 
   constructor(
-    config: Config,
+    { site, timeZone, meanings, alerts, computed, automations }: Config,
     devices: readonly ScriptedDevice[],
     startMs: number,
     log: (line: string) => void,
   ) {
-    this.clock = new SimulatedClock({ isPure: true, wallMs: startMs - WARM_UP_MS });
-    this.#config = config;
+    const world = new World({ seed: 1, at: new Date(startMs - WARM_UP_MS) });
+    this.clock = world.clock;
     this.#devices = devices;
     this.#log = log;
-    this.#disk = new SimulatedDisk({ clock: this.clock, random: this.#random.fork("disk") });
+    // A client of the node's own broker would miss what the node publishes right after a power cut.
+    const externalBroker = new SimulatedBroker();
+    void externalBroker.subscribe("#", ({ topic, payload }) => {
+      if (!topic.startsWith("tardi/")) this.#acted(`publish ${topic} ${new TextDecoder().decode(payload)}`);
+    });
+    // A scenario tests only these sections. Links, receivers and an uplink would raise alerts of their own.
+    const set = {
+      site,
+      meanings,
+      computed,
+      automations,
+      alerts: { ...alerts, receivers: [], thresholds: [] },
+    };
+    this.#site = new SimulatedSite(world, {
+      externalBroker,
+      set: { ...set, "store.state": "memory" },
+      // Without a time zone, a scenario uses this computer's, while the simulator would use UTC.
+      adjust: (options) => this.#attach({ ...options, timeZone }),
+      onEnd: (_node, error) => this.#onEnd(error),
+    });
+  }
+
+  get gateway(): Gateway {
+    return this.#site.gateway;
   }
 
   async start(): Promise<void> {
     await this.#open();
     await this.clock.advance(1000);
     for (const { id, tags, place } of this.#devices)
-      await this.#settle(this.gateway.note(id, { tags, place }));
+      await this.clock.finish(this.gateway.note(id, { tags, place }));
     await this.clock.advance(WARM_UP_MS - this.clock.monotonicMs());
     for (const device of this.#devices) {
       this.report(device);
@@ -75,10 +89,10 @@ export class ScriptedSite {
   }
 
   async cutPower(forMs: number): Promise<void> {
-    this.#processClock.end();
-    this.#disk.powerCut();
+    const restorePower = this.#site.inject("power cut");
     this.#ports.clear();
     await this.clock.advance(forMs);
+    restorePower();
     await this.#open();
   }
 
@@ -95,39 +109,33 @@ export class ScriptedSite {
   }
 
   formulaOf(expression: Expression): Formula {
-    return new Formula((this.#host.serviceOf("alerts") as WatchParts).sources, expression, { device: "" });
+    const parts = this.#site.node.host?.serviceOf("alerts") as WatchParts;
+    return new Formula(parts.sources, expression, { device: "" });
   }
 
-  /** It has no receivers and no uplink, so nothing leaves the process. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#site.world.close();
+  }
+
+  /** A start takes a millisecond, in which the gateway does what is due. It rejects with the gateway's error. */
   async #open(): Promise<void> {
-    const [config, broker] = [this.#config, new SimulatedBroker()];
-    const automations = openAutomations({ settings: () => config, store: undefined });
-    await broker.connect({ clientId: "scenario" }).subscribe("#", ({ topic, payload }) => {
-      if (!topic.startsWith("tardi/")) this.#acted(`publish ${topic} ${new TextDecoder().decode(payload)}`);
+    await new Promise((resolve, reject) => {
+      this.#onEnd = reject;
+      this.#site.open().then(resolve, reject);
     });
-    this.#processClock = new SkewedClock(this.clock);
-    const opening = openGateway({
-      site: config.site,
-      timeZone: config.timeZone,
-      meanings: config.meanings,
-      clock: this.#processClock,
-      random: this.#random.fork(`start at ${this.clock.monotonicMs()}`),
-      disk: this.#disk.mount(),
-      log: { segmentBytes: 256 * 1024 },
-      state: memoryState(),
-      broker,
-      meter: { count: nothing, gauge: nothing, duration: nothing },
+    this.#onEnd = (error) => this.clock.fail(error);
+    await this.clock.advance(1);
+  }
+
+  #attach(options: GatewayOptions): GatewayOptions {
+    return {
+      ...options,
+      // The results of existing scenarios depend on these: readings are stored without a delay, for example.
+      limits: DEFAULT_LIMITS,
+      retentionMs: RETENTION_MS,
       logger: { debug: nothing, info: nothing, warn: this.#log, error: this.#log },
-      alerts: { settings: () => ({ ...config.alerts, receivers: [] }) },
       sources: [{ open: (host) => this.#connect(host), close: nothing }],
-      features: [
-        (host) => {
-          this.#host = host;
-          return automations(host);
-        },
-      ],
-    });
-    this.gateway = await this.#settle(opening);
+    };
   }
 
   #connect(host: ProxyHost): void {
@@ -168,14 +176,5 @@ export class ScriptedSite {
   #acted(action: string): void {
     this.actions.push(action.trim());
     this.#log(action);
-  }
-
-  async #settle<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false;
-    void Promise.allSettled([promise]).then(() => {
-      isSettled = true;
-    });
-    while (!isSettled) await this.clock.advance(1);
-    return promise;
   }
 }

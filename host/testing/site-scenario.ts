@@ -85,7 +85,7 @@ export async function runSiteScenario(
     .items('"- delay: 1s"')
     .map((item) => ({ place: item.place, run: stepOf(item, devices) }));
   const lines: string[] = [];
-  const site = new ScriptedSite(
+  await using site = new ScriptedSite(
     config,
     devices,
     timeOfLocal(config.timeZone, localMsIn(get("start"))),

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { runScenarioFiles } from "../../../../host/testing/scenario-files.ts";
 import { ROOT } from "../../../support/processes.ts";
 
@@ -25,6 +25,24 @@ test("the manual's scenarios pass", async () => {
   const results = await runScenarioFiles([join(ROOT, "docs/examples/automations")], { timeout: 1 });
   expect(results.map(({ failure, error }) => failure ?? error)).toEqual([undefined, undefined]);
   expect(results[1]?.output).toContain("2026-03-29 06:40:00 pump set running=false");
+});
+
+test("a scenario uses this computer's time zone, and ignores links, the uplink and limits", async () => {
+  vi.stubEnv("TZ", "Asia/Tokyo");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const settings = {
+    automations: [{ name: "wake", at: ["12:05"], steps: [{ publish: "radio", payload: "on" }] }],
+    serial: [{ port: join(folder, "missing"), device: "door" }],
+    plain: { plugins: [{ file: join(folder, "missing.wasm"), family: "radio", filters: ["radio"] }] },
+    forward: { url: "mqtt://cloud.invalid" },
+    limits: { devices: 1 },
+  };
+  const steps = [{ delay: "10m" }, { "expect-actions": ["publish radio on"] }, { "expect-alert": "none" }];
+  const file = join(folder, "linked.test.yaml");
+  writeFileSync(join(folder, "linked.yaml"), JSON.stringify(settings));
+  writeFileSync(file, JSON.stringify({ site: "linked.yaml", devices: { door: {}, bell: {} }, steps }));
+  const [result] = await runScenarioFiles([file], { timeout: 1 });
+  expect(result?.failure ?? result?.error ?? result?.output).toBe("2026-01-05 12:05:00 publish radio on");
 });
 
 test.each([
