@@ -64,7 +64,11 @@ type Start<Service, Settings> = [Service] extends [never]
     ?
         | { readonly start?: undefined }
         | { readonly isBuiltIn: true; start(parts: StartParts<Settings>): Promise<Additions | undefined> }
-    : { start(parts: StartParts<Settings>): Promise<Serving<Service> | undefined> };
+    : {
+        start(
+          parts: StartParts<Settings>,
+        ): Promise<Serving<Service> | (Additions & { readonly feature: Serving<Service> }) | undefined>;
+      };
 
 /**
  * Declares a feature. `start` runs when a gateway starts from its configuration. It loads and returns the

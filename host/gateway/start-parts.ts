@@ -4,8 +4,12 @@ import type { Store } from "../cluster/records/store.ts";
 import type { Core } from "../core/core.ts";
 import type { Clock, Disk, Dispose, Logger, LogLine, Random } from "../io/seams.ts";
 import type { NamedTopics } from "./access/named-topic.ts";
+import type { AlertsOptions } from "./features/alerts/settings.ts";
 import type { Feature } from "./features/feature.ts";
+import type { ForwardConfig } from "./features/forwarding/config.ts";
+import type { ForwardingOptions } from "./features/forwarding/forwarding.ts";
 import type { Learning } from "./features/insight/types.ts";
+import type { ReleaseTools } from "./features/rollouts/types.ts";
 import type { Otlp } from "./features/traces/otlp-config.ts";
 import type { ModbusConfig } from "./links/modbus/config.ts";
 import type { Plain } from "./links/plain/config.ts";
@@ -34,10 +38,13 @@ export interface StartParts<Settings> {
   readonly machine: MachineServices;
 }
 
-/** What needs the files, the threads or the metrics of a real process. A simulation replaces it. */
+/** What needs the files, the threads or the metrics of the node's machine. */
 export interface MachineServices {
   readonly name: string;
   onLogLine(listener: (line: LogLine) => void): Dispose;
+  openAlerts(): Promise<AlertsOptions>;
+  openUplink(config: ForwardConfig): Promise<ForwardingOptions>;
+  releases(): ReleaseTools;
   learning(): Learning;
   exportOtlp(
     config: Static<typeof Otlp>,
@@ -46,4 +53,18 @@ export interface MachineServices {
   loadPlugins(plugins: Static<typeof Plain>["plugins"]): Promise<readonly Decoder[]>;
 }
 
-export type Additions = Pick<GatewayOptions, "features" | "sources" | "enrolment" | "tracing" | "insight">;
+export type Additions = Pick<
+  GatewayOptions,
+  | "features"
+  | "sources"
+  | "enrolment"
+  | "tracing"
+  | "insight"
+  | "alerts"
+  | "forwarder"
+  | "acceptsFleetRules"
+  | "releases"
+> & {
+  /** The declared operations use this feature's service. */
+  readonly feature?: Feature;
+};

@@ -24,7 +24,8 @@ export interface Connections {
 }
 
 export const SYSTEM_CONNECTIONS: Connections = {
-  externalBroker: async (options) => (await import("../../io/mqtt/external-broker.ts")).openExternalBroker(options),
+  externalBroker: async (options) =>
+    (await import("../../io/mqtt/external-broker.ts")).openExternalBroker(options),
   uplink: async (options) => (await import("../../io/mqtt/forward-connection.ts")).forwardLink(options),
   receiver: receiverOf,
   serialPorts: async (links) => (await import("../../io/devices/serial.ts")).portsFor(links),

@@ -3,7 +3,6 @@
 import { resolve } from "node:path";
 import type { Config } from "../../config/load.ts";
 import { createHybridClock } from "../../core/hybrid-clock.ts";
-import type { Audit } from "../../gateway/access/audit.ts";
 import { DEFAULT_THRESHOLDS } from "../../gateway/runtime/error-monitor.ts";
 import { packageVersion } from "../process/package-version.ts";
 import type { BrokerParts } from "../setup/broker.ts";
@@ -11,11 +10,9 @@ import type { BrokerParts } from "../setup/broker.ts";
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;
 
-/** The MQTT client is loaded where one is used: by an external broker or a forwarder. */
-export async function gatewayOptions(config: Config, parts: BrokerParts & { readonly audit: Audit }) {
-  const { machine, core } = parts;
+export function gatewayOptions(config: Config, { machine, core }: Pick<BrokerParts, "machine" | "core">) {
   const { clock, random } = machine;
-  const { store, forward, site } = config;
+  const { store, site } = config;
   return {
     site,
     timeZone: config.timeZone,
@@ -24,7 +21,6 @@ export async function gatewayOptions(config: Config, parts: BrokerParts & { read
     disk: machine.disk(resolve(config.data)),
     clock,
     random,
-    releases: machine.connections.releases(),
     stampClock: (floor: bigint) =>
       createHybridClock(core, clock, { floor, driftMsMax: Number.POSITIVE_INFINITY }),
     retentionMs: {
@@ -45,10 +41,6 @@ export async function gatewayOptions(config: Config, parts: BrokerParts & { read
       syncDelayMs: store.syncDelayMs,
       checkpointMs: store.stateSeconds * 1000,
     },
-    acceptsFleetRules: config.forward?.acceptRules === true,
     thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
-    ...(forward === undefined
-      ? {}
-      : { forwarder: await (await import("../uplink/open-uplink.ts")).uplinkOptions(forward, site, parts) }),
   };
 }

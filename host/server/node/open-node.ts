@@ -26,7 +26,6 @@ import { BROKER_DAMAGE_ALERT } from "../data/scan.ts";
 import { type OpenedState, openState } from "../data/state-database.ts";
 import type { AccessParts } from "../setup/access.ts";
 import { openAccess } from "../setup/access.ts";
-import { openAlerts } from "../setup/alerts.ts";
 import { prepareAuthority } from "../setup/authority.ts";
 import { openBroker } from "../setup/broker.ts";
 import { openCertificates } from "../setup/certificates.ts";
@@ -99,29 +98,34 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
       : await openState(resolve(data), parts, machine.openDatabase);
   closers.unshift(() => state.close());
   setMark(data, "ran-alone", shared === undefined);
-  const options = await gatewayOptions(config, { ...parts, shared, audit: access.audit });
-  const alerts = await openAlerts(config, { ...parts, broker, shared });
-  closers.unshift(() => alerts.close());
+  const options = gatewayOptions(config, parts);
   const watch = await machine.watchResources(data);
   closers.unshift(watch.close);
-  const site = await siteOptions(config, shared, parts, { ...options, closers });
+  const { election, ...site } = await siteOptions(config, shared, parts, closers);
   let current = config;
+  const features = await startFeatures(() => current, {
+    ...options,
+    core: base.core,
+    logger,
+    closers,
+    store: site.transactions,
+    node: site.copies?.gateway,
+    machine: machineServices(() => current, {
+      ...parts,
+      broker,
+      shared,
+      election,
+      audit: access.audit,
+      box: site.copies?.gateway,
+    }),
+  });
   const gateway = await (machine.openGateway ?? openGateway)({
     ...options,
-    alerts,
     machine: watch.resources,
     audit: access.audit,
     ...(await serialOptions(config, { ...parts, access: access.access })),
     ...site,
-    ...(await startFeatures(() => current, {
-      ...options,
-      core: base.core,
-      logger,
-      closers,
-      store: site.transactions,
-      node: site.copies?.gateway,
-      machine: machineServices({ ...base, box: site.copies?.gateway }),
-    })),
+    ...features,
     broker,
     state: state.store,
     meter: metrics.meter,
@@ -143,8 +147,9 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   reportDamage(gateway, state, broker.isDamaged === true);
   const apply = (changed: Config): void => {
     current = changed;
+    // A receiver that cannot be opened must fail the change.
+    features.alerts?.settings?.();
     logger.setLevel(changed.log.level);
-    alerts.apply(changed);
     gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);
   };
   const close = (): Promise<void> => closeAll(closers);

@@ -10,19 +10,17 @@ import { problemReader } from "../proxy/problems-file.ts";
 import type { ShareParts } from "../site/device-ownership.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 
-export interface AlertsSetup extends AlertsOptions {
-  apply(config: Config): void;
-  close(): Promise<void>;
-}
-
+/** `current` returns a new object after each live change. */
 export async function openAlerts(
-  config: Config,
+  current: () => Config,
   parts: Pick<ShareParts, "core" | "clock" | "random"> & {
     readonly machine: Machine;
+    readonly closers: (() => unknown)[];
     readonly broker: Broker;
     readonly shared: SiteAccess | undefined;
   },
-): Promise<AlertsSetup> {
+): Promise<AlertsOptions> {
+  let config = current();
   const { broker, clock, shared } = parts;
   let isUp = true;
   const stop = broker.onState((up) => {
@@ -51,16 +49,16 @@ export async function openAlerts(
   });
   let settings = settingsOf(config);
   const site = shared && (await import("../site/site-alerts.ts")).siteAlerts(config.site, shared, parts);
+  parts.closers.unshift(stop, () => site?.close());
   return {
     ...(site && { site }),
-    settings: () => settings,
     proxyProblems: problemReader(config.data, clock),
-    apply: (changed) => {
-      settings = settingsOf(changed);
-    },
-    close: async () => {
-      stop();
-      await site?.close();
+    settings: () => {
+      if (config !== current()) {
+        config = current();
+        settings = settingsOf(config);
+      }
+      return settings;
     },
   };
 }

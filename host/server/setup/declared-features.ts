@@ -16,8 +16,9 @@ export async function startFeatures(
   const all: Additions[] = [];
   for (const [declaredAs, declared] of Object.entries<DeclaredFeature>(FEATURES)) {
     const started = (await declared.start?.(given)) ?? {};
-    if (typeof started !== "function") all.push(started);
-    else all.push({ features: [async (host) => ({ ...(await started(host)), declaredAs })] });
+    const { feature, ...more }: Additions = typeof started === "function" ? { feature: started } : started;
+    all.push(more);
+    if (feature) all.push({ features: [async (host) => ({ ...(await feature(host)), declaredAs })] });
   }
   return {
     ...Object.assign({}, ...all),

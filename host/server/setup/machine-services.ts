@@ -1,16 +1,28 @@
 /** What the machine offers to the features. Each part is loaded only when a feature asks for it. */
-import type { MachineServices, StartParts } from "../../gateway/start-parts.ts";
-import type { Machine } from "../node/machine.ts";
+
+import type { Config } from "../../config/load.ts";
+import type { Audit } from "../../gateway/access/audit.ts";
+import type { MachineServices } from "../../gateway/start-parts.ts";
+import type { Election } from "../site/site-options.ts";
+import { openAlerts } from "./alerts.ts";
 import type { OtlpParts } from "./otlp.ts";
 
 export function machineServices(
-  parts: OtlpParts & Pick<StartParts<never>, "core" | "clock" | "closers"> & { readonly machine: Machine },
+  settings: () => Config,
+  parts: OtlpParts &
+    Parameters<typeof openAlerts>[1] & { readonly audit: Audit; readonly election: Election | undefined },
 ): MachineServices {
   const { core, clock, logger, metrics, box, closers } = parts;
   const { name, connections } = parts.machine;
   return {
     name,
     onLogLine: logger.onLine,
+    openAlerts: () => openAlerts(settings, parts),
+    openUplink: async (config) => ({
+      ...(await (await import("../uplink/open-uplink.ts")).uplinkOptions(config, settings().site, parts)),
+      ...parts.election,
+    }),
+    releases: connections.releases,
     learning: connections.learning,
     exportOtlp: async (config) => (await import("./otlp.ts")).otlpOf(config, parts),
     connectModbus: async (config) =>

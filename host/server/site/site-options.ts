@@ -4,16 +4,20 @@ import type { Config } from "../../config/load.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ShareParts } from "./device-ownership.ts";
+import type { CopiesSetup } from "./log-replication.ts";
 import { isMember } from "./membership-file.ts";
 import type { SiteAccess } from "./site-access.ts";
 import type { SiteBoxParts } from "./site-node.ts";
+
+/** How the nodes choose the one that forwards. */
+export type Election = Pick<CopiesSetup, "elect" | "reach">;
 
 export async function siteOptions(
   { site, limits }: Config,
   access: SiteAccess | undefined,
   given: ShareParts,
-  { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
-): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder" | "transactions">> {
+  closers: (() => unknown)[],
+): Promise<Pick<GatewayOptions, "share" | "copies" | "transactions"> & { readonly election?: Election }> {
   if (access === undefined) return {};
   const parts = { ...given, clock: heartbeatClock(given.clock) };
   const { shareOf } = await import("./device-ownership.ts");
@@ -36,7 +40,7 @@ export async function siteOptions(
     share,
     transactions,
     copies,
-    ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }),
+    election: { elect, reach },
   };
 }
 

@@ -25,7 +25,7 @@ ${limits}`;
   };
   const closers: (() => unknown)[] = [];
   const access = config.cluster && configuredAccess(config.cluster);
-  const { copies } = await siteOptions(config, access, parts, { closers });
+  const { copies } = await siteOptions(config, access, parts, closers);
   for (const close of closers) await close();
   expect([copies?.gateway, copies?.catchUpBytesPerSecond]).toEqual(["attic", expected]);
 });

@@ -8,6 +8,8 @@ import { OPERATIONS } from "./operations.ts";
 export const alerts = declareFeature({
   operations: OPERATIONS,
   sections: { alerts: configSection({ schema: Alerts, isLive: true, check: checkAlerts }) },
+  isBuiltIn: true,
+  start: async ({ machine }) => ({ alerts: await machine.openAlerts() }),
   metrics: [
     gauge("tardigrade_alerts_active", "Alerts that are currently open."),
     counter(

@@ -23,7 +23,16 @@ export const forwarding = declareFeature({
       handle: ({ fromMs = 0, cursor }, { service }) => service.page(fromMs, cursor),
     }),
   ] as const,
-  start: async ({ settings }) => settings().forward && (await import("./resend.ts")).resender,
+  start: async ({ settings, machine }) => {
+    const { forward } = settings();
+    return (
+      forward && {
+        feature: (await import("./resend.ts")).resender,
+        forwarder: await machine.openUplink(forward),
+        acceptsFleetRules: forward.acceptRules === true,
+      }
+    );
+  },
   metrics: [
     counter("tardigrade_forwarded_total", "Records that the upstream broker has acknowledged."),
     counter(

@@ -4,4 +4,6 @@ import { OPERATIONS } from "./operations.ts";
 
 export const rollouts = declareFeature({
   operations: OPERATIONS,
+  isBuiltIn: true,
+  start: async ({ machine }) => ({ releases: machine.releases() }),
 });
