@@ -73,6 +73,11 @@ describe("seams", () => {
     const own = hosts.filter((path) => path.startsWith("host/fleet/"));
     expect(offenders(own, /(from |import\()"[./]+\/(demo|server)\//)).toEqual([]);
   });
+  test("the example installations are simulated through the public entry points only", () => {
+    const own = code.filter((path) => path.startsWith("test/support/installations/"));
+    expect(own).not.toEqual([]);
+    expect(offenders(own, /"[./]+\/(host\/(?!exports)|boards|protocols)/)).toEqual([]);
+  });
   test("nothing calls rmSync or cpSync, which some versions of Node.js break on Windows outside ASCII", () => {
     expect(offenders(hosts, /\b(rmSync|cpSync)\(/)).toEqual([]);
   });

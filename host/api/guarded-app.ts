@@ -75,6 +75,8 @@ export interface GuardOptions {
   /** Text of /metrics. */
   readonly metrics: () => Promise<string>;
   readonly clock: Clock;
+  /** In a simulation, this says how many times faster than real time the wall clock runs. */
+  readonly clockSpeed?: () => number;
   readonly logger: Logger;
   /** The file that messages name, if `tardi user` does not manage the users. */
   readonly usersFile?: string;
@@ -194,13 +196,14 @@ function addErrors(app: FastifyInstance, logger: Logger): void {
 function addHeaders(
   app: FastifyInstance,
   identity: Identity,
-  { logger, clock, usersFile }: GuardOptions,
+  { logger, clock, clockSpeed, usersFile }: GuardOptions,
 ): void {
   let isLogged = false;
   app.addHook("onRequest", async (request, reply) => {
     reply.header("cache-control", "no-store").header("x-content-type-options", "nosniff");
     // The page reckons ages from it, so it must come from the clock that gave the times.
     reply.header("date", new Date(clock.wallMs()).toUTCString());
+    if (clockSpeed !== undefined) reply.header("tardigrade-clock-speed", clockSpeed());
     if (identity.isRequired) return;
     // Where somebody has to log in, a stranger's page has no log-in to use.
     checkHost(request.headers.host);

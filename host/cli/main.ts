@@ -24,6 +24,7 @@ import { addInspect } from "./inspect/options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
+import { addSimulate } from "./simulate/simulate-options.ts";
 import { addTest } from "./simulate/test-options.ts";
 import { addWorld } from "./simulate/world-options.ts";
 import { addSite } from "./site/site-options.ts";
@@ -403,6 +404,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addProxy(program);
   addFleetServer(program);
   addWorld(program);
+  addSimulate(program);
   layOutHelp(program);
   hintUsage(program);
   return program;

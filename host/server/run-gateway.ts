@@ -11,6 +11,7 @@ import { closedOnFailure } from "./node/closers.ts";
 import { systemMachine } from "./node/machine.ts";
 import { type OpenNode, openNode } from "./node/open-node.ts";
 import { adminOptions } from "./setup/admin.ts";
+import { apiOptions } from "./setup/api-options.ts";
 import { openObservers } from "./setup/observers.ts";
 
 export type { RunningGateway } from "../gateway/options.ts";
@@ -55,22 +56,13 @@ async function serve(
     certificatesEnd: certificates.ends,
   });
   const { host, port } = config.http;
-  const text = () => metrics.metricsText();
   const api = await startApi({
+    ...apiOptions(node),
     host,
     port,
-    ...token.options,
     ...proxyOf(config),
-    ...node.access,
     ...(certificates.http === undefined ? {} : { tls: certificates.http }),
-    service: gateway,
-    operations: gateway.operations,
-    ...(shared?.boxes === undefined ? {} : { siteBoxes: shared.boxes }),
     ...(place && adminOptions(config, place, guarded, clock)),
-    meter: metrics.meter,
-    metrics: text,
-    clock,
-    logger,
   });
   closers.unshift(() => api.close());
   if (config.virtualAddress !== undefined) {

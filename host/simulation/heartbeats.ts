@@ -43,7 +43,7 @@ export class SparseHeartbeats implements Clock {
 
   alarm(delayMs: number, call: () => void): Dispose {
     if (delayMs <= SHORT_MS && Number.isInteger(delayMs)) return this.#world.alarm(delayMs, call);
-    const alarm: Alarm = { dueMs: this.monotonicMs() + delayMs, call };
+    const alarm: Alarm = { dueMs: this.monotonicMs() + Math.max(delayMs, 0.001), call };
     this.#alarms.add(alarm);
     this.#schedule(alarm);
     return () => {

@@ -24,6 +24,8 @@ export class World {
   readonly leftOut = new Set<string>();
   readonly closers: (() => unknown)[] = [];
   faults = 0;
+  repeatBy = (seed: number): string =>
+    this.#options.seed === undefined ? `set TARDIGRADE_SEED=${seed}` : `use the seed ${seed}`;
   readonly #seed: number;
   readonly #options: SimulationOptions;
   readonly #checks = new Set<() => void>();
@@ -155,13 +157,11 @@ export class World {
   }
 
   #explain(cause: unknown): Error {
-    const repeat =
-      this.#options.seed === undefined ? `set TARDIGRADE_SEED=${this.#seed}` : `use { seed: ${this.#seed} }`;
     const lines = [
       cause instanceof Error ? cause.message : String(cause),
       ...this.timeline.slice(-LINES.shown).map((line) => `  ${line}`),
       `  ${this.#timeText()} The run fails.`,
-      `${this.summary()} To repeat the run, ${repeat}.`,
+      `${this.summary()} To repeat the run, ${this.repeatBy(this.#seed)}.`,
     ];
     const error = new TardigradeError("SIMULATION_FAILED", lines.join("\n"));
     // Test runners show the line at the top of the stack, which should be the one that has failed.

@@ -59,7 +59,7 @@ export async function ask<T>(
   } catch {
     throw new ApiError("GATEWAY_UNREACHABLE", "The gateway does not answer; is it running?");
   }
-  syncClock(response.headers.get("date"));
+  syncClock(response.headers);
   if (response.ok && options.isFile) return (await response.blob()) as T;
   const answer = onLine === undefined ? response.json() : byLines(response, onLine);
   const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };

@@ -40,7 +40,8 @@ export class SkewedClock implements Clock {
   }
 
   alarm(delayMs: number, call: () => void): Dispose {
-    return this.alarmOn(this.#world, delayMs / this.#rate, call);
+    // A shorter delay could be rounded away, and time would stand still for code that then waits again.
+    return this.alarmOn(this.#world, delayMs > 0 ? Math.max(delayMs / this.#rate, 0.001) : 0, call);
   }
 
   /** Sets an alarm that pauses and ends with this process. */

@@ -55,6 +55,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "Simulation of your own site, with its apps, devices and faults",
+      limits: "TLS, enrolment, Firmata and external brokers are not simulated.",
+      ran: "simulated",
+      tests: ["host/simulation/public-api.test.ts", "packages/simulation.test.ts"],
+    },
+    {
       name: "Shadows, commands with progress, and device groups",
       limits: "A board can keep four long commands open at a time.",
       ran: "emulated",

@@ -94,5 +94,6 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "user add": ["tardi user add ana --role operator"],
   "token add": ["tardi token add prometheus --role viewer --days 365"],
   audit: ["tardi audit --failed", "tardi audit search water --device greenhouse-01 --on 2026-03-03"],
+  simulate: ["tardi simulate", "tardi simulate --skip 2d --speed 600 --faults 6h"],
   "world run": ["tardi world run --seed 7 --for 10m --nodes 5", "tardi world run --gateways 3 --copies"],
 };

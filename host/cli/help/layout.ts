@@ -15,6 +15,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     run: "build an app and run it on a board",
     build: "compile an app",
     test: "test an app or a site's rules",
+    simulate: "run your whole site in simulated time",
     inspect: "show the pins and resources that an app uses",
   },
   "Set up boards:": {

@@ -82,4 +82,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "(toMs - TREND",
     test: "test/installations/regressions.test.ts",
   },
+  {
+    name: "simulation: a broken check does not fail the run",
+    file: "host/simulation/world.ts",
+    find: "if (isBroken) cancel",
+    replace: "if (false) cancel",
+    test: "test/host/simulation/public-api.test.ts",
+  },
+  {
+    name: "simulation: sparse heartbeats stay slow during a fault",
+    file: "host/simulation/faults.ts",
+    find: "fault.site ?? site.wake()",
+    replace: "fault.site",
+    test: "test/host/simulation/public-api.test.ts",
+  },
 ];

@@ -1,0 +1,81 @@
+// @module-tag long
+/** The simulator's guide and the examples' simulations work with an installed package outside the clone. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { scratchFolder } from "../support/command-line.ts";
+import { packedTarball } from "../support/environments/tarball.ts";
+import { installTarball } from "../support/installed-package.ts";
+import { ROOT, run } from "../support/processes.ts";
+
+const folder = scratchFolder();
+const installed = join(folder, "node_modules/tardigrade");
+const SIMULATE = [join(installed, "dist/cli.js"), "simulate", "--port", "0"];
+const LONG = { timeout: 300_000 };
+const node = (...args: string[]) => run(process.execPath, args, { cwd: folder });
+const guide = readFileSync(join(ROOT, "docs/guides/simulate-a-site.md"), "utf8");
+const blocks = Array.from(guide.matchAll(/^```(?:yaml|ts|text)\n(.*?)^```/gms), ([, text = ""]) => text);
+
+beforeAll(async () => {
+  cpSync(await packedTarball(), join(folder, "package.tgz"));
+  await installTarball("package.tgz", folder);
+  cpSync(join(installed, "docs/examples"), folder, { recursive: true });
+  for (const [at, name] of ["tardigrade.yaml", "simulation.mts", "tank.test.mts"].entries())
+    writeFileSync(join(folder, name), blocks[at] ?? "");
+}, LONG.timeout);
+
+test("the garden passes its own tests", LONG, async () => {
+  const { code, stdout, stderr } = await node("irrigation/simulation.test.mts");
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toMatch(/pass 2/);
+});
+
+test("the guide's test fails as the guide shows", LONG, async () => {
+  const { code, stdout } = await node("tank.test.mts");
+  expect(code).toBe(1);
+  for (const line of String(blocks[3]).split("\n")) expect(stdout).toContain(line);
+});
+
+test.each([
+  ["energy", "2026-07-01T11:00+02:00", "12:00:00 house/tasmota-boiler goes on"],
+  ["cold-chain", "2026-07-01T02:00+02:00", "03:00:00 north/freezer-3: heater goes on"],
+])("tardi simulate runs %s without an alert", LONG, async (name, at, line) => {
+  const { code, stdout, stderr } = await node(...SIMULATE, name, "--at", at, "--skip", "3h", "--for", "1s");
+  expect(code, stderr).toBe(0);
+  expect(stdout).toContain(line);
+  expect(stdout).not.toContain("firing");
+});
+
+test("the dashboard has the simulated time, survives a power cut, and switches a plug", LONG, async () => {
+  const program = `import farm from "./simulation.mts";
+    export default async (simulation) => {
+      const { site } = await farm(simulation);
+      simulation.after("1m", () => site.inject("power cut", { for: "10s" }));
+      simulation.after("90s", () => simulation.note("All is back."));
+    };`;
+  writeFileSync(join(folder, "cut.mjs"), program);
+  const child = spawn(process.execPath, [...SIMULATE, "cut.mjs"], { cwd: folder });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
+  await expect.poll(() => output, { timeout: 60_000 }).toContain("All is back.");
+  const url = /http:\S+/.exec(output)?.[0];
+  expect(await (await fetch(`${url}/`)).text()).toContain("<title>");
+  const { headers, ok } = await fetch(`${url}/api/devices/tasmota-pump/shadow`, {
+    method: "PATCH",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ desired: { power: true } }),
+  });
+  expect([ok, headers.get("date")]).toEqual([true, expect.stringContaining("01 Jan 2026 00:")]);
+  await expect.poll(() => output, { timeout: 60_000 }).toMatch(/ 00:\S+ farm\/tasmota-pump goes on/);
+  child.kill("SIGINT");
+  expect(await once(child, "close")).toEqual([0, null]);
+  expect(output).toContain("with 1 fault.");
+});
+
+test("a wrong file is refused with a pointer to the guide", async () => {
+  for (const file of ["nothing.mts", "tardigrade.yaml"])
+    expect((await node(...SIMULATE, file)).stderr).toMatch(new RegExp(`${file}.*simulate-a-site.md`, "s"));
+});
