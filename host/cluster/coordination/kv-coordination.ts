@@ -144,16 +144,25 @@ export class KvCoordination implements Coordination {
   ): Promise<Lock> {
     const prefix = turnPrefix(this.#turns, kind, name);
     given?.throwIfAborted();
-    const closing = this.#closing.signal;
-    const signal = given === undefined ? closing : AbortSignal.any([given, closing]);
     const lease = await this.lease(options);
     const parts = { kv: this.#kv, clock: this.#clock, backoff: this.#backoff, feed: this.#turnFeed };
+    // Node never frees an AbortSignal.any() that has a listener, so it would keep killed simulated nodes alive.
+    const either = new AbortController();
+    const { signal } = either;
+    const causes = given === undefined ? [this.#closing.signal] : [given, this.#closing.signal];
+    const check = (): void => {
+      for (const cause of causes) if (cause.aborted) either.abort(cause.reason);
+    };
+    for (const cause of causes) cause.addEventListener("abort", check);
+    check();
     try {
       return await takeTurn(parts, { prefix, value: withinValue(value), lease, signal, onBusy });
     } catch (error) {
       // Others wait for it.
       await lease.close();
       throw error;
+    } finally {
+      for (const cause of causes) cause.removeEventListener("abort", check);
     }
   }
 
