@@ -117,7 +117,7 @@ export class ScriptedSite {
     return this.#site.world.close();
   }
 
-  /** A start takes a millisecond, in which the gateway does what is due. It rejects with the gateway's error. */
+  /** Starts the gateway, and gives it a millisecond for what is due. Rejects with the gateway's error. */
   async #open(): Promise<void> {
     await new Promise((resolve, reject) => {
       this.#onEnd = reject;

@@ -23,7 +23,8 @@ test("each fault gives its one alert, and none comes without", { timeout: 1_200_
     "--json",
     ...quiet,
   ]);
-  const { faults, falseAlerts } = JSON.parse(stdout);
+  const { faults, falseAlerts, heartbeats } = JSON.parse(stdout);
+  expect(heartbeats).toBe("sparse");
   expect(faults.length).toBeGreaterThanOrEqual(20);
   const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
   for (const fault of faults) expect(fault).toMatchObject({ problems: [], alert: told });
@@ -45,6 +46,8 @@ test.runIf(WITH_SLOW).each(IS_DEEP ? [1, 2, 3] : [1])(
     const { faults } = JSON.parse(readFileSync(report, "utf8"));
     const firsts = Math.round(shareWithin(faults, 1) * faults.length);
     expect(stdout).toContain(`The true cause was ranked first for ${firsts},`);
+    expect(stdout).toContain("Heartbeats were sparse");
+    for (const fault of faults) expect(fault).toMatchObject({ problems: [] });
     for (const { name } of faults) expect(stdout).toContain(name);
     expect(shareWithin(faults, 1)).toBeGreaterThanOrEqual(0.9);
     expect(shareWithin(faults, 3)).toBeGreaterThanOrEqual(0.95);

@@ -1,10 +1,12 @@
 /** Seeded rules and series for one device, and a gateway or a site on which they are played. */
-import { drillFirmware } from "../../../host/demo/drill.ts";
+import { onTestFinished } from "vitest";
 import type { Notification, Rule } from "../../../host/gateway/features/alerts/settings.ts";
 import type { Gateway } from "../../../host/gateway/gateway.ts";
 import type { ProxyPort } from "../../../host/gateway/links/proxy-port.ts";
+import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import { SimulatedSite } from "../../../host/simulation/site.ts";
+import { World } from "../../../host/simulation/world.ts";
 import type { SimulatedClock } from "../../../host/world/clock.ts";
-import { BOARDS, BOXES, DrillSite } from "../../../host/world/drill/drill-site.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 import { alertRig, MINUTE, pager } from "./alert-rig.ts";
 import { ModelledDevices } from "./modelled-devices.ts";
@@ -79,32 +81,27 @@ export async function gatewayStage(rules: readonly Rule[]): Promise<Stage> {
 export async function siteStage(rules: readonly Rule[]): Promise<Stage> {
   const phone = pager("phone");
   const settings = { rules, receivers: [phone] };
-  const sources = {
-    attic: new ModelledDevices(),
-    barn: new ModelledDevices(),
-    cellar: new ModelledDevices(),
-  };
-  const site = new DrillSite({
-    ...(await drillFirmware()),
-    seed: 1,
-    settings: () => settings,
-    source: (box) => sources[box],
-    sourceDevices: [DEVICE],
-  });
-  for (const id of BOARDS) site.boards[id].setPower(false);
-  const owner = () =>
-    BOXES.find((box) => site.boxes[box].gateway && sources[box].host.serves(DEVICE)) ?? "attic";
+  const sources = new Map<SimulatedNode, ModelledDevices>();
+  const world = new World({ seed: 1 });
+  onTestFinished(() => world.close());
+  const site = await new SimulatedSite(world, {
+    nodes: 3,
+    adjust: (options, node) => {
+      const source = new ModelledDevices();
+      sources.set(node, source);
+      return { ...options, sources: [source], alerts: { ...options.alerts, settings: () => settings } };
+    },
+  }).open();
+  const owner = (): SimulatedNode => site.ownerOf(DEVICE) ?? site.node;
   return {
-    clock: site.clock,
+    clock: world.clock,
     settings,
     sent: phone.got,
-    gateway: () => site.boxes[owner()].gateway as Gateway,
-    devices: () => sources[owner()],
+    gateway: () => owner().gateway,
+    devices: () => sources.get(owner()) as ModelledDevices,
     crash: async () => {
-      if (site.gateways.length < BOXES.length) return;
-      const box = owner();
-      site.kill(box);
-      site.clock.alarm(3 * MINUTE, () => void site.start(box));
+      if (site.nodes.every(({ isRunning }) => isRunning))
+        site.inject("power cut", { at: owner(), for: "3m" });
     },
   };
 }
@@ -117,7 +114,7 @@ export async function play(
   random: SeededRandom,
 ): Promise<number> {
   const { clock } = stage;
-  const startMs = clock.wallMs() - clock.monotonicMs() + START_MS;
+  const startMs = clock.wallMs() - Math.floor(clock.monotonicMs()) + START_MS;
   const kept: ((port: ProxyPort) => void)[] = [];
   let [version, outageSteps] = [1, 0];
   for (const [at, { level, isOpen, isJammed }] of steps.entries()) {

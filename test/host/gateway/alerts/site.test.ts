@@ -1,67 +1,99 @@
 // @module-tag slow
-/** One list of alerts for a site, and each sent once, whichever box dies when. */
-import { expect, test } from "vitest";
-import { drillFirmware } from "../../../../host/demo/drill.ts";
-import type { Notification } from "../../../../host/gateway/features/alerts/settings.ts";
+/** A site has one list of alerts, and sends each alert once, whichever node dies. */
+import { expect, onTestFinished, test } from "vitest";
+import type { Store } from "../../../../host/cluster/records/store.ts";
+import type {
+  Notification,
+  SiteAlerts,
+  SiteStore,
+} from "../../../../host/gateway/features/alerts/settings.ts";
 import { LIST_KEY } from "../../../../host/gateway/features/rollouts/records.ts";
-import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
-import {
-  BOARDS,
-  BOXES,
-  type BoxName,
-  DrillSite,
-  type DrillSiteOptions,
-} from "../../../../host/world/drill/drill-site.ts";
-import { MINUTE } from "../../../support/gateway/alert-rig.ts";
+import type { GatewayOptions } from "../../../../host/gateway/options.ts";
+import type { Clock } from "../../../../host/io/seams.ts";
+import { BOARDS, DrillSite, NODES } from "../../../../host/simulation/drill/drill-site.ts";
+import type { SimulatedNode } from "../../../../host/simulation/node.ts";
+import { World } from "../../../../host/simulation/world.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const SEEDS = byTier({ short: 2, deep: 200 });
 
-async function siteOf(
-  seed: number,
-  onSending: (box: BoxName) => void = () => undefined,
-  more: Pick<DrillSiteOptions, "rollouts" | "removed" | "source"> = {},
-) {
-  const got: (Notification & { box: BoxName })[] = [];
-  const site = new DrillSite({
-    ...{ seed, ...(await drillFirmware()), ...more },
-    settings: (box, clock) => {
-      const way = () => new Promise<void>((resolve) => clock.alarm(50, resolve));
+interface Changes {
+  readonly onSending?: (node: SimulatedNode) => void;
+  readonly gateway?: (node: SimulatedNode, options: GatewayOptions) => Partial<GatewayOptions>;
+  readonly alerts?: (node: SimulatedNode, real: SiteAlerts) => Partial<SiteAlerts>;
+}
+
+async function siteOf(seed: number, changes: Changes = {}) {
+  const got: (Notification & { node: string })[] = [];
+  const world = new World({ seed });
+  onTestFinished(() => world.close());
+  const site = await new DrillSite(world, {
+    adjust: (options, node) => {
+      const travel = () => new Promise<void>((resolve) => options.clock.alarm(50, resolve));
       const send = async (notification: Notification) => {
-        onSending(box);
-        await way();
-        got.push({ ...notification, box });
-        await way();
+        changes.onSending?.(node);
+        await travel();
+        got.push({ ...notification, node: node.name });
+        await travel();
       };
-      return { receivers: [{ name: "pager", send }] };
+      const settings = { receivers: [{ name: "pager", send }] };
+      const real = options.alerts?.site as SiteAlerts;
+      const alerts = { settings: () => settings, site: { ...real, ...changes.alerts?.(node, real) } };
+      return { ...options, alerts, ...changes.gateway?.(node, options) };
     },
-  });
-  await site.clock.advance(3 * MINUTE);
-  return { site, got };
+  }).open();
+  await world.pass("3m");
+  return { world, site, got };
+}
+
+/** The store carries out each request, but some of them time out all the same. */
+function losingAnswers(store: SiteStore, clock: Clock, isLost: () => boolean): SiteStore {
+  const deliver = async <T>(answer: T): Promise<T> => {
+    if (!isLost()) return answer;
+    await new Promise<void>((resolve) => clock.alarm(5000, resolve));
+    throw new TardigradeError("TIMED_OUT", "No answer.");
+  };
+  return {
+    get: (...request) => store.get(...request).then(deliver),
+    list: (...request) => store.list(...request).then(deliver),
+    put: (...request) => store.put(...request).then(deliver),
+    compareAndSet: (...request) => store.compareAndSet(...request).then(deliver),
+    delete: (...request) => store.delete(...request).then(deliver),
+    watch: (...request) => store.watch(...request),
+  };
 }
 
 test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
   "senders die and answers get lost, seed %i",
   async (seed) => {
-    let [isDying, deaths] = [false, 0];
-    const { site, got } = await siteOf(seed, (box) => {
-      if (isDying || site.random.chance(0.5)) return;
-      isDying = true;
-      site.clock.alarm(200 * site.random.unit(), () => {
-        deaths += 1;
-        site.kill(box);
-        site.clock.alarm(15_000, () => void site.start(box).then(() => (isDying = false)));
-      });
+    let isLossy = false;
+    let isDying = false;
+    let deaths = 0;
+    const { world, site, got } = await siteOf(seed, {
+      alerts: ({ process }, { store }) => ({
+        store: losingAnswers(store, process.clock, (): boolean => isLossy && site.random.chance(0.1)),
+      }),
+      onSending: (node) => {
+        if (isDying || site.random.chance(0.5)) return;
+        isDying = true;
+        world.after(200 * site.random.unit(), async () => {
+          deaths += 1;
+          site.inject("power cut", { at: node, for: "15s" });
+          await world.until(() => node.isRunning);
+          isDying = false;
+        });
+      },
     });
-    site.store.loss = 0.1;
+    isLossy = true;
     const boards = BOARDS.slice(0, 3);
     for (const isOn of [false, true])
       for (const id of boards) {
         site.boards[id].setPower(isOn);
-        await site.clock.advance((isOn ? 1 : 5) * MINUTE);
+        await world.pass(isOn ? "1m" : "5m");
       }
-    await site.clock.advance(MINUTE);
+    await world.pass("1m");
     const once = [...new Map(got.map((one) => [one.id, `${one.status} ${one.alert.id}`])).values()];
     expect(once).toEqual(
       ["firing", "resolved"].flatMap((status) => boards.map((id) => `${status} silent ${id}`)),
@@ -74,133 +106,144 @@ test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
   },
 );
 
-test("answered at one box, shown at all; a box without a majority says so by itself", async () => {
-  const { site, got } = await siteOf(1);
+test("all nodes show an acknowledgement, and a node without a majority reports that by itself", async () => {
+  const { world, site, got } = await siteOf(1);
   site.boards.fridge.setPower(false);
-  await site.clock.advance(2 * MINUTE);
-  void site.boxes.cellar.gateway?.acknowledge("silent fridge", { by: "ana" });
-  await site.clock.advance(1000);
-  expect(site.gateways.map((one) => one.alerts()[0]?.state)).toEqual(BOXES.map(() => "acknowledged"));
-  for (const isReached of [false, true]) {
-    site.setStore("barn", isReached);
-    await site.clock.advance(2 * MINUTE);
-  }
-  expect(got.slice(1).map(({ box, status, alert }) => `${box} ${status} ${alert.code}`)).toEqual([
-    "barn firing NO_MAJORITY",
-    "barn resolved NO_MAJORITY",
-  ]);
+  await world.pass("2m");
+  void site.nodeNamed("cellar").gateway.acknowledge("silent fridge", { by: "ana" });
+  await world.pass(1000);
+  expect(site.gateways.map((one) => one.alerts()[0]?.state)).toEqual(NODES.map(() => "acknowledged"));
+  site.inject("partition", { at: "barn", for: "2m" });
+  await world.pass("4m");
+  expect(sentBy(got.slice(1), "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
+  expect(sentBy(got.slice(1), "attic", "cellar")).toEqual(["firing BOX_GONE", "resolved BOX_GONE"]);
 });
 
-const openAt = (site: DrillSite, box: BoxName): string[] =>
-  (site.boxes[box].gateway?.alerts() ?? []).flatMap((one) => (one.clearedMs === undefined ? one.code : []));
+const sentBy = (got: readonly (Notification & { node: string })[], ...nodes: string[]): string[] =>
+  got.flatMap(({ node, status, alert }) => (nodes.includes(node) ? `${status} ${alert.code}` : []));
+
+const openAt = ({ gateway }: SimulatedNode): string[] =>
+  gateway.alerts().flatMap((one) => (one.clearedMs === undefined ? one.code : []));
 
 test.each(["attic", "barn"] as const)(
   "with %s partitioned both sides name who is unreachable, and no device",
-  async (box) => {
-    const { site, got } = await siteOf(1);
+  async (name) => {
+    const { world, site, got } = await siteOf(1);
     // These reach only the partitioned node, and another one serves them.
-    const stranded = BOARDS.filter((_, at) => BOXES[at % BOXES.length] !== box);
+    const stranded = BOARDS.filter((id) => site.ownerOf(id)?.name !== name);
+    expect(stranded).not.toEqual([]);
+    site.inject("partition", { at: name, for: "5m" });
     for (const isPartitioned of [true, false]) {
-      site.setPartitioned(box, isPartitioned);
       for (const id of stranded) site.boards[id].setNetwork(!isPartitioned);
-      await site.clock.advance(5 * MINUTE);
+      await world.pass("5m");
     }
     const firing = got.filter(({ status }) => status === "firing");
-    const others = BOXES.filter((one) => one !== box).join(", ");
+    const others = NODES.filter((one) => one !== name).join(", ");
     expect(firing.map(({ alert }) => alert.summary).sort()).toEqual([
-      `Node ${box} cannot reach ${others}: the site is split, or they are down`,
-      `Node ${box} is unreachable: it is down, or the site is split`,
+      `Node ${name} cannot reach ${others}: the site is split, or they are down`,
+      `Node ${name} is unreachable: it is down, or the site is split`,
     ]);
-    expect(BOXES.flatMap((one) => openAt(site, one))).toEqual([]);
+    expect(site.nodes.flatMap(openAt)).toEqual([]);
   },
 );
 
 test("a partitioned node that learns of its removal ends the alert that it has sent", async () => {
   const removal = Promise.withResolvers<void>();
-  const { site, got } = await siteOf(1, undefined, {
-    removed: (box) => (box === "barn" ? removal.promise : undefined),
+  const { world, site, got } = await siteOf(1, {
+    alerts: ({ name }) => (name === "barn" ? { removed: removal.promise } : {}),
   });
-  site.setStore("barn", false);
-  await site.clock.advance(2 * MINUTE);
+  site.inject("partition", { at: "barn" });
+  await world.pass("2m");
   removal.resolve();
-  await site.clock.advance(500);
-  const told = (): string[] => got.map(({ status, alert }) => `${status} ${alert.code}`);
-  expect(told()).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
-  await site.clock.advance(2 * MINUTE);
-  expect(told()).toHaveLength(2);
+  await world.pass(500);
+  expect(sentBy(got, "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
+  await world.pass("2m");
+  expect(sentBy(got, "barn")).toHaveLength(2);
 });
 
 test("a device that falls silent long after a node has gone has an alert of its own", async () => {
-  const { site } = await siteOf(1);
-  site.kill("attic");
-  await site.clock.advance(5 * MINUTE);
+  const { world, site } = await siteOf(1);
+  site.inject("power cut", { at: "attic" });
+  await world.pass("5m");
   site.boards.fridge.setPower(false);
-  await site.clock.advance(3 * MINUTE);
-  expect(openAt(site, "barn").sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
+  await world.pass("3m");
+  expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
 });
 
 test.each(["loses the role", "dies"])(
   "the alert of a blocked forwarder ends when its node %s",
   async (how) => {
-    const { site } = await siteOf(1);
-    const box = BOXES.find((one) => site.boxes[one].gateway?.info().forwarder) as BoxName;
-    const other = BOXES.find((one) => one !== box) as BoxName;
-    site.uplink.pause();
-    await site.clock.advance(MINUTE);
-    expect(openAt(site, other)).toEqual(["FORWARD_BLOCKED"]);
-    if (how === "dies") site.kill(box);
-    else for (const isReached of [false, true]) site.setStore(box, isReached);
-    await site.clock.advance(1000);
-    site.uplink.resume();
-    await site.clock.advance(2 * MINUTE);
-    expect(openAt(site, other)).toEqual(how === "dies" ? ["BOX_GONE"] : []);
+    const { world, site } = await siteOf(1);
+    const node = site.nodes.find(({ gateway }) => gateway.info().forwarder) as SimulatedNode;
+    const other = site.nodes.find((one) => one !== node) as SimulatedNode;
+    const repair = site.inject("uplink outage");
+    await world.pass("1m");
+    expect(openAt(other)).toEqual(["FORWARD_BLOCKED"]);
+    if (how === "dies") site.inject("power cut", { at: node });
+    else {
+      const heal = site.inject("partition", { at: node });
+      await world.until(() => site.nodes.some((one) => one !== node && one.gateway.info().forwarder), "20s");
+      heal();
+    }
+    await world.pass(1000);
+    repair();
+    await world.pass("2m");
+    expect(openAt(other)).toEqual(how === "dies" ? ["BOX_GONE"] : []);
   },
 );
 
-test("a rollout that has stopped is told once, whichever box dies, and ends with the next", async () => {
-  const list: object[] = [];
-  const transactions = {
-    get: async (key: string) => (key === LIST_KEY ? JSON.stringify(list) : undefined),
-    range: async () => [],
-    swap: async () => false,
+test("a rollout that has stopped is sent once, whichever node dies, and ends with the next", async () => {
+  const { world, site, got } = await siteOf(1);
+  const record = async (rollout: object): Promise<void> => {
+    const store = (site.node.host as Pick<GatewayOptions, "transactions">).transactions as Store;
+    const before = await world.clock.finish(store.get(LIST_KEY));
+    await world.clock.finish(
+      store.swap(LIST_KEY, before, JSON.stringify([rollout, ...JSON.parse(before ?? "[]")])),
+    );
+    site.wake();
   };
-  const { site, got } = await siteOf(1, undefined, { rollouts: { transactions, releases: releaseTools() } });
-  const rollout = { firmware: "cooler 2.0.0", target: "tag:all", sinceMs: site.clock.wallMs() };
-  list.unshift({ ...rollout, id: 1, state: "reverted", reason: "Canary: 1 of 1 failed.", isAlarming: true });
-  await site.clock.advance(MINUTE);
-  for (const box of BOXES) {
-    site.kill(box);
-    await site.clock.advance(2 * MINUTE);
-    void site.start(box);
-    await site.clock.advance(MINUTE);
+  const rollout = { firmware: "cooler 2.0.0", target: "tag:all", sinceMs: world.nowMs };
+  await record({ ...rollout, id: 1, state: "reverted", reason: "Canary: 1 of 1 failed.", isAlarming: true });
+  await world.pass("1m");
+  for (const at of NODES) {
+    site.inject("power cut", { at, for: "2m" });
+    await world.pass("3m");
   }
-  const told = () =>
+  const sent = () =>
     got.flatMap(({ status, alert }) => (alert.code === "ROLLOUT_STOPPED" ? `${status} ${alert.id}` : []));
-  expect(told()).toEqual(["firing rollout 1"]);
-  list.unshift({ ...rollout, id: 2, state: "done" });
-  await site.clock.advance(MINUTE);
-  expect(told()).toEqual(["firing rollout 1", "resolved rollout 1"]);
+  expect(sent()).toEqual(["firing rollout 1"]);
+  await record({ ...rollout, id: 2, state: "done" });
+  await world.pass("1m");
+  expect(sent()).toEqual(["firing rollout 1", "resolved rollout 1"]);
 });
 
 test("a leak is sent once whichever node stores it, outlasts its owner, and ends at the next", async () => {
-  const sources = new Map(BOXES.map((box) => [box, new ModelledDevices()]));
-  const { site, got } = await siteOf(1, undefined, { source: (box) => sources.get(box) as ModelledDevices });
-  const owner = (): BoxName =>
-    BOXES.find((box) => site.boxes[box].gateway && sources.get(box)?.host.serves("radio-field")) as BoxName;
-  const report = (box: BoxName, wet: boolean): void =>
+  const sources = new Map<string | undefined, ModelledDevices>(
+    NODES.map((name) => [name, new ModelledDevices()]),
+  );
+  const { world, site, got } = await siteOf(1, {
+    gateway: ({ name }, real) => ({
+      sources: [...(real.sources ?? []), sources.get(name) as ModelledDevices],
+    }),
+  });
+  const owner = () => site.ownerOf("radio-field")?.name;
+  const report = (name: string | undefined, wet: boolean): void =>
     sources
-      .get(box)
+      .get(name)
       ?.port("radio-field", { states: [{ name: "wet", kind: "state", class: "moisture" }] })
       .report({ wet });
   const leaks = () => got.filter(({ alert }) => alert.code === "WATER_LEAK").map(({ status }) => status);
   const first = owner();
-  report(BOXES.find((box) => box !== first) as BoxName, true);
-  await site.clock.advance(3000);
+  report(
+    NODES.find((name) => name !== first),
+    true,
+  );
+  await world.pass(3000);
   expect(leaks()).toEqual(["firing"]);
-  site.kill(first);
-  await site.clock.advance(3 * MINUTE);
+  site.inject("power cut", { at: first });
+  await world.pass("3m");
   expect(leaks()).toEqual(["firing"]);
   report(owner(), false);
-  await site.clock.advance(2 * MINUTE);
+  await world.pass("2m");
   expect(leaks()).toEqual(["firing", "resolved"]);
 });

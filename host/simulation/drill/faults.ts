@@ -1,12 +1,11 @@
-/** The faults of the drill, and what each must bring about. */
-import { every } from "../../gateway/every.ts";
+/** The faults of the drill, and the alert that each must raise. */
 import type { Rule } from "../../gateway/features/alerts/settings.ts";
 import type { MachineResources } from "../../gateway/machine.ts";
 import type { Dispose } from "../../io/seams.ts";
 import type { DrillBoard } from "./drill-board.ts";
-import type { DrillSite } from "./drill-site.ts";
+import { type DrillSite, IDLE } from "./drill-site.ts";
 
-/** The only settings of the site, beside its receiver. */
+/** The site's alert rules. All other alerts need no settings. */
 export const RULES: readonly Rule[] = [
   { name: "too-warm", metric: "temperature", device: "freezer", above: 10 },
   { name: "fire", metric: "temperature", device: "shelf-1", risesPerMinute: 3 },
@@ -20,10 +19,11 @@ export interface DrillFault {
   readonly says: string;
   /** Words of the true cause, where that is not the alert's own. */
   readonly cause?: string;
-  /** Until a receiver has it; and from the repair until it has the end. */
+  /** The receiver must get the alert within this time. */
   readonly withinMinutes: number;
+  /** It must get the alert's end within this time after the repair. */
   readonly endsMinutes: number;
-  /** Gives the repair. `certificate` writes one that ends in so many days. */
+  /** Returns the repair. `certificate` writes a certificate that expires in that many days. */
   inject(site: DrillSite, certificate: (days: number) => void): Dispose;
 }
 
@@ -45,27 +45,29 @@ const lasting =
     return () => void set(site, false);
   };
 
-/** Five seconds of each minute. */
+/** Makes a fault that lasts for five seconds of each minute. */
 const recurring =
   (set: (site: DrillSite, isBroken: boolean) => void): Inject =>
   (site) =>
-    every(60_000, site.clock, () => {
+    site.world.every("1m", () => {
       set(site, true);
-      site.clock.alarm(5_000, () => set(site, false));
+      site.world.after("5s", () => set(site, false));
     });
 
 const showing = (
   board: keyof DrillSite["boards"],
   shows: (celsius: number, minutes: number) => number,
 ): Inject =>
-  lasting(({ boards, clock }, isBroken) => {
+  lasting(({ boards, world: { clock } }, isBroken) => {
     const beganMs = clock.monotonicMs();
     boards[board].shows = (celsius) =>
       isBroken ? shows(celsius, (clock.monotonicMs() - beganMs) / 60_000) : celsius;
   });
 
-const short = (machine: MachineResources): Inject =>
-  lasting(({ boxes }, isBroken) => Object.assign(boxes.barn, { machine: isBroken ? machine : {} }));
+const short = (resources: MachineResources): Inject =>
+  lasting((site, isBroken) => {
+    site.nodeNamed("barn").resources = isBroken ? { ...IDLE, ...resources } : IDLE;
+  });
 
 const shelves = ({ boards }: DrillSite): readonly DrillBoard[] => [
   boards["shelf-1"],
@@ -79,35 +81,35 @@ export const FAULTS: readonly DrillFault[] = [
     "DEVICE_SILENT",
     "lost power",
     [2, 1],
-    lasting(({ boards }, is) => boards.freezer.setPower(!is)),
+    lasting(({ boards }, isBroken) => boards.freezer.setPower(!isBroken)),
   ),
   fault(
     "board frozen",
     "DEVICE_SILENT",
     "hung",
     [3, 1],
-    lasting(({ boards: { fridge } }, is) => (is ? fridge.clock.pause() : fridge.clock.resume())),
+    lasting(({ boards: { fridge } }, isBroken) => (isBroken ? fridge.clock.pause() : fridge.clock.resume())),
   ),
   fault(
     "switch of three boards dead",
     "DEVICE_SILENT",
     "something that they share",
     [2, 1],
-    lasting((site, is) => shelves(site).map((one) => one.setNetwork(!is))),
+    lasting((site, isBroken) => shelves(site).map((one) => one.setNetwork(!isBroken))),
   ),
   fault(
     "link flapping",
     "DEVICE_FLAPPING",
     "connection is unstable",
     [6, 11],
-    recurring(({ boards }, is) => boards["shelf-2"].setNetwork(!is)),
+    recurring(({ boards }, isBroken) => boards["shelf-2"].setNetwork(!isBroken)),
   ),
   fault(
     "power supply weak",
     "RESTARTED",
     "weak supply",
     [4, 16],
-    recurring(({ boards }, is) => boards["shelf-3"].setPower(!is)),
+    recurring(({ boards }, isBroken) => boards["shelf-3"].setPower(!isBroken)),
   ),
   fault(
     "app traps",
@@ -125,7 +127,7 @@ export const FAULTS: readonly DrillFault[] = [
     "BATTERY_LOW",
     "at 7 %",
     [12, 1],
-    lasting(({ boards }, is) => Object.assign(boards.fridge, { batteryPercent: is ? 7 : 100 })),
+    lasting(({ boards }, isBroken) => Object.assign(boards.fridge, { batteryPercent: isBroken ? 7 : 100 })),
   ),
   fault(
     "sensor stuck",
@@ -177,7 +179,11 @@ export const FAULTS: readonly DrillFault[] = [
     "PLUGIN_TIMEOUT",
     "loop",
     [3, 21],
-    lasting((site, pluginLoops) => Object.assign(site, { pluginLoops })),
+    lasting((site, isBroken) => {
+      site.pluginLoops = isBroken;
+      // The fault begins with the first message on which the plugin loops.
+      if (isBroken) site.externalBroker.publish("radio/gate", "");
+    }),
   ),
   fault("disk nearly full", "DISK_LOW", "filling the disk", [2, 2], short({ diskFreeBytes: 3e8 })),
   fault("memory short", "MEMORY_LOW", "using the memory", [3, 3], short({ memoryFreeBytes: 2e7 })),
@@ -187,31 +193,19 @@ export const FAULTS: readonly DrillFault[] = [
     "BROKER_UNREACHABLE",
     "broker is down",
     [1, 1],
-    lasting((site, is) => site.setBroker(!is)),
+    lasting((site, isBroken) => site.setBroker(!isBroken)),
   ),
-  fault(
-    "forwarder blocked",
-    "FORWARD_BLOCKED",
-    "accepts no messages",
-    [2, 1],
-    lasting(({ uplink }, is) => (is ? uplink.pause() : uplink.resume())),
+  fault("forwarder blocked", "FORWARD_BLOCKED", "accepts no messages", [2, 1], (site) =>
+    site.inject("uplink outage"),
   ),
   fault("certificate near its end", "CERTIFICATE_EXPIRING", "not renewed", [1, 1], (_, certificate) => {
     certificate(5);
     return () => certificate(365);
   }),
-  fault(
-    "box gone",
-    "BOX_GONE",
-    "Node attic is unreachable",
-    [2, 1],
-    lasting((site, is) => (is ? site.kill("attic") : site.start("attic"))),
+  fault("box gone", "BOX_GONE", "Node attic is unreachable", [2, 1], (site) =>
+    site.inject("power cut", { at: "attic" }),
   ),
-  fault(
-    "clock off",
-    "CLOCK_OFF",
-    "cellar is about 10 minutes behind",
-    [5, 5],
-    lasting(({ boxes }, is) => boxes.cellar.clock.jumpWall(is ? -600_000 : 600_000)),
+  fault("clock off", "CLOCK_OFF", "cellar is about 10 minutes behind", [5, 5], (site) =>
+    site.inject("wrong clock", { at: "cellar", by: "-10m" }),
   ),
 ];

@@ -1,8 +1,8 @@
 /**
- * A drill that a seed draws: faults of faults.ts, and some whose cause lies elsewhere than their alert.
- * Before each, somebody changes settings that do no harm.
+ * Draws a drill from a seed. It has faults of faults.ts, and some whose alert does not name their cause.
+ * Before each fault, somebody makes harmless changes to settings.
  */
-import type { SeededRandom } from "../random.ts";
+import type { SeededRandom } from "../../world/random.ts";
 import { BOARDS, type DrillSite } from "./drill-site.ts";
 import { type DrillFault, FAULTS } from "./faults.ts";
 
@@ -10,7 +10,7 @@ const MINUTE_MS = 60_000;
 const DRAWN = 20;
 const ELSEWHERE = 7;
 const HARMLESS = 3;
-/** In which they are made; it also lets the last fault's traces fade. */
+/** The time in which the harmless changes are made, and the traces of the last fault fade. */
 const LULL_MS = 20 * MINUTE_MS;
 
 export function drawnFaults(random: SeededRandom): readonly DrillFault[] {
@@ -25,38 +25,44 @@ export function drawnFaults(random: SeededRandom): readonly DrillFault[] {
 
 export async function lull(site: DrillSite, random: SeededRandom): Promise<void> {
   for (const id of BOARDS)
-    void servingBox(site, id)?.note(id, { place: id === "freezer" || id === "shelf-2" ? "store" : "" });
+    void site.ownerOf(id)?.gateway.note(id, { place: id === "freezer" || id === "shelf-2" ? "store" : "" });
   for (let count = 0; count < HARMLESS; count += 1) {
-    const [id = "fridge", brightness] = [BOARDS[random.below(BOARDS.length)], random.below(1000)];
-    site.clock.alarm(random.unit() * LULL_MS, () => desire(site, id, { brightness }));
+    const id = BOARDS[random.below(BOARDS.length)] ?? "fridge";
+    const brightness = random.below(1000);
+    site.world.after(random.unit() * LULL_MS, () => desire(site, id, { brightness }));
   }
-  await site.clock.advance(LULL_MS);
+  await site.world.pass(LULL_MS);
 }
 
 function warmedBySetting(random: SeededRandom): DrillFault {
-  const [target, afterMs] = [random.below(1000), random.unit() * 4 * MINUTE_MS];
+  const target = random.below(1000);
+  const afterMs = random.unit() * 4 * MINUTE_MS;
   return {
-    ...{
-      name: "a setting warms the freezer",
-      code: "THRESHOLD",
-      says: "above 10 °C",
-      cause: "setting target",
-    },
-    ...{ withinMinutes: 7, endsMinutes: 6 },
+    name: "a setting warms the freezer",
+    code: "THRESHOLD",
+    says: "above 10 °C",
+    cause: "setting target",
+    withinMinutes: 7,
+    endsMinutes: 6,
     inject: (site) => {
       const { freezer } = site.boards;
       desire(site, "freezer", { target });
-      site.clock.alarm(afterMs, () => Object.assign(freezer, { shows: (celsius: number) => celsius + 10 }));
+      site.world.after(afterMs, () => Object.assign(freezer, { shows: (celsius: number) => celsius + 10 }));
       return () => Object.assign(freezer, { shows: (celsius: number) => celsius });
     },
   };
 }
 
 function trappedBySetting(random: SeededRandom): DrillFault {
-  const [id = "fridge", divisor] = [BOARDS[random.below(BOARDS.length)], random.below(1000)];
+  const id = BOARDS[random.below(BOARDS.length)] ?? "fridge";
+  const divisor = random.below(1000);
   return {
-    ...{ name: "a setting makes an app trap", code: "APP_TRAP", says: "trapped", cause: "setting divisor" },
-    ...{ withinMinutes: 2, endsMinutes: 6 },
+    name: "a setting makes an app trap",
+    code: "APP_TRAP",
+    says: "runtime error",
+    cause: "setting divisor",
+    withinMinutes: 2,
+    endsMinutes: 6,
     inject: (site) => {
       const board = site.boards[id];
       desire(site, id, { divisor });
@@ -74,9 +80,13 @@ function warmedByNeighbour(random: SeededRandom): DrillFault {
   const lagMs = (1 + 2 * random.unit()) * MINUTE_MS;
   const bursts = Array.from({ length: 5 }, (_, at) => (at + random.unit()) * 1.5 * MINUTE_MS);
   return {
-    ...{ name: "a neighbour warms the freezer", code: "THRESHOLD", says: "above 10 °C", cause: "of shelf-2" },
-    ...{ withinMinutes: 14, endsMinutes: 6 },
-    inject: ({ boards, clock }) => {
+    name: "a neighbour warms the freezer",
+    code: "THRESHOLD",
+    says: "above 10 °C",
+    cause: "of shelf-2",
+    withinMinutes: 14,
+    endsMinutes: 6,
+    inject: ({ boards, world: { clock } }) => {
       const beganMs = clock.monotonicMs();
       const heat = (lateMs: number): number =>
         bursts.filter((ms) => clock.monotonicMs() > beganMs + ms + lateMs).length;
@@ -89,12 +99,9 @@ function warmedByNeighbour(random: SeededRandom): DrillFault {
   };
 }
 
-function servingBox({ gateways }: DrillSite, id: string): DrillSite["gateways"][0] | undefined {
-  return gateways.find((one) => one.device(id)?.servedBy === undefined);
-}
-
 function desire(site: DrillSite, id: string, patch: Readonly<Record<string, number>>): void {
-  void servingBox(site, id)
-    ?.setDesired(id, patch)
+  void site
+    .ownerOf(id)
+    ?.gateway.setDesired(id, patch)
     .catch(() => undefined);
 }

@@ -1,41 +1,35 @@
-/** A virtual board with the shipped firmware and firmware/apps/drill, and what can be done to it. */
+/** A virtual board that runs firmware/apps/drill at the external broker, and the ways to break it. */
 import { Circuit } from "../../../boards/parts/circuit.ts";
 import { Ds18b20 } from "../../../boards/parts/ds18b20.ts";
-import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
-import type { Clock, Random } from "../../io/seams.ts";
-import type { SimulatedBroker, SimulatedClient } from "../broker.ts";
-import { SkewedClock } from "../skewed-clock.ts";
+import type { SimulatedBroker, SimulatedClient } from "../../world/broker.ts";
+import { SkewedClock } from "../../world/skewed-clock.ts";
+import type { App } from "../devices/board.ts";
+import type { Surroundings } from "../surroundings.ts";
 
-export const DRILL_SITE = "drill";
-/** A compressor's cycle. */
+/** The length of a compressor's cycle. */
 const CYCLE_MS = 40 * 60_000;
-
-export interface DrillBoardParts {
-  readonly system: WebAssembly.Module;
-  readonly image: BoardImage;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly broker: SimulatedBroker;
-}
 
 export class DrillBoard {
   readonly board: VirtualBoard;
-  /** Paused, the board is frozen while its connection stands. */
+  /** Pausing it freezes the board, whose connection stays open. */
   readonly clock: SkewedClock;
   /** Only the freezer has its probe connected. */
   readonly probe = new Ds18b20({ pin: 22 });
   readonly #client: SimulatedClient;
-  /** What the thermometer shows, of what is true. */
+  /** Returns what the thermometer shows at a true temperature. */
   shows = (celsius: number): number => celsius;
   batteryPercent = 80;
   hasBug = false;
 
-  constructor(id: string, { system, image, clock, random, broker }: DrillBoardParts) {
-    const will = { topic: deviceTopic(DRILL_SITE, id, "availability"), payload: "offline" };
-    const client = broker.connect({ clientId: id, will });
+  constructor(site: Surroundings & { externalBroker: SimulatedBroker }, id: string, { system, image }: App) {
+    const { clock } = site.world;
+    const random = site.random.fork(id);
+    const will = { topic: deviceTopic(site.name, id, "availability"), payload: "offline" };
+    const client = site.externalBroker.connect({ clientId: id, will });
     const send = (bytes: Uint8Array): boolean => {
-      client.publish(deviceTopic(DRILL_SITE, id, "up"), bytes);
+      client.publish(deviceTopic(site.name, id, "up"), bytes);
       return true;
     };
     const hasProbe = id === "freezer";
@@ -48,12 +42,17 @@ export class DrillBoard {
     this.#client = client;
     this.clock = new SkewedClock(clock);
     this.board = new VirtualBoard({
-      ...{ id, system, image, analog, clock: this.clock, random: () => random.u32() },
+      id,
+      system,
+      image,
+      analog,
+      clock: this.clock,
+      random: random.u32,
       circuit: new Circuit(hasProbe ? [this.probe] : []),
       link: { kind: "message", send },
     });
     const receive = (bytes: Uint8Array): void => this.clock.run(() => this.board.receive(bytes));
-    void client.subscribe(deviceTopic(DRILL_SITE, id, "down"), ({ payload }) => receive(payload));
+    void client.subscribe(deviceTopic(site.name, id, "down"), ({ payload }) => receive(payload));
     this.setPower(true);
   }
 
