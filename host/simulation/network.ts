@@ -7,7 +7,8 @@ import type { SkewedClock } from "../world/skewed-clock.ts";
 import { TcpConnection } from "../world/tcp.ts";
 
 const LOOPBACK = "127.0.0.1";
-const CONNECT_MS = { answered: 1, unanswered: 10_000 };
+/** The waits before each attempt to connect. The kernel repeats its SYN, until the program gives up. */
+const CONNECT_MS = [1, 1000, 2000, 4000, 3000];
 
 interface Listener {
   readonly owner: Sockets;
@@ -21,20 +22,25 @@ export class Lan {
   readonly listeners = new Map<string, Listener>();
   /** Sees each new connection, with the protocol that its TLS handshake names. */
   onConnection: (connection: TcpConnection, protocol: string) => void = () => undefined;
-  readonly #cuts = new Set<(one: string, other: string) => boolean>();
+  readonly #cuts = new Set<(from: string, to: string) => boolean>();
 
   constructor(clock: Clock) {
     this.clock = clock;
   }
 
-  /** Loses the packets between all pairs of hosts that match. Returns what heals the cut. */
-  cut(matches: (one: string, other: string) => boolean): () => void {
+  /** Loses the packets whose sender and receiver match. Returns what heals the cut. */
+  cut(matches: (from: string, to: string) => boolean): () => void {
     this.#cuts.add(matches);
     return () => void this.#cuts.delete(matches);
   }
 
+  /** Returns whether at least one of the two directions is cut. */
   isCut(one: string, other: string): boolean {
-    for (const matches of this.#cuts) if (matches(one, other)) return true;
+    return this.loses(one, other) || this.loses(other, one);
+  }
+
+  loses(from: string, to: string): boolean {
+    for (const matches of this.#cuts) if (from !== to && matches(from, to)) return true;
     return false;
   }
 }
@@ -74,14 +80,19 @@ export class Sockets {
   ): Promise<TlsConnection & { isPeerAlive(): boolean }> {
     const host = address.host === LOOPBACK ? this.#host : address.host;
     const from = address.host === LOOPBACK ? LOOPBACK : this.#host;
-    const isCut = (): boolean => host !== this.#host && this.#lan.isCut(this.#host, host);
-    await new Promise<void>((resolve) =>
-      this.#clock.alarm(CONNECT_MS[isCut() ? "unanswered" : "answered"], resolve),
-    );
+    const isCut = (): boolean => this.#lan.isCut(this.#host, host);
+    for (const waitMs of CONNECT_MS) {
+      await new Promise<void>((resolve) => this.#clock.alarm(waitMs, resolve));
+      if (!isCut()) break;
+    }
     const listener = this.#lan.listeners.get(`${host}:${address.port}`);
     if (listener === undefined || isCut()) throw connectionError(address, new Error("no answer"));
     const { owner } = listener;
-    const connection = new TcpConnection(this.#lan.clock, { near: this.#clock, far: owner.#clock }, isCut);
+    const connection = new TcpConnection(
+      this.#lan.clock,
+      { near: this.#clock, far: owner.#clock },
+      (sender) => (sender === "near" ? this.#lan.loses(this.#host, host) : this.#lan.loses(host, this.#host)),
+    );
     const { near, far } = connection;
     this.#lan.onConnection(connection, protocol);
     const accepted = {

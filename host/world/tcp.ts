@@ -20,9 +20,13 @@ export class TcpConnection {
   /** No packet passes, as if a router had forgotten the connection. */
   isStuck = false;
 
-  constructor(clock: Clock, hosts: { readonly near: Host; readonly far: Host }, isCut: () => boolean) {
-    const isBlocked = (): boolean => this.isStuck || isCut();
-    const [near, far] = [new TcpEnd(clock, hosts.near, isBlocked), new TcpEnd(clock, hosts.far, isBlocked)];
+  constructor(
+    clock: Clock,
+    hosts: { readonly near: Host; readonly far: Host },
+    isCut: (sender: "near" | "far") => boolean,
+  ) {
+    const near = new TcpEnd(clock, hosts.near, () => this.isStuck || isCut("near"));
+    const far = new TcpEnd(clock, hosts.far, () => this.isStuck || isCut("far"));
     near.peer = far;
     far.peer = near;
     this.near = near;

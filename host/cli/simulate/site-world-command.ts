@@ -2,13 +2,13 @@
 import { relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { usableWiring } from "../../develop/image-folder.ts";
+import { SITE_FAULTS, type SiteFault } from "../../simulation/delivery/types.ts";
+import { undisturbedReadings } from "../../simulation/delivery/undisturbed.ts";
 import { progress } from "../../terminal/output.ts";
 import { buildSiteFirmware } from "../../testing/worlds/site-firmware.ts";
 import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
 import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
 import { checkRates } from "../../world/fault-rates.ts";
-import { SITE_FAULTS, type SiteFault } from "../../world/site/site-faults.ts";
-import { undisturbedReadings } from "../../world/undisturbed.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
 export interface SiteWorldCommandOptions extends PlayOptions {

@@ -59,6 +59,11 @@ export class MqttDevice extends Device implements SiteMqttDevice {
     return true;
   }
 
+  /** Closes its connection without a DISCONNECT, so that the broker publishes its last will. */
+  protected hangUp(): void {
+    this.#stream?.close();
+  }
+
   protected powerOn(radio: Radio): void {
     radio.clock.alarm(RECONNECT_MS * (0.2 + this.random.unit()), () => {
       const node = this.nodes[this.attempts % this.nodes.length];

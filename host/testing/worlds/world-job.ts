@@ -1,7 +1,7 @@
 /** A kind of world, as data that a thread can be given, and what runs one from a seed. */
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
-import { runSiteWorld, type SiteWorldOptions, type SiteWorldReport } from "../../world/site/site-world.ts";
+import type { SiteWorldOptions, SiteWorldReport } from "../../simulation/delivery/types.ts";
 import { type ClusterWorldReport, runWorld, type WorldOptions } from "../../world/world.ts";
 import { assemble, type Wiring } from "../wiring.ts";
 
@@ -26,7 +26,12 @@ export function siteOf({ options, wiring = [] }: SiteJob): Omit<SiteWorldOptions
 
 export function worldOf<Job extends WorldJob>(job: Job): RunSeed<ReportOf<Job>>;
 export function worldOf(job: WorldJob): RunSeed<ClusterWorldReport | SiteWorldReport> {
-  if (job.kind === "site") return (seed, onEvent) => runSiteWorld({ ...siteOf(job), seed, onEvent });
+  if (job.kind === "site")
+    return async (seed, onEvent) => {
+      // A cluster does not need the code of whole nodes.
+      const { runSiteWorld } = await import("../../simulation/delivery/site-world.ts");
+      return runSiteWorld({ ...siteOf(job), seed, onEvent });
+    };
   const core = openCore(readCoreBytes());
   return (seed, onEvent) => runWorld(core, { ...job.options, seed, onEvent });
 }

@@ -1,9 +1,9 @@
 // @module-tag slow
 /** Simulated sites under all faults, whose boards keep a backlog in flash. */
 import { expect, test } from "vitest";
+import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";
+import { SITE_FAULTS } from "../../../host/simulation/delivery/types.ts";
 import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";
-import { SITE_FAULTS } from "../../../host/world/site/site-faults.ts";
-import { runSiteWorld } from "../../../host/world/site/site-world.ts";
 import { byTier } from "../../support/tier.ts";
 
 const SEEDS = byTier({ short: 1, deep: 100 });

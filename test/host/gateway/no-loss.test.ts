@@ -6,8 +6,8 @@
  */
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
+import { DeliveryRecord } from "../../../host/simulation/delivery/delivery-record.ts";
 import type { SeededRandom } from "../../../host/world/random.ts";
-import { DeliveryRecord } from "../../../host/world/site/delivery-record.ts";
 import type { DeviceModel } from "../../support/gateway/device-model.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 

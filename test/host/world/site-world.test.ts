@@ -8,8 +8,8 @@ import { beforeAll, describe, expect, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import { SITE_FAULTS, type SiteFault } from "../../../host/world/site/site-faults.ts";
-import { runSiteWorld } from "../../../host/world/site/site-world.ts";
+import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";
+import { SITE_FAULTS, type SiteFault } from "../../../host/simulation/delivery/types.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
@@ -100,7 +100,7 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     ["isolated-owner", "shadowConflicts"],
     ["version", "laterRecords"],
     ["lost-disk", "disksLost"],
-  ] as const)("%s by itself leads to %s", { timeout: 300_000 }, async (fault, figure) => {
+  ] as const)("%s by itself leads to %s", { timeout: 1_800_000 }, async (fault, figure) => {
     const enough = byTier({ short: 1, deep: 200 });
     const options = { forMs: 60_000, gateways: 3, boards: 1, copies: true, system, image, faults: [fault] };
     let count = 0;

@@ -5,13 +5,13 @@ import type { CopiesOptions } from "../../../host/gateway/copies/copies.ts";
 import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
 import type { GatewayLimits, GatewayOptions } from "../../../host/gateway/options.ts";
 import type { Broker } from "../../../host/io/seams.ts";
+import { SiteReceiver } from "../../../host/simulation/delivery/site-receiver.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { PeerNetwork } from "../../../host/world/peer-network.ts";
 import { Office } from "../../../host/world/site/office.ts";
 import { ShareTable } from "../../../host/world/site/share-table.ts";
-import { SiteReceiver } from "../../../host/world/site/site-receiver.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
 

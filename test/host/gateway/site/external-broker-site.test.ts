@@ -2,10 +2,13 @@
 /** Nodes that share an external broker store a third-party device's readings once, whatever owner it has. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
+import { ruleDecoder } from "../../../../host/gateway/links/plain/rule.ts";
+import { METER_RULE } from "../../../../host/simulation/delivery/simulated-meter.ts";
 import type { SimulatedClient } from "../../../../host/world/broker.ts";
-import { meterDecoder } from "../../../../host/world/site/simulated-meter.ts";
 import { SkewedClock } from "../../../../host/world/skewed-clock.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+
+const meterDecoder = () => ruleDecoder({ rules: [METER_RULE], controls: [] });
 
 const METER = "meter-1";
 let site: TalkingSite;

@@ -2,8 +2,8 @@
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import type { Dispose } from "../../io/seams.ts";
-import type { SimulatedClock } from "../clock.ts";
-import type { SimulatedLine } from "../serial.ts";
+import type { SimulatedClock } from "../../world/clock.ts";
+import type { SimulatedLine } from "../../world/serial.ts";
 import type { BoardLedger } from "./board-ledger.ts";
 import type { SiteBoard, SiteBoardOptions } from "./site-board.ts";
 
@@ -28,7 +28,8 @@ export class EmulatedPico implements SiteBoard {
     this.line = line;
     this.#clock = clock;
     this.#board = new PicoBoard({
-      ...{ flash, seed: random.u32() },
+      flash,
+      seed: random.u32(),
       // Channels 3 and 4 are its supply and its temperature.
       analog: (channel) => (channel < 3 ? random.unit() : Number.NaN),
       ...(options.circuit && { circuit: options.circuit() }),

@@ -4,7 +4,6 @@
  */
 import { every } from "../../gateway/every.ts";
 import type { Clock } from "../../io/seams.ts";
-import { nameOf } from "./node-names.ts";
 
 /**
  * It adds up the slowest way: a device notices a dead connection (8 s), the node stands in (3 s), a board
@@ -18,7 +17,7 @@ export interface WatchedDevice {
   /** Counts its acknowledged messages, and its own faults, after which its wait begins again. */
   readonly progress: () => number;
   /** The running nodes with room that it can reach now. */
-  readonly ableNodes: () => readonly number[];
+  readonly ableNodes: () => readonly string[];
 }
 
 /** Returns what stops the watch. */
@@ -30,18 +29,19 @@ export function watchAvailability(
   /** For each device, the nodes that have been able without a break while it made no progress. */
   const waits = new Map<
     WatchedDevice,
-    { readonly progress: number; readonly sinceMs: Map<number, number> }
+    { readonly progress: number; readonly sinceMs: Map<string, number> }
   >();
   return every(LOOK_MS, clock, () => {
     const nowMs = clock.monotonicMs();
     for (const device of devices) {
-      const [progress, before] = [device.progress(), waits.get(device)];
+      const progress = device.progress();
+      const before = waits.get(device);
       const known = before?.progress === progress ? before.sinceMs : undefined;
       const sinceMs = new Map(device.ableNodes().map((node) => [node, known?.get(node) ?? nowMs]));
       waits.set(device, { progress, sinceMs });
       for (const [node, ms] of sinceMs)
         if (nowMs - ms > UNSERVED_MS_MAX)
-          onViolation(`${device.id} could reach ${nameOf(node)}, and nothing was acknowledged for 30 s`);
+          onViolation(`${device.id} could reach ${node}, and nothing was acknowledged for 30 s`);
     }
   });
 }

@@ -4,30 +4,33 @@
  */
 import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
-import type { SimulatedClient } from "../broker.ts";
-import type { SimulatedLine } from "../serial.ts";
+import type { SimulatedClient } from "../../world/broker.ts";
+import type { SimulatedLine } from "../../world/serial.ts";
+import type { DeviceOptions } from "../devices/types.ts";
+import type { Surroundings } from "../surroundings.ts";
 import type { BoardLedger } from "./board-ledger.ts";
-import { MqttDevice, type MqttDeviceOptions } from "./mqtt-device.ts";
-import type { SimulatedGateway } from "./simulated-gateway.ts";
+import { DeviceClient } from "./device-client.ts";
+import type { LossyPath } from "./lossy-path.ts";
 import type { SiteBoard, SiteBoardOptions } from "./site-board.ts";
 
-/** MQTT's own reconnecting, with some spread. */
+/** A board takes about this long to connect to an external broker. */
 const RECONNECT_MS = 500;
 
 export interface SimulatedBoardOptions extends SiteBoardOptions {
   readonly system: WebAssembly.Module;
   readonly image: BoardImage;
   readonly line: SimulatedLine | undefined;
-  readonly gateway: SimulatedGateway;
-  /** Where the nodes have brokers of their own, these and the nodes that the board can reach. */
-  readonly route?: Pick<MqttDeviceOptions, "brokers" | "nodes"> | undefined;
+  readonly site: Surroundings;
+  readonly route: DeviceOptions;
+  /** The way to a node's own broker. An external broker loses messages by itself. */
+  readonly path: LossyPath;
 }
 
 export class SimulatedBoard implements SiteBoard {
   readonly id: string;
   readonly ledger: BoardLedger;
   readonly line: SimulatedLine | undefined;
-  readonly mqtt: MqttDevice | undefined;
+  readonly mqtt: DeviceClient | undefined;
   readonly #options: SimulatedBoardOptions;
   readonly #board: VirtualBoard;
   #client: SimulatedClient | undefined;
@@ -35,14 +38,18 @@ export class SimulatedBoard implements SiteBoard {
   readonly #written: number[] = [];
 
   constructor(options: SimulatedBoardOptions) {
-    const { id, system, image, clock, random, ledger, line } = options;
+    const { id, system, image, clock, random, ledger, line, site, route } = options;
     this.ledger = ledger;
     this.line = line;
     this.id = id;
     this.#options = options;
     const sensor = random.fork("sensor");
     this.#board = new VirtualBoard({
-      ...{ id, system, image, clock, random: () => random.u32() },
+      id,
+      system,
+      image,
+      clock,
+      random: random.u32,
       ...(options.circuit && { circuit: options.circuit() }),
       analog: () => sensor.unit(),
       link: { kind: line === undefined ? "message" : "stream", send: (bytes) => this.#send(bytes) },
@@ -51,21 +58,18 @@ export class SimulatedBoard implements SiteBoard {
       if (this.#board.isPowered) ledger.stream("received", bytes);
       this.#board.receive(bytes);
     });
-    const { route, gateway } = options;
-    if (route !== undefined && line === undefined)
-      this.mqtt = new MqttDevice({
+    if (line === undefined && site.externalBroker === undefined)
+      this.mqtt = new DeviceClient(site, id, {
         ...route,
-        id,
-        clock,
-        random,
-        topic: deviceTopic(gateway.site, id, "down"),
-        availability: deviceTopic(gateway.site, id, "availability"),
-        onUp: () => this.#board.setLink(true),
-        onDown: () => this.#board.setLink(false),
-        onMessage: (payload) => {
-          if (this.#board.isPowered) ledger.received(payload);
-          this.#board.receive(payload);
+        subscribe: deviceTopic(site.name, id, "down"),
+        availability: {
+          topic: deviceTopic(site.name, id, "availability"),
+          online: "online",
+          offline: "offline",
         },
+        onConnect: () => this.#board.setLink(true),
+        onDisconnect: () => this.#board.setLink(false),
+        onMessage: (_topic, payload) => this.#carry(payload, (copy) => this.#receive(copy)),
       });
     // A UART is always up: nothing tells it whether anybody listens.
     if (line !== undefined) this.#board.setLink(true);
@@ -73,7 +77,7 @@ export class SimulatedBoard implements SiteBoard {
 
   start(): void {
     this.#board.powerOn();
-    this.connect();
+    this.#connect();
   }
 
   #send(bytes: Uint8Array): boolean {
@@ -84,11 +88,26 @@ export class SimulatedBoard implements SiteBoard {
       this.ledger.stream("sent", bytes);
       return true;
     }
-    const topic = deviceTopic(this.#options.gateway.site, this.id, "up");
-    if (this.#client === undefined && this.mqtt?.publish(topic, bytes) !== true) return false;
+    const topic = deviceTopic(this.#options.site.name, this.id, "up");
+    if (this.#client === undefined && this.mqtt?.connectedTo === undefined) return false;
     this.ledger.sent(bytes);
-    this.#client?.publish(topic, bytes, { qos: 1 });
+    if (this.#client !== undefined) this.#client.publish(topic, bytes, { qos: 1 });
+    else this.#carry(bytes, (copy) => this.mqtt?.send(topic, copy));
     return true;
+  }
+
+  /** A message that is under way is lost with its connection. */
+  #carry(bytes: Uint8Array, deliver: (copy: Uint8Array) => void): void {
+    const copy = new Uint8Array(bytes);
+    const attempts = this.mqtt?.attempts;
+    this.#options.path.carry(() => {
+      if (this.mqtt?.connectedTo !== undefined && this.mqtt.attempts === attempts) deliver(copy);
+    });
+  }
+
+  #receive(payload: Uint8Array): void {
+    if (this.#board.isPowered) this.ledger.received(payload);
+    this.#board.receive(payload);
   }
 
   /** What the line has no room for is lost, and sent again by the link. */
@@ -96,27 +115,23 @@ export class SimulatedBoard implements SiteBoard {
     this.line?.send(Uint8Array.from(this.#written.splice(0)));
   }
 
-  /** Now, when there is somebody to connect to, or as soon as there is. */
-  connect(): void {
+  #connect(): void {
     const { clock, random } = this.#options;
     if (this.#client !== undefined || this.#isCutOff || this.line !== undefined) return;
     if (this.mqtt !== undefined) return this.mqtt.connect();
     clock.alarm(RECONNECT_MS * (0.2 + random.unit()), () => {
-      const { broker, site } = this.#options.gateway;
+      const { externalBroker: broker, name: site } = this.#options.site;
       if (this.#client !== undefined || this.#isCutOff || broker === undefined) return;
       const client = broker.connect({ clientId: this.id });
       this.#client = client;
       void client.subscribe(deviceTopic(site, this.id, "down"), ({ payload }) => {
-        if (client !== this.#client) return;
-        this.ledger.received(payload);
-        this.#board.receive(payload);
+        if (client === this.#client) this.#receive(payload);
       });
       this.#board.setLink(true);
     });
   }
 
-  /** Its connection is gone. */
-  disconnect(): void {
+  #disconnect(): void {
     this.mqtt?.disconnect();
     const client = this.#client;
     this.#client = undefined;
@@ -129,26 +144,26 @@ export class SimulatedBoard implements SiteBoard {
     this.#isCutOff = isCutOff;
     if (isCutOff) this.line?.unplug();
     else this.line?.plug();
-    if (isCutOff) this.disconnect();
-    else this.connect();
+    if (isCutOff) this.#disconnect();
+    else this.#connect();
   }
 
   reset(): void {
     this.#keepNumbers();
-    this.disconnect();
+    this.#disconnect();
     this.ledger.restarted();
     this.#board.reset("watchdog");
-    this.connect();
+    this.#connect();
   }
 
   powerCut(offMs: number): void {
     this.#keepNumbers();
-    this.disconnect();
+    this.#disconnect();
     this.ledger.restarted();
     this.#board.powerCut();
     this.#options.clock.alarm(offMs, () => {
       this.#board.powerOn();
-      this.connect();
+      this.#connect();
     });
   }
 

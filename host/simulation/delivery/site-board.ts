@@ -1,11 +1,11 @@
 /** A board of a simulated site as its faults and checks see it, virtual or emulated. */
 
 import type { Circuit } from "../../../boards/parts/circuit.ts";
-import type { SimulatedClock } from "../clock.ts";
-import type { SeededRandom } from "../random.ts";
-import type { SimulatedLine } from "../serial.ts";
+import type { SimulatedClock } from "../../world/clock.ts";
+import type { SeededRandom } from "../../world/random.ts";
+import type { SimulatedLine } from "../../world/serial.ts";
 import type { BoardLedger } from "./board-ledger.ts";
-import type { MqttDevice } from "./mqtt-device.ts";
+import type { DeviceClient } from "./device-client.ts";
 
 export interface SiteBoardOptions {
   readonly id: string;
@@ -21,14 +21,11 @@ export interface SiteBoard {
   /** Its cable; undefined for one that speaks MQTT. */
   readonly line: SimulatedLine | undefined;
   /** Its client, where the nodes have brokers of their own. */
-  readonly mqtt?: MqttDevice | undefined;
+  readonly mqtt?: DeviceClient | undefined;
   readonly isDrained: boolean;
   /** What went wrong in its firmware or app. */
   readonly failure: string | undefined;
   start(): void;
-  /** Its broker is there, or has died. */
-  connect?(): void;
-  disconnect?(): void;
   /** Takes its network away, or pulls its cable. */
   cutOff(isCutOff: boolean): void;
   reset(): void;

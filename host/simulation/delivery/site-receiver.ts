@@ -3,7 +3,7 @@
  * not open, once; a later connection of the same client ends the one before.
  */
 import type { Clock, ExactlyOnceLink, OutgoingPacket, PacketStore } from "../../io/seams.ts";
-import type { SeededRandom } from "../random.ts";
+import type { SeededRandom } from "../../world/random.ts";
 
 const NOTHING = new Uint8Array(0);
 

@@ -2,38 +2,38 @@
  * A third-party MQTT device of a simulated site. It publishes 1, 2, 3 … at QoS 1 and keeps its own ledger of
  * each attempt and each PUBACK, to which the nodes' histories are held.
  */
-import type { Decoder } from "../../gateway/links/plain/decoder.ts";
-import { ruleDecoder } from "../../gateway/links/plain/rule.ts";
-import { MqttDevice, type MqttDeviceOptions } from "./mqtt-device.ts";
+import type { DeviceOptions } from "../devices/types.ts";
+import type { Surroundings } from "../surroundings.ts";
+import { DeviceClient } from "./device-client.ts";
 
 export const METER_METRIC = "n";
+export const METER_RULE = {
+  family: "meter",
+  topic: "meter/{device}",
+  fields: [{ path: METER_METRIC, metric: METER_METRIC }],
+};
 const EVERY_MS = 1_000;
-
-export function meterDecoder(): Decoder {
-  const fields = [{ path: METER_METRIC, metric: METER_METRIC }];
-  return ruleDecoder({ rules: [{ family: "meter", topic: "meter/{device}", fields }], controls: [] });
-}
 
 export class SimulatedMeter {
   readonly id: string;
-  readonly mqtt: MqttDevice;
+  readonly mqtt: DeviceClient;
   /** How often each value was sent. */
   readonly attempts = new Map<number, number>();
   readonly acknowledged = new Set<number>();
   readonly #topic: string;
-  readonly #options: Pick<MqttDeviceOptions, "clock" | "random">;
+  readonly #site: Surroundings;
   readonly #open = new Set<number>();
   #isStopped = false;
   #last = 0;
 
-  constructor(number: number, options: Pick<MqttDeviceOptions, "clock" | "random" | "brokers" | "nodes">) {
+  constructor(site: Surroundings, number: number, route: DeviceOptions) {
     this.id = `meter-${number}`;
     this.#topic = `meter/${number}`;
-    this.#options = options;
+    this.#site = site;
     const repeat = (): void => {
       for (const value of this.#open) this.#publish(value);
     };
-    this.mqtt = new MqttDevice({ ...options, id: this.id, onUp: repeat, onDown: () => undefined });
+    this.mqtt = new DeviceClient(site, this.id, { ...route, onConnect: repeat });
   }
 
   get isDrained(): boolean {
@@ -42,7 +42,11 @@ export class SimulatedMeter {
 
   start(): void {
     this.mqtt.connect();
-    this.#measure(EVERY_MS * this.#options.random.unit());
+    this.#measure(EVERY_MS * this.#site.random.unit());
+  }
+
+  cutOff(isCutOff: boolean): void {
+    this.mqtt[isCutOff ? "disconnect" : "connect"]();
   }
 
   stop(): void {
@@ -63,7 +67,7 @@ export class SimulatedMeter {
   }
 
   #measure(afterMs: number): void {
-    this.#options.clock.alarm(afterMs, () => {
+    this.#site.world.clock.alarm(afterMs, () => {
       if (this.#isStopped) return;
       this.#last += 1;
       this.#open.add(this.#last);
@@ -74,10 +78,11 @@ export class SimulatedMeter {
 
   #publish(value: number): void {
     const payload = new TextEncoder().encode(`{"${METER_METRIC}":${value}}`);
-    const isSent = this.mqtt.publish(this.#topic, payload, () => {
+    const onAcknowledged = (): void => {
       this.#open.delete(value);
       this.acknowledged.add(value);
-    });
-    if (isSent) this.attempts.set(value, (this.attempts.get(value) ?? 0) + 1);
+    };
+    if (this.mqtt.send(this.#topic, payload, { onAcknowledged }))
+      this.attempts.set(value, (this.attempts.get(value) ?? 0) + 1);
   }
 }

@@ -5,8 +5,7 @@
  */
 import { every } from "../../gateway/every.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { MqttDevice } from "./mqtt-device.ts";
-import { nameOf } from "./node-names.ts";
+import type { DeviceClient } from "./device-client.ts";
 
 /** The node waits for room (1 s), may have to replace a stuck link (4 s), and then needs a heartbeat. */
 const NOTICE_MS = 8_000;
@@ -16,10 +15,12 @@ const LOOK_MS = 250;
 
 export interface WatchedNodes {
   /** Returns whether the node runs and reports that its disk is full. */
-  isFull(node: number): boolean;
+  isFull(node: string): boolean;
   /** Returns whether `other` can store, and the two nodes reach each other. */
-  canRelieve(other: number, node: number): boolean;
+  canRelieve(other: string, node: string): boolean;
 }
+
+type WatchedBoard = Pick<DeviceClient, "id" | "connectedTo" | "attempts" | "publishes" | "reachable">;
 
 interface Stay {
   /** Identifies the connection and the node that the board could move to. */
@@ -33,26 +34,26 @@ interface Stay {
 /** Returns a function that stops the watch. */
 export function watchFullNodes(
   clock: Clock,
-  { boards, nodes }: { readonly boards: ReadonlyMap<string, MqttDevice>; readonly nodes: WatchedNodes },
+  { boards, nodes }: { readonly boards: readonly WatchedBoard[]; readonly nodes: WatchedNodes },
   onViolation: (what: string) => void,
 ): () => void {
   let stays = new Map<string, Stay>();
   return every(LOOK_MS, clock, () => {
-    const [nowMs, before] = [clock.monotonicMs(), stays];
+    const nowMs = clock.monotonicMs();
+    const before = stays;
     stays = new Map();
-    for (const [id, { connection, publishes, nodes: reached }] of boards) {
-      if (connection === undefined || !nodes.isFull(connection.node)) continue;
-      const other = reached.find((one) => nodes.canRelieve(one, connection.node));
+    for (const { id, connectedTo: node, attempts, publishes, reachable } of boards) {
+      if (node === undefined || !nodes.isFull(node)) continue;
+      const other = reachable.find((one) => nodes.canRelieve(one, node));
       if (other === undefined) continue;
-      const [key, known] = [`${connection.number} ${other}`, before.get(id)];
+      const key = `${attempts} ${other}`;
+      const known = before.get(id);
       const stay = known?.key === key ? known : { key, sinceMs: nowMs, publishes };
       stays.set(id, stay);
       if (publishes > stay.publishes && nowMs - stay.sinceMs > NOTICE_MS) stay.sentMs ??= nowMs;
       stay.publishes = publishes;
       if (nowMs - (stay.sentMs ?? nowMs) > LEAVE_MS)
-        onViolation(
-          `${nameOf(connection.node)} has a full disk and keeps ${id}, which could move to ${nameOf(other)}`,
-        );
+        onViolation(`${node} has a full disk and keeps ${id}, which could move to ${other}`);
     }
   });
 }

@@ -9,7 +9,8 @@ import type { DeviceRow } from "../../gateway/state/device-row.ts";
 import { SavedRows } from "../../gateway/state/saved-rows.ts";
 import { isStored } from "../../gateway/state/stored-numbers.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { StateReader } from "../../store/state-store.ts";
+import type { SimulatedNode } from "../node.ts";
+import type { SimulatedProcess } from "../process.ts";
 import type { MessageId } from "./board-ledger.ts";
 
 /** ONE_COPY lasts longer. */
@@ -34,9 +35,10 @@ interface WatchedDisk {
 export class DiskWatch {
   readonly #clock: Clock;
   readonly #gateways: number;
-  readonly #disks = new Map<number, WatchedDisk>();
+  readonly #disks = new Map<SimulatedNode, WatchedDisk>();
   readonly #lost: WatchedDisk[] = [];
-  readonly #running = new Set<number>();
+  readonly #running = new Set<SimulatedNode>();
+  readonly #opened = new WeakSet<SimulatedProcess>();
 
   constructor(clock: Clock, gateways: number) {
     this.#clock = clock;
@@ -48,12 +50,16 @@ export class DiskWatch {
     return this.#lost.length;
   }
 
-  /** For one life of a gateway. */
-  feature(gateway: number, isAlive: () => boolean): Feature {
+  /** Returns the feature that watches the node's present process. */
+  feature(gateway: SimulatedNode): Feature {
+    const { process } = gateway;
     return (host) => {
-      if (!isAlive()) return { name: "disk watch" };
+      if (!process.isAlive) return { name: "disk watch" };
       const disk: WatchedDisk = this.#disks.get(gateway) ?? {
-        ...{ host, messages: new Set(), places: new Map(), single: new Map() },
+        host,
+        messages: new Set(),
+        places: new Map(),
+        single: new Map(),
         aloneMs: Number.NEGATIVE_INFINITY,
       };
       disk.host = host;
@@ -70,24 +76,30 @@ export class DiskWatch {
     };
   }
 
-  startFailed(gateway: number, state: StateReader): void {
-    const disk = this.#disks.get(gateway);
-    const rows = [...new SavedRows().load(state).values()];
-    if (disk !== undefined && rows.length > 0) disk.recovered = rows;
+  opened({ process }: SimulatedNode): void {
+    this.#opened.add(process);
   }
 
-  died(gateway: number, { isDiskLost }: { readonly isDiskLost: boolean }): void {
+  /** Must be called before the node's state can lose anything. */
+  dies(gateway: SimulatedNode): void {
     this.#look();
     this.#running.delete(gateway);
     const disk = this.#disks.get(gateway);
-    if (!isDiskLost || disk === undefined) return;
+    if (disk === undefined || this.#opened.has(gateway.process)) return;
+    const rows = [...new SavedRows().load(gateway.storage.state.mount()).values()];
+    if (rows.length > 0) disk.recovered = rows;
+  }
+
+  lose(gateway: SimulatedNode): void {
+    const disk = this.#disks.get(gateway);
+    if (disk === undefined) return;
     this.#disks.delete(gateway);
     this.#lost.push(disk);
     for (const other of this.#disks.values()) other.single = new Map(placesOf(other));
   }
 
-  /** It says ONE_COPY, or runs alone. */
-  isAlone(gateway: number): boolean {
+  /** Returns whether the node has raised ONE_COPY, or runs alone. */
+  isAlone(gateway: SimulatedNode): boolean {
     const host = this.#disks.get(gateway)?.host;
     return host !== undefined && host.copies?.isAlone !== false;
   }
@@ -112,7 +124,7 @@ export class DiskWatch {
   /**
    * False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk.
    */
-  mayLose(gateway: number): boolean {
+  mayLose(gateway: SimulatedNode): boolean {
     this.#look();
     const disk = this.#disks.get(gateway);
     if (disk === undefined || this.isAlone(gateway) || !this.areJoined) return false;
@@ -120,7 +132,7 @@ export class DiskWatch {
   }
 
   /** Each disk has what any has. */
-  get isLevel(): boolean {
+  get areInSync(): boolean {
     const disks = [...this.#disks.values()];
     return this.areJoined && disks.every((one) => disks.every((other) => hasAll(one, placesOf(other))));
   }

@@ -1,8 +1,8 @@
 /** What an app records when nothing happens to it: the measure of what a site's run has tested. */
-import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { SimulatedClock } from "./clock.ts";
-import { seededRandom } from "./random.ts";
-import type { SiteWorldOptions } from "./site/site-world.ts";
+import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import { SimulatedClock } from "../../world/clock.ts";
+import { seededRandom } from "../../world/random.ts";
+import type { SiteWorldOptions } from "./types.ts";
 
 const STEP_MS = 10_000;
 /** Either is enough to go on by the rule of three. */
@@ -16,7 +16,12 @@ export function undisturbedReadings(
   const clock = new SimulatedClock();
   const { u32, unit } = seededRandom(1);
   const board = new VirtualBoard({
-    ...{ id: "undisturbed", system, image, clock, random: u32, analog: unit },
+    id: "undisturbed",
+    system,
+    image,
+    clock,
+    random: u32,
+    analog: unit,
     ...(circuit && { circuit: circuit() }),
     link: { kind: "message", send: () => false },
   });

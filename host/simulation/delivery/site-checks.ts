@@ -1,10 +1,16 @@
 /** What must hold of a site's logs at the end. Each check yields what is violated. */
-import type { LogRecord } from "../../gateway/ingest/record.ts";
+import { decodeRecord, isCarried, type LogRecord } from "../../gateway/ingest/record.ts";
 import type { RawPoint } from "../../store/history/history.ts";
-import type { DeliveryRecord } from "./delivery-record.ts";
-import type { SimulatedMeter } from "./simulated-meter.ts";
+import { openSegmentLog } from "../../store/segment-log.ts";
+import type { SimulatedNode } from "../node.ts";
+import { DeliveryRecord } from "./delivery-record.ts";
+import { SEGMENT_BYTES } from "./gateways.ts";
+import { METER_METRIC, type SimulatedMeter } from "./simulated-meter.ts";
 import type { SiteBoard } from "./site-board.ts";
 import type { SiteReceiver } from "./site-receiver.ts";
+
+const READ_BYTES = 1024 * 1024;
+const ALL_TIME = { fromMs: 0, toMs: 8e15 };
 
 /** What a gateway had at its end. */
 export interface FinalState {
@@ -18,6 +24,33 @@ export interface FinalState {
     readonly charted: number;
   }[];
   readonly meters: readonly { readonly meter: SimulatedMeter; readonly points: readonly RawPoint[] }[];
+}
+
+/** Reads a gateway's counters and histories, shuts it down gracefully, and reads its log. */
+export async function closeAndRead(
+  node: SimulatedNode,
+  ownBoards: readonly SiteBoard[],
+  ownMeters: readonly SimulatedMeter[],
+): Promise<FinalState> {
+  const { name, gateway, host } = node;
+  await gateway.settled();
+  const counts = ownBoards.map((board) => {
+    const summary = gateway.device(board.id);
+    const query = { ...ALL_TIME, device: board.id, limit: 10_000, resolution: "hour" } as const;
+    const hours = (summary?.metrics ?? []).flatMap(({ name: metric }) =>
+      gateway.history({ ...query, metric }),
+    );
+    const charted = hours.reduce((sum, { count = 1 }) => sum + count, 0);
+    return { board, counted: summary?.counts.readings ?? 0, charted };
+  });
+  const meters = ownMeters.map((meter) => {
+    const query = { ...ALL_TIME, device: meter.id, metric: METER_METRIC, limit: Number.POSITIVE_INFINITY };
+    return { meter, points: host?.history.raw(host.state, query).points ?? [] };
+  });
+  await gateway.close();
+  const records = await readLog(node);
+  const boards = counts.map((one) => ({ ...one, account: new DeliveryRecord(records, one.board.id) }));
+  return { name, records, boards, meters };
 }
 
 /** Each node has every reading that a third-party device saw acknowledged, and it was forwarded. */
@@ -80,4 +113,17 @@ export function* checkForwarded({ boards }: FinalState, receiver: SiteReceiver):
       if (times > 1 && receiver.withOneCopy.has(`${board.id} ${key}`)) continue;
       if (times !== 1) yield `message ${board.id} ${key} was forwarded ${times} times`;
     }
+}
+
+async function readLog({ storage: { disk }, process: { clock } }: SimulatedNode): Promise<LogRecord[]> {
+  const log = await openSegmentLog({ disk, folder: "log", clock, segmentBytes: SEGMENT_BYTES });
+  const records: LogRecord[] = [];
+  for (let next = log.start; next < log.syncedEnd; ) {
+    const page = await log.read(next, READ_BYTES);
+    if (page.records.length === 0) break;
+    for (const { payload } of page.records) if (!isCarried(payload)) records.push(decodeRecord(payload));
+    next = page.next;
+  }
+  await log.close();
+  return records;
 }

@@ -9,8 +9,8 @@ import type { GatewayHost } from "../../gateway/features/feature.ts";
 import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { contentOf, NO_KEYS } from "../../gateway/state/desired-keys.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { SeededRandom } from "../random.ts";
-import type { SimulatedGateway } from "./simulated-gateway.ts";
+import type { SeededRandom } from "../../world/random.ts";
+import type { SimulatedNode } from "../node.ts";
 import type { SiteBoard } from "./site-board.ts";
 
 const PAUSE_MS_MAX = 1_200;
@@ -31,7 +31,7 @@ interface Write {
 export interface ShadowWriterOptions {
   readonly clock: Clock;
   readonly random: SeededRandom;
-  readonly gateways: readonly SimulatedGateway[];
+  readonly gateways: readonly SimulatedNode[];
   readonly boards: readonly SiteBoard[];
   readonly note: (what: string) => void;
 }
