@@ -83,10 +83,12 @@ async function remove(
   const { gateway: name, fingerprint } = member;
   const { boxes } = await askMembers(data, membership, machine);
   mustLeaveMajority(boxes, name);
-  await changed(() => kv.removeNode(member.node), machine.clock).catch(async (error: unknown) => {
-    const isRefused = isTardigradeError(error) && error.code === "ARGUMENT";
-    if (!isRefused || (await kv.status()).members.some(({ id }) => id === member.node)) throw error;
-  });
+  await changed(() => removeFromStore(kv, member.node, membership), machine.clock).catch(
+    async (error: unknown) => {
+      const isRefused = isTardigradeError(error) && error.code === "ARGUMENT";
+      if (!isRefused || (await kv.status()).members.some(({ id }) => id === member.node)) throw error;
+    },
+  );
   if (isImmediate || member.isWitness === true) {
     await endLeaving(coordination, name);
     await forgetMember(coordination, member);
@@ -109,6 +111,14 @@ async function remove(
     "If it reaches the site within a day, it hands them over and stops. " +
     `If it was stolen, refuse its key at once with \`${nextStep`tardi cluster remove ${name} --now`}\`.`
   );
+}
+
+/** Of two nodes only one votes. The store must keep a voter, so the other node gets a vote first. */
+async function removeFromStore(kv: KvClient, node: number, { members }: Membership): Promise<void> {
+  const [other, ...more] = (await kv.status()).members.filter(({ id }) => id !== node);
+  const canTakeOver = members.some((one) => one.node === other?.id && one.isWitness !== true);
+  if (other?.role === "learner" && more.length === 0 && canTakeOver) await kv.addNode(other.id, "voter");
+  await kv.removeNode(node);
 }
 
 async function waitFor(
