@@ -6,12 +6,13 @@ import { migrate } from "../../host/fleet/migrations.ts";
 import type { Reading } from "../../host/fleet/write-readings.ts";
 import type { GatewayHost } from "../../host/gateway/features/feature.ts";
 import { readAgain } from "../../host/gateway/features/forwarding/resend.ts";
+import type { SimulatedNode } from "../../host/simulation/node.ts";
 import { BOARD } from "../support/boards/flash-world.ts";
 import { status } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { DISASTERS, outliveLogs } from "../support/lives/disasters.ts";
 import { happen } from "../support/lives/events.ts";
-import { Installation, METER, type Node } from "../support/lives/installation.ts";
+import { Installation, METER } from "../support/lives/installation.ts";
 
 const HOUR_MS = 3_600_000;
 const postgres = await startPostgres(["fsync=off"]);
@@ -30,9 +31,10 @@ async function problemsOf(site: Installation): Promise<string[]> {
   return site.ledger.problemsOf((await site.fleet?.readings()) ?? []);
 }
 
-async function wholeLog({ running }: Node): Promise<object[]> {
-  const [host, all]: [GatewayHost, object[]] = [running?.host as GatewayHost, []];
-  for (let [offset, last] = [0, host.projection.applied]; offset <= last; ) {
+async function wholeLog(node: SimulatedNode): Promise<object[]> {
+  const host = node.host as GatewayHost;
+  const all: object[] = [];
+  for (let offset = 0, last = host.projection.applied; offset <= last; ) {
     const { messages, next } = await readAgain(host, { offset, last, fromMs: 0 });
     all.push(...messages.map(({ json }) => JSON.parse(json)));
     offset = next;
@@ -40,13 +42,13 @@ async function wholeLog({ running }: Node): Promise<object[]> {
   return all;
 }
 
-function deliver({ uplink }: Installation, messages: readonly object[]): void {
-  uplink.arrived.push(Buffer.from(JSON.stringify({ messages })));
+function deliver({ fleet }: Installation, messages: readonly object[]): void {
+  fleet?.receive(Buffer.from(JSON.stringify({ messages })));
 }
 
 /** The logger publishes readings with their own times. */
 async function publishAt(site: Installation, timesMs: readonly number[], n = 0.5): Promise<void> {
-  const logger = site.world.broker.connect({ clientId: "logger" });
+  const logger = site.broker.connect({ clientId: "logger" });
   for (const at of timesMs) logger.publish("meter/a", Buffer.from(JSON.stringify({ n, at })), { qos: 1 });
   await site.pass(3000);
 }
@@ -59,14 +61,14 @@ test.each(Object.entries(DISASTERS))("nothing is lost or stored twice when %s", 
 
 test("readings that the forwarder has only from another node's history arrive too", async () => {
   const site = await open(2);
-  const other = site.nodes.find((node) => node !== site.forwarder) as Node;
+  const other = site.nodes.find((node) => node !== site.forwarder) as SimulatedNode;
   await site.serveAt(other);
   site.cutOff(other);
   await site.pass(20_000);
   await outliveLogs(site, [other]);
-  await site.kill(other);
+  site.kill(other);
   await site.start(other);
-  site.network.heal();
+  site.heal();
   await site.serveAt(other);
   expect(await problemsOf(site)).toEqual([]);
   expect(await site.fleet.query("select from fleet.readings where is_repaired")).not.toEqual([]);
@@ -81,7 +83,7 @@ test("a message that arrives after its readings were repaired adds nothing, and 
   await site.finish();
   deliver(
     site,
-    site.uplink.messages.filter((message) => Object(message).step === "add"),
+    site.messages.filter((message) => Object(message).step === "add"),
   );
   deliver(
     site,
@@ -92,7 +94,7 @@ test("a message that arrives after its readings were repaired adds nothing, and 
 
 test("equal readings are repaired as often as they are missing, also across pages and hours", async () => {
   const site = await open(1);
-  const nowMs = site.world.clock.wallMs();
+  const nowMs = site.world.nowMs;
   const timesMs = Array.from({ length: 600 }, (_, at) => nowMs - 200_000 - Math.floor(at / 3) * 20_000);
   await publishAt(
     site,
@@ -111,7 +113,7 @@ test("equal readings are repaired as often as they are missing, also across page
 
 test.each(["before", "after"])("a clock is put right %s the repair", async (when) => {
   const site = await open(1);
-  await site.kill(site.node(0));
+  site.kill(site.node(0));
   await site.start(site.node(0), 5 * HOUR_MS);
   await site.pass(15_000);
   site.uplink.setUp(false);
@@ -146,10 +148,9 @@ test("what the history no longer has is reported once, in readings and hours", a
   await outliveLogs(site);
   const node = site.node(0);
   // A shutdown merges the recent readings, and the next run deletes those that have expired.
-  await site.world.settle(Promise.resolve(node.running?.gateway?.close()));
-  await site.kill(node);
+  await site.world.clock.finish(node.stop());
   await site.start(node);
-  await site.pass(700_000, 10_000);
+  await site.pass(700_000);
   await site.finish();
   expect(site.alerts()).toContain(
     `lacks 150 readings of ${METER} in 2 hours (2025-12-26 00:00 to 2025-12-26 02:00 UTC)`,
@@ -158,10 +159,18 @@ test("what the history no longer has is reported once, in readings and hours", a
     { readings: 80 },
     { readings: 70 },
   ]);
+  // The counter begins again at each start.
+  const unrepaired = async () =>
+    Number(
+      /^tardigrade_forward_unrepaired_total (\d+)/m.exec(
+        (await node.running?.metrics.metricsText()) ?? "",
+      )?.[1] ?? 0,
+    );
+  expect(await unrepaired()).toBe(150);
   await happen(site, "the power fails");
   await DISASTERS["an outage outlasts the log"](site);
   await site.finish();
-  expect(site.world.meter.counts.get("tardigrade_forward_unrepaired_total")).toBe(150);
+  expect(await unrepaired()).toBe(0);
 });
 
 test("with another store for raw readings, a missing hour is repaired, and a partial one is reported", async () => {
@@ -186,7 +195,7 @@ test("a difference that nobody has noticed is found by the next regular round", 
   await site.finish();
   for (const table of ["readings", "closed_hours", "latest"])
     await site.fleet.query(`delete from fleet.${table}`);
-  await site.pass(HOUR_MS / 4, 2000);
+  await site.pass(HOUR_MS / 4);
   expect(await problemsOf(site)).toEqual([]);
 });
 
@@ -195,17 +204,17 @@ test("after a restore, another node continues from the position of the former fo
   await site.pass(70_000);
   const backup = await site.fleet.backUp();
   await site.pass(5000);
-  const former = site.forwarder as Node;
-  await site.kill(former);
+  const former = site.forwarder as SimulatedNode;
+  site.kill(former);
   await site.start(former);
   await site.serveAt(former);
   await site.finish();
   await site.fleet.restore(backup);
-  site.uplink.messages.length = 0;
+  site.messages.length = 0;
   expect(await problemsOf(site)).toEqual([]);
   expect(site.forwarder).not.toBe(former);
   expect(await site.fleet.query("select from fleet.readings where is_repaired")).toEqual([]);
-  expect(site.uplink.readings.length).toBeLessThan(site.ledger.entries.length - 50);
+  expect(site.forwardedReadings.length).toBeLessThan(site.ledger.entries.length - 50);
 });
 
 test("devices and alerts that the site does not know are removed", async () => {
@@ -230,7 +239,7 @@ test("devices and alerts that the site does not know are removed", async () => {
 
 test("a status that a comparison repairs has the details that reports need", async () => {
   const site = await open(1);
-  await publishAt(site, [site.world.clock.wallMs()]);
+  await publishAt(site, [site.world.nowMs]);
   await site.finish();
   await site.fleet.query("update fleet.devices set presence = 'offline'");
   // A step of the clock begins a comparison.
@@ -249,11 +258,11 @@ test("a message that a site has stored in both formats of its log counts once", 
   site.cutOff(site.node(0));
   site.isBoardDeaf = true;
   await site.pass(4000);
-  site.node(1).running?.host?.appender.format.beginCompact();
+  site.node(1).host?.appender.format.beginCompact();
   await site.serveAt(site.node(1));
   site.isBoardDeaf = false;
   await site.drain();
-  site.network.heal();
+  site.heal();
   await site.finish();
   for (const node of site.nodes) {
     const messages = await wholeLog(node);

@@ -112,7 +112,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/automations/triggers/condition.ts",
     find: "wasDoubtful ||",
     replace: "",
-    test: "test/host/gateway/automations/sites.test.ts",
+    test: "test/host/gateway/automations/runs.test.ts",
   },
   {
     name: "a moving window ignores a late reading",

@@ -56,7 +56,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/store/history/exchange.ts",
     find: '!addUpTo(own.units("hour", hour), values)',
     replace: "true",
-    test: "test/peers/lives.test.ts",
+    test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {
     name: "a slow machine looks like a damaged database",

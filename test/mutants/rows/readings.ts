@@ -115,7 +115,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/forwarding/forwarder-message.ts",
     find: "if (move !== undefined)",
     replace: "if (move === null)",
-    test: "test/peers/lives.test.ts",
+    test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {
     name: "readings: an hour keeps the extremes of readings that have left it",

@@ -154,7 +154,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/links/plain/reserve.ts",
     find: "move?.stepMs ?? 0",
     replace: "0",
-    test: "test/peers/lives.test.ts",
+    test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {
     name: "uplink: a packet without its identifier is acknowledged",

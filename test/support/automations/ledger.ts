@@ -1,11 +1,15 @@
 /**
- * Plays one site under faults. The ledger knows only what the sensors did, what the devices and an MQTT
- * client received, and what the phone was sent.
+ * Plays one site under faults. The ledger knows only what the sensors did, what the devices and the
+ * brokers received, and what the phone was sent.
  */
-import { every } from "../../../host/gateway/every.ts";
+
+import type { Store } from "../../../host/cluster/records/store.ts";
 import type { Automation, Step } from "../../../host/gateway/features/automations/types.ts";
+import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import { World } from "../../../host/simulation/world.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import type { Command } from "../../../protocols/messages.generated.ts";
-import { AutomatedSite, type Node, report } from "./site.ts";
+import { AutomatedSite, report } from "./site.ts";
 
 /**
  * Berlin's clocks change 90 s after each of these starts. `never` is a local time that must not fire then.
@@ -14,7 +18,9 @@ const SEASONS = [
   { wallMs: Date.UTC(2026, 2, 29, 0, 58, 30), at: "02:00", never: "01:00" },
   { wallMs: Date.UTC(2026, 9, 25, 0, 58, 30), at: "02:59", never: "02:00" },
 ] as const;
-const [FAULTS_SECONDS, CALM_SECONDS, WAIT_SECONDS] = [85, 60, 20];
+const FAULTS_SECONDS = 85;
+const CALM_SECONDS = 60;
+const WAIT_SECONDS = 20;
 const STEPS = ["start", "on", "said", "off", "end"] as const;
 
 export interface Outcome {
@@ -35,7 +41,7 @@ function stepsOf(name: string): Step[] {
   ];
 }
 
-export async function playSite(seed: number, trace?: (line: string) => void): Promise<Outcome> {
+export async function playSite(seed: number, log?: (line: string) => void): Promise<Outcome> {
   const { wallMs, at, never } = SEASONS[seed % 2] as (typeof SEASONS)[number];
   const triggers: Record<string, Omit<Automation, "name" | "steps">> = {
     state: { device: "sensor", when: "wet" },
@@ -52,16 +58,25 @@ export async function playSite(seed: number, trace?: (line: string) => void): Pr
     steps: stepsOf(name),
     lateSeconds: seed % 3 === 0 ? 15 : 60,
   }));
-  const site = new AutomatedSite({ automations }, { seed, wallMs, nodes: seed % 5 === 0 ? 1 : 3 });
-  const [{ clock, random }, faults] = [site, new Faults(site, trace)];
-  const [caused, seen, violations] = [new Map([["timed", 1]]), new Map<string, number>(), [] as string[]];
+  await using world = new World({
+    seed,
+    at: new Date(wallMs).toISOString(),
+    heartbeats: "all",
+    ...(log && { log }),
+  });
+  const site = new AutomatedSite({ automations }, seed % 5 === 0 ? 1 : 3, world);
+  const { clock, random } = world;
+  const faults = new Faults(site);
+  const caused = new Map([["timed", 1]]);
+  const seen = new Map<string, number>();
+  const violations: string[] = [];
   const cause = (name: string): void => {
-    trace?.(`${clock.monotonicMs()} trigger ${name}`);
+    world.note(`The trigger ${name} fires.`);
     caused.set(name, (caused.get(name) ?? 0) + 1);
   };
   const note = (step: string): { code: number } => {
     const count = (seen.get(step) ?? 0) + 1;
-    trace?.(`${clock.monotonicMs()} ${step}`);
+    world.note(`The step ${step} acts.`);
     seen.set(step, count);
     if (count > (caused.get(step.split("-")[0] ?? "") ?? 0)) violations.push(`${step} ran ${count} times`);
     // The worst moment is after the effect, and before it is recorded.
@@ -80,10 +95,11 @@ export async function playSite(seed: number, trace?: (line: string) => void): Pr
       else if (pump.reported[name] === true && !running.has(name) && running.add(name)) note(`${name}-on`);
   });
   const doser = site.board("doser", { commands: Object.fromEntries(commands) });
-  await site.broker.connect({ clientId: "listener" }).subscribe("out/+", ({ topic }) => note(topic.slice(4)));
+  // A subscriber would miss messages while it reconnects, which is no fault of the automations.
+  site.onPublished = (topic) => topic.startsWith("out/") && world.after(0, () => note(topic.slice(4)));
   let level = 0;
   sensor.reported = { wet: false };
-  every(5000, clock, () => {
+  world.every(5000, () => {
     sensor.telemetry([level]);
     report(sensor);
   });
@@ -115,7 +131,7 @@ export async function playSite(seed: number, trace?: (line: string) => void): Pr
     within(0, FAULTS_SECONDS - 10, () => faults.inject(doser));
   await faults.during(FAULTS_SECONDS);
   const isAlerted = (name: string): boolean =>
-    site.phone.got.some(
+    site.notifications.some(
       ({ alert }) => alert.code === "AUTOMATION_FAILED" && alert.summary?.includes(`automation ${name}`),
     );
   const missing = (): string[] =>
@@ -131,9 +147,8 @@ export async function playSite(seed: number, trace?: (line: string) => void): Pr
     ...silent().map((step) => `${step} was left out without an alert`),
     ...[...running].map((name) => `${name} left the pump on`),
   );
-  for (const { code, last } of site.nodes.flatMap(({ gateway }) => gateway?.errors() ?? []))
+  for (const { code, last } of site.nodes.flatMap(({ running }) => running?.gateway.errors() ?? []))
     if (code === "INTERNAL") violations.push(String(last[0]?.message));
-  for (const { alert } of site.phone.got) trace?.(alert.message);
   return {
     violations,
     steps: [...seen.values()].reduce((a, b) => a + b, 0),
@@ -145,60 +160,70 @@ export async function playSite(seed: number, trace?: (line: string) => void): Pr
 class Faults {
   readonly injected: string[] = [];
   readonly #site: AutomatedSite;
-  readonly #trace: ((line: string) => void) | undefined;
   #isOn = false;
 
-  constructor(site: AutomatedSite, trace: ((line: string) => void) | undefined) {
+  constructor(site: AutomatedSite) {
     this.#site = site;
-    this.#trace = trace;
-    site.onStored = (node) => this.perhapsKill(node, 0.01);
+    site.onStore = (store, node) => this.#disturb(store, node);
   }
 
   async during(seconds: number): Promise<void> {
     this.#isOn = true;
-    this.#site.loss = 0.02;
     await this.#site.pass(seconds);
     this.#isOn = false;
-    this.#site.loss = 0;
   }
 
-  perhapsKill(node: Node, chance: number): void {
-    if (!this.#isOn || !node.gateway || !this.#site.random.chance(chance)) return;
-    const seconds = 1 + this.#site.random.below(30);
-    this.#note("kill", `${node.name} for ${seconds} s`);
-    this.#site.kill(node, seconds);
+  perhapsKill(node: SimulatedNode | undefined, chance: number): void {
+    if (!this.#isOn || !node?.isRunning || !this.#site.random.chance(chance)) return;
+    this.injected.push("kill");
+    this.#site.cutPower(1 + this.#site.random.below(30), node);
   }
 
   inject(board: { warmReset(): void }): void {
-    const [site, { random, nodes, clock }] = [this.#site, this.#site];
-    const node = random.chance(0.6) ? site.ownerOf() : (nodes[random.below(nodes.length)] as Node);
-    const [kind, seconds] = [random.below(10), 3 + random.below(30)];
-    if (kind < 2) this.perhapsKill(node, 1);
+    const site = this.#site;
+    const { random, nodes, world } = site;
+    const any = nodes[random.below(nodes.length)] as SimulatedNode;
+    const at = (random.chance(0.6) && site.ownerOf("bridge")) || any;
+    const kind = random.below(10);
+    const forMs = 1000 * (3 + random.below(30));
+    if (kind < 2) this.perhapsKill(at, 1);
     else if (kind < 5) {
-      this.#note("partition", `${node.name} for ${seconds} s`);
-      site.partition(node, seconds, random.chance(0.5));
+      this.injected.push("partition");
+      site.inject(nodes.length > 1 && random.chance(0.5) ? "partition" : "network outage", {
+        at,
+        for: forMs,
+      });
     } else if (kind < 8) {
       // Either one clock is wrong for a while, or all clocks are set.
       const isForGood = kind === 7;
-      const stepMs = 1000 * ((isForGood ? [-40, -8, 30, 7200] : [-600, -20, 45, 3600])[random.below(4)] ?? 0);
-      this.#note("clock step", `${isForGood ? "all" : `${node.name} for ${seconds} s`} by ${stepMs}`);
-      site.stepClocks(stepMs, isForGood ? nodes : [node]);
-      if (!isForGood) clock.alarm(seconds * 1000, () => site.stepClocks(-stepMs, [node]));
+      const by = 1000 * ((isForGood ? [-40, -8, 30, 7200] : [-600, -20, 45, 3600])[random.below(4)] ?? 0);
+      this.injected.push("clock step");
+      site.inject("wrong clock", isForGood ? { by } : { by, at, for: forMs });
     } else if (kind === 8 && nodes.length > 1) {
-      const other = nodes[random.below(nodes.length)] as Node;
-      this.#note("second coordinator", `${other.name} for ${seconds} s`);
-      other.isDeluded = true;
-      clock.alarm(seconds * 1000, () => {
-        other.isDeluded = false;
-      });
+      this.injected.push("second coordinator");
+      world.note(`${any.name} takes itself for the coordinator for ${forMs} ms.`);
+      site.deluded.add(any);
+      world.after(forMs, () => site.deluded.delete(any));
     } else {
-      this.#note("board reset", "");
+      this.injected.push("board reset");
+      world.note("The board is reset.");
       board.warmReset();
     }
   }
 
-  #note(kind: string, details: string): void {
-    this.injected.push(kind);
-    this.#trace?.(`${this.#site.clock.monotonicMs()} ${kind} ${details}`);
+  /** Loses some of the store's answers, and kills some nodes just after a write. */
+  #disturb(store: Store, node: SimulatedNode): void {
+    const { clock } = node.process;
+    for (const method of ["get", "range", "swap"] as const) {
+      const real = store[method];
+      store[method] = async (...request: unknown[]) => {
+        const answer = await Reflect.apply(real, store, request);
+        if (answer === true) this.perhapsKill(node, 0.01);
+        const isLost = this.#isOn && this.#site.random.chance(0.02);
+        await new Promise<void>((resolve) => clock.alarm(isLost ? 2000 : 0, resolve));
+        if (isLost) throw new TardigradeError("TIMED_OUT", "The answer was lost.");
+        return answer;
+      };
+    }
   }
 }

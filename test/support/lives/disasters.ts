@@ -2,28 +2,29 @@
  * Events that take data from the log or the database. The comparison with the fleet server must bring it
  * back.
  */
-import { SimulatedState } from "../../../host/world/state.ts";
+import { joinThrough, removeThrough } from "../../../host/simulation/membership.ts";
+import type { SimulatedNode } from "../../../host/simulation/node.ts";
 import { EVENTS, type LifeEvent, pick } from "./events.ts";
-import type { Installation, Node } from "./installation.ts";
+import type { Installation } from "./installation.ts";
 
 const SECTOR_BYTES = 512;
 
 /** Deletes all that the nodes' logs have now, as retention does once enough has been written behind it. */
 export async function outliveLogs(site: Installation, nodes = site.nodes): Promise<void> {
-  const hosts = nodes.flatMap(({ running }) => running?.host ?? []);
+  const hosts = nodes.flatMap(({ host }) => host ?? []);
   for (const { appender } of hosts.slice(0, 1))
     for (let count = 0; count < 9; count += 1)
       appender.append({ type: "unknown", number: 250, bytes: new Uint8Array(8000) }, { device: "" });
   await site.pass(2000);
   for (const { projection, log } of hosts) {
     const { applied } = projection;
-    await site.world.settle(projection.saveThrough(applied).then(() => log.removeBefore(applied)));
+    await site.world.clock.finish(projection.saveThrough(applied).then(() => log.removeBefore(applied)));
   }
   site.needsStates = true;
 }
 
 /** Zeroes the sector of the node's log that has this offset. */
-async function zeroSector({ disk }: Node, offset: number): Promise<void> {
+async function zeroSector({ storage: { disk } }: SimulatedNode, offset: number): Promise<void> {
   const names = (await disk.list("log")).filter((name) => /^[\da-f]+\.segment$/.test(name)).sort();
   const name = names.findLast((one) => Number.parseInt(one, 10) <= offset) ?? "";
   const from = Math.max(1, Math.floor((offset - Number.parseInt(name, 10)) / SECTOR_BYTES)) * SECTOR_BYTES;
@@ -46,7 +47,7 @@ export const DISASTERS = {
   "a sector of each log is damaged during an outage": async (site) => {
     site.uplink.setUp(false);
     await measure(site);
-    const places = site.nodes.map((node) => [node, node.running?.host?.log.end ?? 0] as const);
+    const places = site.nodes.map((node) => [node, node.host?.log.end ?? 0] as const);
     // The history has saved these readings when the sector fails.
     await site.pass(15_000);
     for (const [node, offset] of places) await zeroSector(node, offset);
@@ -63,17 +64,20 @@ export const DISASTERS = {
     await site.drain();
     // A single gateway rightly loses what it has acknowledged since its backup, so it acknowledges nothing.
     site.isBoardDeaf = site.nodes.length === 1;
-    const state = new SimulatedState(site.world);
-    const entries = [...node.state.mount().range({ from: "", to: "~" })];
-    const disk = node.disk.clone(site.world.random);
-    await state.mount().transaction((transaction) => {
-      for (const [key, value] of entries) transaction.put(key, value);
-    });
-    await state.mount().flush();
+    const archive = await node.backUp();
     await site.pass(5000);
-    await site.kill(node);
+    // A backup has no membership, so a node of a site is removed, and joins again.
+    const member = site.nodes.find((other) => other !== node);
+    const release = node.down.begin();
+    // Two nodes may have no majority without this one.
+    if (site.nodes.length !== 2) site.kill(node);
+    member?.host?.ownership.resume();
+    if (member) await removeThrough(site.simulated, node, member);
+    await node.restore(archive);
+    if (member) await joinThrough(site.simulated, node, member);
     site.isBoardDeaf = false;
-    await site.start(Object.assign(node, { disk, state }));
+    release();
+    await node.started();
     await site.serveAt(node);
   },
 } satisfies Readonly<Record<string, LifeEvent>>;
@@ -87,6 +91,7 @@ export async function live(site: Installation, events: number, story: string[]):
     const [name, event] = pick(site, Object.entries<LifeEvent>(random.chance(0.35) ? DISASTERS : EVENTS));
     const isUp = random.chance(0.5);
     story.push(`${name} after reading ${site.ledger.entries.length}${isUp ? "" : ", offline"}`);
+    site.world.note(`Next, ${story.at(-1)}.`);
     site.uplink.setUp(isUp);
     await event(site);
     await site.drain();

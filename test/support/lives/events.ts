@@ -1,5 +1,7 @@
 /** The ordinary events of an installation's life. None of them may lose, repeat, rename or move a reading. */
-import type { App, Installation, Node } from "./installation.ts";
+
+import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import type { App, Installation } from "./installation.ts";
 
 export type LifeEvent = (site: Installation) => Promise<void>;
 
@@ -14,9 +16,9 @@ function otherApp(site: Installation): App {
 
 async function restartAll(site: Installation, offMs: number): Promise<void> {
   site.board.setLink(false);
-  for (const node of site.nodes) await site.kill(node, site.world.random.chance(0.3));
+  for (const node of site.nodes) site.kill(node, site.world.random.chance(0.3));
   await site.pass(8000);
-  for (const node of site.nodes) await site.start(node, offMs);
+  await Promise.all(site.nodes.map((node) => site.start(node, offMs)));
   await site.serveAt(pick(site, site.nodes));
   await site.drain();
   await site.publish();
@@ -59,7 +61,7 @@ export const EVENTS = {
     await installing("new board")(site);
     await site.serveAt(site.node(index + 1));
     await site.drain();
-    site.network.heal();
+    site.heal();
     await site.pass(5000);
   },
   "the board boots ten times": async (site) => {
@@ -89,7 +91,7 @@ export const EVENTS = {
     await site.serveAt(pick(site, site.nodes));
   },
   "the power fails": (site) => restartAll(site, 0),
-  "the gateways start in 1970": startingWrong(({ world }) => -world.clock.wallMs()),
+  "the gateways start in 1970": startingWrong(({ world }) => -world.nowMs),
   "the gateways start with a wrong time": startingWrong((site) => pick(site, [-90_000, 86_400_000])),
   "the clocks jump ahead, and are put right": async (site) => {
     await setClocks(site, 86_400_000);
@@ -99,22 +101,20 @@ export const EVENTS = {
   "the clocks drift, and are put right": async (site) => {
     // A real crystal needs hours for this. The direction alternates, so that the errors do not add up.
     site.drift = -site.drift;
-    for (const { running } of site.nodes) running?.clock.setRate(1 + site.drift);
+    for (const { process } of site.nodes) process.clock.setRate(1 + site.drift);
     for (let seconds = 0; seconds < 16; seconds += 1) {
       site.stepClocks(1000 * site.drift);
       await site.pass(1000);
     }
-    for (const { running } of site.nodes) running?.clock.setRate(1);
+    for (const { process } of site.nodes) process.clock.setRate(1);
     await setClocks(site, -16_000 * site.drift);
   },
   "the power fails in the middle of a write": async (site) => {
     const node = pick(site, site.nodes);
     await site.serveAt(node);
-    const { promise: killed, resolve } = Promise.withResolvers<void>();
-    node.disk.onCrash = () => resolve(site.kill(node));
-    node.disk.crashAfter(1 + site.world.random.below(8), "power");
-    while (node.running !== undefined) await site.pass(250);
-    await killed;
+    node.storage.disk.onCrash = () => site.kill(node);
+    node.storage.disk.crashAfter(1 + site.world.random.below(8), "power");
+    while (node.isRunning) await site.pass(250);
     await site.start(node);
     await site.serveAt(node);
   },
@@ -127,7 +127,7 @@ export async function happen(site: Installation, name: keyof typeof EVENTS): Pro
 }
 
 /** Flips a bit in the first record after an offset of the node's first segment that has the text. */
-export function flipBit({ disk }: Node, text: string, offset: number): void {
+export function flipBit({ storage: { disk } }: SimulatedNode, text: string, offset: number): void {
   const path = "log/0000000000000000.segment";
   disk.corrupt(path, Buffer.from(disk.peek(path)).indexOf(text, offset), 0x10);
 }

@@ -8,10 +8,11 @@ import { Ingest } from "../../../host/fleet/ingest.ts";
 import { readPublish } from "../../../host/fleet/messages.ts";
 import type { RawSink } from "../../../host/fleet/write-readings.ts";
 import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
+import type { Surroundings } from "../../../host/simulation/surroundings.ts";
 import { SITE } from "../gateway/gateway-world.ts";
 import type { StoredReading } from "./ledger.ts";
-import type { Uplink } from "./uplink.ts";
 
+const LATENCY_MS = 200;
 const TABLES =
   "sites devices latest readings closed_hours events alerts message_ids message_ranges rejected clocks gaps".split(
     " ",
@@ -21,42 +22,31 @@ export type DatabaseBackup = Readonly<Record<string, string | null>>;
 
 export class HeadOffice {
   readonly #database: Database;
-  readonly #uplink: Uplink;
+  readonly #site: Surroundings;
   readonly #ingest: Ingest;
-  readonly #errors: unknown[] = [];
   /** To save time, these confirmed batches are written together, just before anybody looks at the tables. */
   readonly #unwritten: Buffer[] = [];
   #epoch: string | undefined;
 
-  constructor(database: Database, uplink: Uplink, sink?: RawSink) {
+  constructor(database: Database, site: Surroundings, sink?: RawSink) {
     this.#database = database;
-    this.#uplink = uplink;
+    this.#site = site;
+    site.uplink.fleetServer = (payload) => this.receive(payload);
     this.#ingest = new Ingest({
       database,
       sink,
       keptMs: () => Date.UTC(2025, 0),
-      onError: (error) => this.#errors.push(error),
+      onError: (error) => site.world.clock.fail(error),
       confirm: (_site, confirmation) => {
         this.#epoch = confirmation.epoch ?? this.#epoch;
-        uplink.confirm(confirmation);
+        site.uplink.confirm(confirmation);
       },
     });
   }
 
-  /** Takes what the uplink has brought, and confirms it. */
-  async serve(): Promise<void> {
-    for (const payload of this.#uplink.arrived.splice(0).map((bytes) => Buffer.from(bytes))) {
-      if (this.#epoch !== undefined && !payload.includes('"type":"compare"')) {
-        this.#unwritten.push(payload);
-        this.#uplink.confirm({ digests: [payloadDigest(payload)], epoch: this.#epoch });
-        continue;
-      }
-      await this.#write();
-      this.#ingest.receive(SITE, payload);
-      await this.#ingest.idle();
-      if (this.#errors.length > 0) throw this.#errors[0];
-      if (payload.includes('"step":"totals"')) await applyCorrections(this.#database);
-    }
+  receive(payload: Uint8Array): void {
+    const { world } = this.#site;
+    world.after(LATENCY_MS, () => world.clock.outside(() => this.#serve(Buffer.from(payload))));
   }
 
   async query<Row>(sql: string): Promise<Row[]> {
@@ -90,6 +80,17 @@ export class HeadOffice {
           `insert into fleet.${table} select * from json_populate_recordset(null::fleet.${table}, $1)`,
           [rows],
         );
+  }
+
+  async #serve(payload: Buffer): Promise<void> {
+    if (this.#epoch !== undefined && !payload.includes('"type":"compare"')) {
+      this.#unwritten.push(payload);
+      return this.#site.uplink.confirm({ digests: [payloadDigest(payload)], epoch: this.#epoch });
+    }
+    await this.#write();
+    this.#ingest.receive(SITE, payload);
+    await this.#ingest.idle();
+    if (payload.includes('"step":"totals"')) await applyCorrections(this.#database);
   }
 
   async #write(): Promise<void> {

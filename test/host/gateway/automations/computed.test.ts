@@ -2,11 +2,10 @@
 /** Computed values, and alert rules over several values, on a simulated gateway or site. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../../host/config/load.ts";
-import { every } from "../../../../host/gateway/every.ts";
+import type { Overrides } from "../../../../host/config/overrides.ts";
 import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
 import { ruleDecoder } from "../../../../host/gateway/links/plain/rule.ts";
-import { SiteReceiver } from "../../../../host/world/site/site-receiver.ts";
-import { AutomatedSite, report, type SiteSettings } from "../../../support/automations/site.ts";
+import { AutomatedSite, report } from "../../../support/automations/site.ts";
 import { openedPlain } from "../../../support/gateway/plain-world.ts";
 
 const TOTAL = { name: "total", formula: 'sum(tag("meter").power)' };
@@ -18,27 +17,26 @@ const ENERGY = {
   unit: "W.h",
 } as const;
 
-async function rig(settings: SiteSettings, nodes = 1) {
-  const site = new AutomatedSite({}, { nodes });
+async function rig(settings: Overrides, nodes = 1) {
+  const site = new AutomatedSite({}, nodes);
   const [one, two] = ["one", "two"].map((id) => site.board(id, { metrics: [{ name: "power", unit: "W" }] }));
   if (one === undefined || two === undefined) throw new Error("The boards are missing.");
   /** A board whose power is undefined sends nothing. */
   const power: { one?: number | undefined; two?: number | undefined } = { one: 100, two: 20 };
   await site.open();
   for (const id of ["one", "two"])
-    await site.settle(Promise.resolve(site.ownerOf(id).gateway?.note(id, { tags: ["meter"] })));
-  every(10_000, site.clock, () => {
+    await site.settle(Promise.resolve(site.ownerOf(id)?.gateway.note(id, { tags: ["meter"] })));
+  site.world.every(10_000, () => {
     if (power.one !== undefined) one.telemetry([power.one]);
     if (power.two !== undefined) two.telemetry([power.two]);
   });
-  site.settings = settings;
-  await site.pass(61);
+  await Promise.all([Object.keys(settings).length > 0 && site.configure(settings), site.pass(61)]);
   const points = (device: string, metric: string) =>
     site.gateway.history({
       device,
       metric,
       fromMs: 0,
-      toMs: site.clock.wallMs() + 1e8,
+      toMs: site.world.nowMs + 1e8,
       limit: 10_000,
       resolution: "raw",
     });
@@ -55,20 +53,20 @@ test("a computed metric belongs to its device, and has history, alerts and forwa
   ];
   const { site, points, newest } = await rig({
     computed,
-    rules: [{ name: "high", metric: "double", above: 150 }],
+    "alerts.rules": [{ name: "high", metric: "double", above: 150 }],
   });
-  const receiver = new SiteReceiver(site.clock, site.random.fork("receiver"));
-  site.more = () => ({
-    forwarder: { target: "receiver", link: (store) => receiver.link(store, () => true) },
-  });
-  site.kill(site.ownerOf(), 100);
+  const forwarded: unknown[] = [];
+  site.onForwarded = (_topic, payload) =>
+    forwarded.push(...(JSON.parse(new TextDecoder().decode(payload)).readings ?? []));
+  site.file.forward = { url: "mqtt://receiver.invalid", kinds: ["telemetry"] };
+  site.cutPower(100);
   await site.pass(200);
   expect(newest("two", "true-power")).toMatchObject({ value: 19.5, unit: "W" });
   expect(points("one", "double").map(({ timeMs }) => timeMs)).toEqual(
     points("one", "power").map(({ timeMs }) => timeMs),
   );
   expect(site.openAlerts()).toEqual(["THRESHOLD double of one is 199, above 150 (high)"]);
-  expect([...receiver.readings.values()].flat().length).toBe(6 * points("one", "power").length);
+  expect(forwarded.length).toBe(6 * points("one", "power").length);
 });
 
 test("a stale input makes a sum unknown, and never smaller", async () => {
@@ -96,7 +94,7 @@ test.each([1, 3])("a backlog and a kill leave the same sums as a calm run on %d 
     for (let round = 0; round < 50; round += 1) {
       power.two = round;
       if (hasFaults && round === 20) two.connect();
-      if (hasFaults && round === 30) site.kill(site.ownerOf("computed"), 40);
+      if (hasFaults && round === 30) site.cutPower(40, site.ownerOf("computed"));
       await site.pass(10);
     }
     expect(site.openAlerts()).toEqual([]);
@@ -119,7 +117,7 @@ test("late input corrects results that were stored already, and the energy", asy
   await site.pass(10);
   two.disconnect();
   two.telemetry([50]);
-  const changedMs = site.clock.wallMs();
+  const changedMs = site.world.nowMs;
   await site.pass(100);
   two.connect();
   await site.pass(30);
@@ -137,7 +135,7 @@ test("power adds up to energy through a power cut and a step of the clock", asyn
   const { site, values, newest } = await rig({ computed: [ENERGY] });
   site.stepClocks(3_600_000);
   await site.pass(600);
-  site.kill(site.ownerOf(), 600);
+  site.cutPower(600);
   await site.pass(2950);
   expect(newest("one", "energy")).toMatchObject({ value: expect.closeTo(100, 2), kind: "counter" });
   expect(values("one", "energy")).toEqual(values("one", "energy").toSorted((a, b) => a - b));
@@ -146,17 +144,21 @@ test("power adds up to energy through a power cut and a step of the clock", asyn
 test("moving windows agree with a direct calculation, also after a restart", async () => {
   const kinds = ["movingMean", "movingMin", "movingMax", "change"];
   const { site, power, values } = await rig({
-    computed: kinds.map((kind) => ({ name: kind, device: "one", formula: `${kind}(power, "95s")` })),
+    computed: kinds.map((kind) => ({
+      name: kind.toLowerCase(),
+      device: "one",
+      formula: `${kind}(power, "95s")`,
+    })),
   });
   for (let round = 0; round < 100; round += 1) {
     power.one = site.random.below(1000);
-    if (round === 50) site.kill(site.ownerOf(), 1);
+    if (round === 50) site.cutPower(1);
     await site.pass(10);
     const all = values("one", "power").slice(-11);
     const [oldest = 0, last = 0] = [all[0], all[10]];
     const mean = (all.reduce((a, b) => a + b) - last - oldest / 2) / 9.5;
     if (round > 10)
-      expect(kinds.map((kind) => values("one", kind).at(-1))).toEqual([
+      expect(kinds.map((kind) => values("one", kind.toLowerCase()).at(-1))).toEqual([
         expect.closeTo(mean, 0),
         Math.min(...all),
         Math.max(...all),
@@ -177,9 +179,9 @@ test("a computed state follows its inputs, and its device goes and comes with th
   expect(await after(0)).toBe(false);
   power.two = 200;
   expect(await after(10)).toBe(true);
-  site.settings = {};
+  await site.configure({ computed: [] });
   expect(await after(20)).toBeUndefined();
-  site.settings = { computed };
+  await site.configure({ computed });
   expect(await after(30)).toBe(true);
   power.two = undefined;
   expect(await after(80)).toBeUndefined();
@@ -200,15 +202,15 @@ test.each([{ metric: "power", above: 10, unless: "defrosting" }, { when: "power 
     const { site, one, two } = await rig({});
     const rule = { tag: "meter", forSeconds: 1200, ...condition };
     for (const board of [one, two]) report(board, { defrosting: true });
-    site.settings = { rules: [{ name: "warm", ...rule }] };
+    await site.configure({ "alerts.rules": [{ name: "warm", ...rule }] });
     await site.pass(1500);
     report(one, { defrosting: false });
     await site.pass(600);
-    site.kill(site.ownerOf(), 5);
+    site.cutPower(5);
     await site.pass(590);
     expect(site.openAlerts()).toEqual([]);
     await site.pass(60);
-    expect(site.phone.lines()).toEqual([expect.stringMatching(/^firing .*one .*100.*\(warm\)$/)]);
+    expect(site.phoneLines()).toEqual([expect.stringMatching(/^firing .*one .*100.*\(warm\)$/)]);
     expect(await site.settle(site.gateway.previewRule(rule))).toMatchObject({ devices: 2, count: 1 });
     report(one, { defrosting: true });
     await site.pass(330);
@@ -221,7 +223,7 @@ test("a missing value does not excuse a breach, and a rule that it blinds raises
     { name: "a", metric: "power", above: 50, unless: "defrosting" },
     { name: "b", tag: "meter", when: "power > 50 && !defrosting" },
   ];
-  const { site, two } = await rig({ rules });
+  const { site, two } = await rig({ "alerts.rules": rules });
   report(two, { defrosting: false });
   await site.pass(700);
   expect(site.openAlerts()).toEqual([
@@ -231,7 +233,9 @@ test("a missing value does not excuse a breach, and a rule that it blinds raises
 });
 
 test("a rule about the whole site reports a breach in a backlog as past", async () => {
-  const { site, two, power } = await rig({ rules: [{ name: "load", when: `${TOTAL.formula} > 200` }] });
+  const { site, two, power } = await rig({
+    "alerts.rules": [{ name: "load", when: `${TOTAL.formula} > 200` }],
+  });
   two.disconnect();
   for (const watts of [500, 20]) {
     power.two = watts;
@@ -239,7 +243,7 @@ test("a rule about the whole site reports a breach in a backlog as past", async 
   }
   two.connect();
   await site.pass(60);
-  expect(site.phone.lines().filter((line) => line.includes("load"))).toEqual([
+  expect(site.phoneLines().filter((line) => line.includes("load"))).toEqual([
     expect.stringMatching(/^resolved The site met the condition .* for 5 min/),
   ]);
 });
@@ -248,7 +252,7 @@ test("a tag with many devices is evaluated in steps, for all three uses", async 
   const when = `${TOTAL.formula} > 100`;
   const site = new AutomatedSite({
     computed: [TOTAL],
-    rules: [{ name: "load", when }],
+    "alerts.rules": [{ name: "load", when }],
     automations: [{ name: "a", when, steps: [{ notify: "High" }] }],
   });
   const boards = Array.from({ length: 70 }, (_, at) =>
@@ -259,7 +263,7 @@ test("a tag with many devices is evaluated in steps, for all three uses", async 
   await site.pass(10.3);
   for (const board of boards) board.telemetry([2]);
   await site.pass(1.5);
-  expect(site.phone.lines()).toEqual(["firing High"]);
+  expect(site.phoneLines()).toEqual(["firing High"]);
   await site.pass(80);
   expect(site.gateway.device("computed")?.metrics).toMatchObject([{ value: 140 }]);
   expect(site.openAlerts().join()).toContain("is 140 (load)");

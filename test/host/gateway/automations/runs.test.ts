@@ -1,10 +1,12 @@
 // @module-tag slow
 /** What automations do on a simulated gateway or site, one guarantee at a time. */
 import { expect, test } from "vitest";
+import type { Store } from "../../../../host/cluster/records/store.ts";
 import type { Automation, Step } from "../../../../host/gateway/features/automations/types.ts";
 import { isLeftOut } from "../../../../host/server/data/backup.ts";
+import { found } from "../../../../host/simulation/membership.ts";
+import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
-import { plainSources } from "../../../support/gateway/plain-world.ts";
 
 const DOSE: Step = { device: "pump", command: "dose" };
 const ON: Step = { device: "pump", set: { on: true } };
@@ -20,8 +22,7 @@ async function rig(given: Partial<Automation>, nodes = 1) {
     steps: [DOSE],
     ...given,
   };
-  const site = new AutomatedSite({ automations: [automation] }, { nodes });
-  site.more = () => ({ sources: plainSources() });
+  const site = new AutomatedSite({ automations: [automation] }, nodes);
   const seen = { doses: 0, onDose: (): void => undefined };
   const dose = () => {
     seen.doses += 1;
@@ -39,18 +40,20 @@ async function rig(given: Partial<Automation>, nodes = 1) {
   };
   report(pump, { on: false });
   await wet(false);
-  const runs = async () => (await site.ask("automation/runs", { name: "a" })).runs;
+  const runs = async () => (await site.request("automation/runs", { name: "a" })).runs;
   const problems = () =>
-    site.phone.got.flatMap(({ alert }) => (alert.code === "AUTOMATION_FAILED" ? alert.message : [])).join();
+    site.notifications
+      .flatMap(({ alert }) => (alert.code === "AUTOMATION_FAILED" ? alert.message : []))
+      .join();
   return { site, automation, sensor, pump, seen, wet, runs, problems };
 }
 
 test("a condition starts one run, also across restarts and edits, until it has been false", async () => {
   const { site, automation, seen, wet, runs, problems } = await rig({});
   await wet(true, true);
-  site.kill(site.ownerOf(), 1);
+  site.cutPower(1);
   await site.pass(60);
-  site.settings = { automations: [{ ...automation, when: "wet == true" }] };
+  await site.configure({ automations: [{ ...automation, when: "wet == true" }] });
   await site.pass(60);
   expect(seen.doses).toBe(1);
   await wet(false, true);
@@ -66,7 +69,7 @@ test("a condition starts one run, also across restarts and edits, until it has b
 test("a command runs once if the coordinator and the board's owner die before the answer", async () => {
   const { site, seen, wet, runs } = await rig({}, 3);
   seen.onDose = () => {
-    for (const node of [site.ownerOf(), site.ownerOf("pump")]) site.kill(node, 50);
+    for (const node of [site.node, site.ownerOf("pump")]) site.cutPower(50, node);
   };
   await wet(true);
   await site.pass(80);
@@ -75,7 +78,7 @@ test("a command runs once if the coordinator and the board's owner die before th
 
 test("of two nodes that both believe to be the coordinator, only one acts", async () => {
   const { site, seen, wet } = await rig({}, 3);
-  for (const node of site.nodes) node.isDeluded = true;
+  for (const node of site.nodes) site.deluded.add(node);
   await site.pass(20);
   await wet(true);
   await site.pass(40);
@@ -89,7 +92,7 @@ test.each([0, 7_200_000, -7_200_000])(
     await wet(true);
     site.stepClocks(stepMs);
     await site.pass(600);
-    site.kill(site.ownerOf(), 600);
+    site.cutPower(600);
     await site.pass(1797);
     expect(pump.reported.on).toBe(true);
     await site.pass(4);
@@ -101,10 +104,23 @@ test("a machine that restarts in 1970 still ends the wait", async () => {
   const { site, pump, wet } = await rig({ steps: WATER });
   await wet(true);
   await site.pass(2000);
-  site.kill(site.ownerOf(), 1);
-  site.stepClocks(-site.clock.wallMs());
+  site.cutPower(1);
+  site.stepClocks(-site.world.nowMs);
   await site.pass(470);
   expect(pump.reported.on).toBe(false);
+});
+
+test("readings from a clock that was ahead start no second run after a power cut", async () => {
+  const { site, sensor, seen } = await rig({ when: "level > 0", forSeconds: 4 });
+  let level = 2;
+  site.world.every(5000, () => sensor.telemetry([level]));
+  await site.pass(22);
+  site.inject("wrong clock", { by: "45s", for: "10s" });
+  level = 0;
+  await site.pass(9);
+  site.cutPower(14);
+  await site.pass(90);
+  expect(seen.doses).toBe(1);
 });
 
 test("a late step is skipped with an alert, and a step with always still runs", async () => {
@@ -112,7 +128,7 @@ test("a late step is skipped with an alert, and a step with always still runs", 
     steps: [ON, { waitSeconds: 60 }, DOSE, OFF],
   });
   await wet(true);
-  site.kill(site.ownerOf(), 1000);
+  site.cutPower(1000);
   await site.pass(1030);
   expect([seen.doses, pump.reported.on]).toEqual([0, false]);
   expect(problems()).toContain("step 3 (send dose to pump) was skipped");
@@ -160,7 +176,7 @@ test.each([{ when: "level > 5" }, { event: "press" }])(
     await site.pass(90);
     sensor.connect();
     await site.pass(20);
-    site.kill(site.ownerOf(), 1);
+    site.cutPower(1);
     await site.pass(100);
     expect(seen.doses).toBe(0);
     expect(problems()).toContain("old data switches nothing");
@@ -172,14 +188,24 @@ test.each([{ when: "level > 5" }, { event: "press" }])(
 
 test("a site that is restored without its runs switches nothing, and keeps its pauses", async () => {
   const { site, automation, seen, wet } = await rig({}, 3);
-  site.settings = { automations: [automation, { ...automation, name: "b" }] };
-  await site.ask("automation/pause", { name: "b", isPaused: true });
+  // A site that is founded again forgets the settings in its former store, so the file has them too.
+  site.file.automations = [automation, { ...automation, name: "b" }];
+  await site.configure({ automations: site.file.automations });
+  await site.settle(site.request("automation/pause", { name: "b", isPaused: true }));
+  // Each node copies the pauses once a minute.
+  await site.pass(70);
   await wet(true);
-  for (const node of site.nodes) site.kill(node, 5);
-  site.stored.clear();
+  const first = site.nodes[0] as SimulatedNode;
+  const archive = await first.backUp();
+  for (const node of site.nodes) await node.wipe();
+  await first.restore(archive);
+  await found(site, first);
+  // A coordinator reads the pauses only once, so the first node must store them before another takes over.
+  await site.pass(20);
+  await site.open();
   await site.pass(60);
   expect(seen.doses).toBe(1);
-  expect((await site.ask("automations", {})).automations).toMatchObject([
+  expect((await site.request("automations", {})).automations).toMatchObject([
     { isArmed: true },
     { isPaused: true },
   ]);
@@ -189,16 +215,16 @@ test("a site that is restored without its runs switches nothing, and keeps its p
 test("pausing or removing an automation ends its run safely", async () => {
   const { site, pump, wet, runs } = await rig({ steps: WATER });
   await wet(true);
-  await site.ask("automation/pause", { name: "a", isPaused: true });
-  site.kill(site.ownerOf(), 1);
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
+  site.cutPower(1);
   await site.pass(20);
   await wet(false, true, false);
   expect([pump.reported.on, await runs()]).toMatchObject([false, [{ outcome: "cancelled" }]]);
-  await site.ask("automation/pause", { name: "a", isPaused: false });
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: false }));
   await wet(true);
   expect(pump.reported.on).toBe(true);
-  site.kill(site.ownerOf(), 1);
-  site.settings = {};
+  site.cutPower(1);
+  site.file.automations = [];
   await site.pass(20);
   expect(pump.reported.on).toBe(false);
 });
@@ -206,22 +232,27 @@ test("pausing or removing an automation ends its run safely", async () => {
 test("a pause that leaves the pump on raises an alert", async () => {
   const { site, wet, problems } = await rig({ steps: WATER.with(2, { ...OFF, always: false }) });
   await wet(true);
-  await site.ask("automation/pause", { name: "a", isPaused: true });
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
   expect(problems()).toContain("step 3 (set on to false on pump) was skipped");
 });
 
 test("a message is not published again if its node dies just after it", async () => {
   const { site, wet, problems } = await rig({ steps: [{ publish: "siren" }] }, 3);
   let count = 0;
-  await site.broker.connect({ clientId: "siren" }).subscribe("siren", () => count++);
-  const { client } = site.ownerOf();
-  const publish = client?.publish.bind(client);
-  Object.assign(client ?? {}, {
-    publish: (topic: string, payload: string) => {
-      publish?.(topic, payload);
-      if (topic === "siren") site.kill(site.ownerOf(), 100);
-    },
+  // The siren listens at another node, so that it would also get a repetition.
+  site.addMqttDevice("siren", {
+    subscribe: "siren",
+    onMessage: () => count++,
+    nodes: site.nodes.filter((node) => node !== site.node),
   });
+  const store = site.stores.get(site.node) as Store;
+  site.onPublished = (topic) => {
+    if (topic !== "siren") return;
+    // The message leaves the node, but the node's next write does not.
+    store.swap = () => new Promise(() => undefined);
+    site.world.after(10, () => site.cutPower(100));
+  };
+  await site.pass(2);
   await wet(true);
   await site.pass(30);
   expect([count, problems()]).toEqual([1, expect.stringContaining("may or may not have been published")]);
@@ -232,7 +263,7 @@ test("an automation that triggers itself is stopped with an alert, and keeps 50 
   seen.onDose = () => sensor.event("press");
   seen.onDose();
   await site.pass(10);
-  site.kill(site.ownerOf(), 1);
+  site.cutPower(1);
   await site.pass(20);
   expect([seen.doses, (await runs()).length, (await runs())[0]?.number]).toEqual([60, 50, 61]);
   expect(problems()).toContain("Look for a loop");
@@ -266,17 +297,21 @@ test("a run waits for a condition, fills in values, and fails at the timeout", a
   await wet(false, true);
   sensor.telemetry([7]);
   await site.pass(2);
-  expect([sensor.reported.goal, site.phone.lines().at(-1)]).toEqual([14, "firing It is 7"]);
+  expect([sensor.reported.goal, site.phoneLines().at(-1)]).toEqual([14, "firing It is 7"]);
 });
 
 test("forSeconds outlasts a restart, and the preview agrees with the runs", async () => {
   const { site, seen, wet, runs } = await rig({ forSeconds: 600 });
   await wet(true, false, true);
-  site.kill(site.ownerOf(), 100);
+  site.cutPower(100);
   await site.pass(597);
   expect(seen.doses).toBe(0);
   await site.pass(3);
-  const preview = await site.ask("automation/preview", { device: "sensor", when: "wet", forSeconds: 600 });
+  const preview = await site.request("automation/preview", {
+    device: "sensor",
+    when: "wet",
+    forSeconds: 600,
+  });
   expect(preview).toMatchObject({ count: seen.doses, newest: [{ sinceMs: (await runs())[0]?.startedMs }] });
 });
 
@@ -291,27 +326,31 @@ test("a schedule obeys onlyIf, does not repeat after the clock went back, and re
   site.stepClocks(-240_000);
   await site.pass(400);
   expect([seen.doses, problems()]).toEqual([1, ""]);
-  site.kill(site.ownerOf(), 2000);
+  site.cutPower(2000);
   await site.pass(2030);
   expect([seen.doses, problems()]).toEqual([1, expect.stringContaining("a run was skipped")]);
-  expect(await site.ask("automation/preview", { at: ["1:02"] })).toMatchObject({ count: 7 });
+  expect(await site.request("automation/preview", { at: ["1:02"] })).toMatchObject({ count: 7 });
 });
 
 test("a third-party plug gets its state until it confirms, and no desired value undoes that", async () => {
   const { site, wet, runs } = await rig({ steps: [{ device: "tasmota-plug", set: { power: "off" } }] });
-  const [plug, got] = [site.broker.connect({ clientId: "plug" }), [] as string[]];
-  await plug.subscribe("cmnd/plug/#", ({ payload }) => {
-    if (got.push(new TextDecoder().decode(payload)) > 1)
-      plug.publish("stat/plug/RESULT", `{"POWER":"${got.at(-1)}"}`);
+  const got: string[] = [];
+  const plug = site.addMqttDevice("plug", {
+    subscribe: "cmnd/plug/#",
+    onMessage: (_topic, payload) => {
+      if (got.push(new TextDecoder().decode(payload)) > 1)
+        plug.publish("stat/plug/RESULT", { POWER: got.at(-1) });
+    },
   });
+  await site.pass(1);
   plug.publish("stat/plug/RESULT", '{"POWER":"ON"}');
   await site.pass(1);
   await site.settle(site.gateway.setDesired("tasmota-plug", { power: true }));
   await wet(true);
   await site.pass(20);
-  site.kill(site.ownerOf(), 1);
+  site.cutPower(1);
   await site.pass(10);
-  plug.publish("stat/plug/RESULT", '{"POWER":"OFF"}');
+  expect(plug.publish("stat/plug/RESULT", '{"POWER":"OFF"}')).toBe(true);
   await site.pass(20);
   expect([got, (await runs())[0]?.outcome]).toEqual([["OFF", "OFF"], "done"]);
 });
@@ -323,15 +362,19 @@ test.each([
   "%s is switched although it has been quiet since the gateway's start",
   async (device, state, up, down, on) => {
     const { site, wet, runs } = await rig({ steps: [{ device, set: { [state]: false } }] });
-    const [plug, got] = [site.broker.connect({ clientId: "plug" }), [] as string[]];
-    await plug.subscribe(down, ({ payload }) => {
-      got.push(new TextDecoder().decode(payload));
-      plug.publish(up, on.replace("ON", "OFF"));
+    const got: string[] = [];
+    const plug = site.addMqttDevice("plug", {
+      subscribe: down,
+      onMessage: (_topic, payload) => {
+        got.push(new TextDecoder().decode(payload));
+        plug.publish(up, on.replace("ON", "OFF"));
+      },
     });
+    await site.pass(1);
     plug.publish("tele/plug/LWT", "Online", { retain: true });
     plug.publish(up, on);
     await site.pass(1);
-    site.kill(site.ownerOf(), 1);
+    site.cutPower(1);
     await site.pass(20);
     await wet(true);
     expect([got, (await runs())[0]?.outcome]).toEqual([[expect.stringContaining("OFF")], "done"]);
@@ -340,9 +383,10 @@ test.each([
 
 test("old states of a third-party device switch nothing", async () => {
   const { site, seen, problems } = await rig({ device: "zigbee2mqtt-floor", when: "water_leak" });
-  const bridge = site.broker.connect({ clientId: "bridge" });
+  const bridge = site.addMqttDevice("zigbee2mqtt");
+  await site.pass(1);
   const say = async (water_leak: boolean, agoMs: number): Promise<void> => {
-    const last_seen = new Date(site.clock.wallMs() - agoMs).toISOString();
+    const last_seen = new Date(site.world.nowMs - agoMs).toISOString();
     bridge.publish("zigbee2mqtt/floor", JSON.stringify({ water_leak, last_seen }));
     await site.pass(1);
   };
@@ -357,18 +401,20 @@ test("old states of a third-party device switch nothing", async () => {
 
 test("a value that no device has is shown at once, and raises an alert", async () => {
   const { site } = await rig({ when: "wett" });
-  expect((await site.ask("automations", {})).automations[0]?.problem).toContain("did you mean wet?");
+  expect((await site.request("automations", {})).automations[0]?.problem).toContain("did you mean wet?");
   await site.pass(700);
   expect(site.openAlerts()).toEqual(["RULE_IDLE The automation a cannot work"]);
-  site.settings = {};
+  await site.configure({ automations: [] });
   await site.pass(70);
   expect(site.openAlerts()).toEqual([]);
 });
 
 test("a site without automations stores nothing for them", async () => {
   for (const nodes of [1, 3]) {
-    const site = new AutomatedSite({}, { nodes });
+    const site = new AutomatedSite({}, nodes);
     await site.open();
-    expect([site.stored.size, await site.ownerOf().disk.mount().list("automations")]).toEqual([0, []]);
+    const store = site.stores.get(site.node);
+    const stored = store ? await site.settle(store.range({ from: "", to: "~", limit: 10 })) : [];
+    expect([stored, await site.node.storage.disk.list("automations")]).toEqual([[], []]);
   }
 });

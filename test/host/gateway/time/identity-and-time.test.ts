@@ -6,7 +6,7 @@ import { UNSET_WAIT_MS } from "../../../../host/gateway/features/forwarding/unse
 import { decodePayload } from "../../../../host/gateway/features/sparkplug/payload.ts";
 import { sparkplug } from "../../../../host/gateway/features/sparkplug/sparkplug.ts";
 import { TEXT_FORMATS } from "../../../../host/observe/history-text.ts";
-import { SimulatedState } from "../../../../host/world/state.ts";
+import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { BOARD } from "../../../support/boards/flash-world.ts";
 import { EVENTS, happen } from "../../../support/lives/events.ts";
 import { Installation, METER } from "../../../support/lives/installation.ts";
@@ -14,14 +14,14 @@ import { Installation, METER } from "../../../support/lives/installation.ts";
 const HOUR_MS = 3_600_000;
 
 function problemsOf(site: Installation): string[] {
-  const copies = [...site.nodes.map((node) => site.historyAt(node)), site.uplink.readings];
+  const copies = [...site.nodes.map((node) => site.historyAt(node)), site.forwardedReadings];
   return copies.flatMap((stored) => site.ledger.problemsOf(stored));
 }
 
 async function restartedIn1970(): Promise<{ site: Installation; offMs: number }> {
   const site = await new Installation(1, 1).open();
-  const offMs = -site.world.clock.wallMs();
-  await site.kill(site.node(0));
+  const offMs = -site.world.nowMs;
+  site.kill(site.node(0));
   await site.start(site.node(0), offMs);
   await site.pass(20_000);
   return { site, offMs };
@@ -45,18 +45,16 @@ test("a message that comes again from flash, to a restored gateway, has the same
   const site = await new Installation(1, 1).open();
   const node = site.node(0);
   await site.drain();
-  const backup = node.disk.clone(site.world.random);
+  const backup = await node.backUp();
   site.isBoardDeaf = true;
   await site.pass(4000);
   site.board.setLink(false);
   await site.pass(5000);
-  const { id } = site.uplink.messages.at(-1) ?? {};
-  await site.kill(node);
-  Object.assign(node, { disk: backup, state: new SimulatedState(site.world) });
+  const { id } = site.messages.findLast(({ readings }) => readings) ?? {};
+  await node.restore(backup);
   site.isBoardDeaf = false;
-  await site.start(node);
   await site.finish();
-  expect(site.uplink.messages.filter((message) => message.id === id)).toHaveLength(2);
+  expect(site.messages.filter((message) => message.id === id)).toHaveLength(2);
   expect(problemsOf(site)).toEqual([]);
 });
 
@@ -73,26 +71,26 @@ test("two nodes give a message the same time, although the clock ticked while th
   await site.serveAt(site.node(1));
   site.isBoardDeaf = false;
   await site.drain();
-  site.network.heal();
+  site.heal();
   await site.finish();
   expect(site.historyAt(site.node(0))).toEqual(site.historyAt(site.node(1)));
 });
 
 test("a site writes compact records only when its last node is upgraded, and then for good", async () => {
   const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
-  const formats = () => site.nodes.map(({ running }) => running?.host?.appender.format.isCompact());
+  const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
   site.uplink.setUp(false);
   site.options = { version: 4 };
   for (const node of site.nodes) {
     expect(formats()).toEqual([false, false, false]);
-    await site.kill(node);
+    site.kill(node);
     await site.start(node);
     await site.serveAt(site.node(0));
     await happen(site, "acknowledgements are lost, and the board moves");
   }
   await site.finish();
   expect(problemsOf(site)).toEqual([]);
-  for (const node of site.nodes) await site.kill(node, true);
+  for (const node of site.nodes) site.kill(node, true);
   await site.start(site.node(0));
   expect(formats()[0]).toBe(true);
 });
@@ -121,7 +119,7 @@ describe("a clock that is not set", () => {
     await sparkplug(
       { servers: [connect], group: "g", node: "n" },
       undefined,
-    )(site.node(0).running?.host as GatewayHost);
+    )(site.node(0).host as GatewayHost);
     await site.pass(20_000);
     expect(timesMs).toEqual([]);
     site.stepClocks(-offMs);
@@ -135,7 +133,7 @@ describe("a clock that is not set", () => {
     const { length } = site.ledger.entries;
     site.board.pauseApp();
     await site.pass(UNSET_WAIT_MS);
-    expect(site.uplink.readings).toHaveLength(length);
+    expect(site.forwardedReadings).toHaveLength(length);
   });
 
   test("does not spoil the backlog of a board that has run for longer", async () => {
@@ -146,6 +144,32 @@ describe("a clock that is not set", () => {
     await site.finish();
     expect(problemsOf(site)).toEqual([]);
   });
+});
+
+test("a step is forwarded, so that the fleet server need not wait for a comparison", async () => {
+  const site = await new Installation(1, 1).open();
+  site.stepClocks(HOUR_MS);
+  await site.finish();
+  expect(site.messages.filter(({ type }) => type === "clock")).toMatchObject([
+    { stepMs: expect.closeTo(HOUR_MS, -1) },
+  ]);
+});
+
+test("a former board's late messages count, although its successor has used the same numbers", async () => {
+  const site = await new Installation(1, 2).open();
+  const forwarder = site.forwarder as SimulatedNode;
+  const other = site.nodes.find((node) => node !== forwarder) as SimulatedNode;
+  await site.serveAt(other);
+  site.cutOff(other);
+  await site.pass(12_000);
+  await site.drain();
+  site.board.powerCut();
+  await site.serveAt(forwarder);
+  site.install(site.app, "new board");
+  await site.pass(20_000);
+  site.heal();
+  await site.finish();
+  expect(problemsOf(site)).toEqual([]);
 });
 
 test("a step that drift explains moves nothing", async () => {
@@ -161,12 +185,12 @@ test("a step that drift explains moves nothing", async () => {
 test("a step moves neither the newest value nor the history of a device that gives its own times", async () => {
   const site = await new Installation(1, 1).open();
   await site.pass(20_000);
-  const at = site.world.clock.wallMs() - 10_000;
-  site.world.broker.connect({ clientId: "a" }).publish("meter/a", Buffer.from(JSON.stringify({ n: 1, at })));
+  const at = site.world.nowMs - 10_000;
+  site.broker.connect({ clientId: "a" }).publish("meter/a", Buffer.from(JSON.stringify({ n: 1, at })));
   await site.pass(2000);
   site.stepClocks(HOUR_MS);
   await site.pass(11_000);
-  expect(site.node(0).running?.gateway?.device(METER)?.metrics).toMatchObject([{ timeMs: at }]);
+  expect(site.node(0).gateway.device(METER)?.metrics).toMatchObject([{ timeMs: at }]);
   expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toMatchObject([
     { timeMs: at },
   ]);
@@ -188,7 +212,7 @@ test.each([9, 45])(
     expect(problemsOf(site)).toEqual([]);
     site.stepClocks(HOUR_MS);
     await site.pass(11_000);
-    const { gateway, host } = site.node(0).running ?? {};
+    const { gateway, host } = site.node(0);
     const query = {
       device: BOARD,
       metric: "n",
@@ -199,11 +223,9 @@ test.each([9, 45])(
     } as const;
     const expected = site.ledger.entries.map(({ value }) => [value, value >= first && value < first + count]);
     expect(
-      gateway?.history(query).map(({ value, isTimeEstimated = false }) => [value, isTimeEstimated]),
+      gateway.history(query).map(({ value, isTimeEstimated = false }) => [value, isTimeEstimated]),
     ).toEqual(expected);
-    expect(site.uplink.messages.filter((one) => one.readings && "isTimeEstimated" in one)).toHaveLength(
-      count,
-    );
+    expect(site.messages.filter((one) => one.readings && "isTimeEstimated" in one)).toHaveLength(count);
     const points = host?.history.query(host.state, query).points ?? [];
     const lines = TEXT_FORMATS.csv.lines({ ...query, estimated: host?.row(BOARD)?.estimated }, "raw", points);
     expect(lines.map((line) => line.trim().split(",n,")[1])).toEqual(expected.map(String));
@@ -222,13 +244,13 @@ test("a wrong step ahead leaves no trace if a restart puts the clock right", asy
 
 test.each([
   ["has a slow clock chip", () => -24 * HOUR_MS],
-  ["starts from the same saved time", (site: Installation) => Date.UTC(2025, 11) - site.world.clock.wallMs()],
+  ["starts from the same saved time", (site: Installation) => Date.UTC(2025, 11) - site.world.nowMs],
 ])("a machine that %s keeps its corrections across restarts", async (_how, offMsOf) => {
   const site = await new Installation(1, 1).open();
   site.uplink.setUp(false);
   for (const _start of [1, 2]) {
     await site.drain();
-    await site.kill(site.node(0));
+    site.kill(site.node(0));
     const offMs = offMsOf(site);
     await site.start(site.node(0), offMs);
     await site.pass(5000);
@@ -264,9 +286,50 @@ test.each([0, 6000])(
       limit: 100,
       resolution: "raw",
     } as const;
-    const points = site.node(0).running?.gateway?.history(query) ?? [];
+    const points = site.node(0).gateway.history(query);
     const between = points.filter(({ value }) => value > Math.min(...ends) && value <= Math.max(...ends));
     expect(between.length).toBeGreaterThan(5);
     expect(points.filter(({ isTimeEstimated }) => isTimeEstimated)).toEqual(between);
   },
 );
+
+test("a reading in reserve is not stored again if its owner's clock is set just before the owner dies", async () => {
+  const site = await new Installation(1, 2).open();
+  const owner = site.node(1);
+  await site.serveAt(owner);
+  const published = site.publish();
+  await site.pass(100);
+  owner.stepClock(HOUR_MS);
+  await site.world.until(
+    () => owner.host?.time.isSettled() === true && site.node(0).host?.time.lastMove !== undefined,
+  );
+  site.kill(owner);
+  await published;
+  await site.serveAt(site.node(0));
+  await site.pass(5000);
+  expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toHaveLength(2);
+});
+
+test("a node gets raw readings back that its roll-ups still count, and counts them once", async () => {
+  const longer: Installation["options"] = { retentionMs: { raw: 240 * HOUR_MS } };
+  const site = await Object.assign(new Installation(1, 2), { options: longer }).open();
+  const node = site.node(1);
+  const logger = site.broker.connect({ clientId: "logger" });
+  // Fewer readings would be kept in the place of their roll-ups, and so would not expire.
+  for (let count = 0; count < 80; count += 1) {
+    const at = Date.UTC(2025, 11, 26) + count;
+    logger.publish("meter/a", JSON.stringify({ n: site.ledger.note(METER, "n", at), at }), { qos: 1 });
+  }
+  await site.finish();
+  for (const [options, lost] of [
+    [{}, 80],
+    [longer, 0],
+  ] as const) {
+    await site.world.clock.finish(node.stop());
+    site.options = options;
+    await site.start(node);
+    await site.pass(700_000);
+    expect(site.ledger.problemsOf(site.historyAt(node))).toHaveLength(lost);
+    expect(site.rolledUpAt(node)).toBe(site.ledger.entries.length);
+  }
+});
