@@ -4,6 +4,7 @@
  */
 import { chmodSync, existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { isMainThread } from "node:worker_threads";
 import { unreadable } from "../../io/access-store.ts";
 
 const OTHERS = 0o077;
@@ -13,7 +14,8 @@ const FOLDERS = ["log", "state", "stamps", "forwarder", "raft", "member"];
 
 /** For all that this process writes from now on. */
 export function writePrivately(): void {
-  process.umask(OTHERS);
+  // Node refuses this in a worker thread. Only simulated nodes run there, in a private temporary folder.
+  if (isMainThread) process.umask(OTHERS);
 }
 
 /** That, and for what an earlier version left open. Throws FILE_UNREADABLE. */

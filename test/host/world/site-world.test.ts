@@ -4,12 +4,13 @@
  * runs more.
  */
 import { join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";
 import { SITE_FAULTS, type SiteFault } from "../../../host/simulation/delivery/types.ts";
+import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
@@ -128,6 +129,7 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     await expect(runSiteWorld({ ...options, serial: 3, faults: [] })).rejects.toThrow(
       /more than the site's 2/,
     );
+    await expect(runSiteWorld({ ...options, gateways: 17, faults: [] })).rejects.toThrow(/at most 16 nodes/);
   });
 });
 
@@ -159,10 +161,11 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
     expect(report[figure]).toBeGreaterThan(0);
   });
 
-  test("a seed repeats", async () => {
-    const play = () =>
-      runSiteWorld({ ...LINKED_SITE, seed: 2, forMs: 15_000, faults: SITE_FAULTS, system, image });
-    expect(await play()).toEqual(await play());
+  test("a seed repeats, also in a worker thread", async () => {
+    const options = { ...LINKED_SITE, forMs: 15_000, faults: SITE_FAULTS, system, image };
+    const thread = inThreads({ kind: "site", options }, 1);
+    onTestFinished(() => thread.close());
+    expect((await thread.run(2)).report).toEqual(await runSiteWorld({ ...options, seed: 2 }));
   });
 
   test.each(PLANTED_SITE)("the place of the planted bug is in the source: $name", (bug) => {
