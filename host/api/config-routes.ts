@@ -17,7 +17,7 @@ export function addConfigRoutes(
     if (options.config !== undefined) return options.config;
     throw new TardigradeError(
       "NOT_FOUND",
-      "This gateway is embedded in another program, so its settings cannot be read or changed through the API.",
+      "This gateway is simulated or embedded in another program, so its settings cannot be read or changed through the API.",
     );
   };
   const whoOf = (request: FastifyRequest): string => {

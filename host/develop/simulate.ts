@@ -36,6 +36,7 @@ export async function simulateCommand(path: string | undefined, options: Simulat
     await Promise.race([stopped.promise, run(simulation, build, options)]);
     print(simulation.summary());
   } finally {
+    simulation.unfinished = 0;
     await simulation.close();
   }
 }

@@ -1,6 +1,9 @@
 /** Changes the settings of a simulated site, as `tardi config set` does. */
+
+import { TardigradeError } from "../../protocols/error.ts";
 import { KvCoordination } from "../cluster/coordination/kv-coordination.ts";
 import type { Overrides } from "../config/overrides.ts";
+import { refused } from "../config/versions.ts";
 import { readVersions } from "../config/versions-file.ts";
 import { threadCore } from "../core/thread-core.ts";
 import { editSettings } from "../server/settings/edit.ts";
@@ -40,4 +43,9 @@ export async function configure(site: FaultySite, node: SimulatedNode, set: Over
     site.wake();
     await world.pass(LOOK_MS);
   } while (readStates() !== before || /waiting|trial/.test(before));
+  for (const { data } of site.nodes) {
+    const { reason } = refused(readVersions(data)) ?? {};
+    if (reason)
+      throw new TardigradeError("CONFIG_TAKEN_BACK", `The change was rolled back: ${reason.message}`);
+  }
 }

@@ -14,6 +14,8 @@ export interface FaultySite extends Surroundings {
   readonly nodes: readonly SimulatedNode[];
   readonly devices: readonly Device[];
   readonly outages: Readonly<Record<"uplink" | "receivers", Outage>>;
+  /** The lasting faults of the whole site, which also hit a device that is added. */
+  readonly siteFaults: Set<(device: Device) => void>;
   readonly hasUplink: boolean;
 }
 
@@ -62,12 +64,7 @@ export function inject(site: FaultySite, name: FaultName, options: FaultOptions)
     throw refusal('The fault "wrong clock" needs the option by, such as "-1h", and no other fault has it.');
   const byMs = signedMsOf(options.by ?? 0);
   const forMs = options.for === undefined ? undefined : msOf(options.for);
-  const target = options.at === undefined ? undefined : targetOf(site, name, options.at);
-  const hit = target
-    ? [target]
-    : targetsOf(site, fault).filter(
-        (one) => !(name === "power cut" && "hasBattery" in one && one.hasBattery),
-      );
+  const target = "at" in options ? targetOf(site, name, options.at ?? "undefined") : undefined;
   const amount = byMs === 0 ? "" : ` (${durationText(Math.abs(byMs))} ${byMs > 0 ? "ahead" : "behind"})`;
   const what = `${name}${amount} at ${site.name}${target ? `/${nameOf(target)}` : ""}`;
   site.world.note(`Fault begins: ${what}.`);
@@ -75,16 +72,18 @@ export function inject(site: FaultySite, name: FaultName, options: FaultOptions)
   // Heartbeats do not go beyond the site.
   const wake = (): unknown => fault.site ?? site.wake();
   wake();
-  const ends = [
-    fault.site?.(site),
-    ...hit.map((one) =>
-      one instanceof SimulatedNode ? fault.node?.(one, site, byMs) : fault.device?.(one, site),
-    ),
-  ];
+  const ends = [fault.site?.(site)];
+  const hit = (one: SimulatedNode | Device): void => {
+    if (one instanceof SimulatedNode) ends.push(fault.node?.(one, site, byMs));
+    else if (one === target || name !== "power cut" || !one.hasBattery) ends.push(fault.device?.(one, site));
+  };
+  for (const one of target ? [target] : targetsOf(site, fault)) hit(one);
+  if (target === undefined) site.siteFaults.add(hit);
   const end = (): void => {
     if (ends.length === 0) return;
     site.world.note(`Fault ends: ${what}.`);
     wake();
+    site.siteFaults.delete(hit);
     all(ends.splice(0))();
   };
   if (forMs !== undefined) site.world.after(forMs, end);
@@ -106,7 +105,10 @@ export function injectRandomly(site: FaultySite, options: RandomFaultOptions): D
   const draw = (): void => {
     const name = pick<FaultName>(only);
     const at = pick([undefined, ...targetsOf(site, FAULTS[name])]);
-    const end = inject(site, name, { at, ...(name === "wrong clock" && { by: pick(RANDOM_CLOCKS) }) });
+    const end = inject(site, name, {
+      ...(at && { at }),
+      ...(name === "wrong clock" && { by: pick(RANDOM_CLOCKS) }),
+    });
     lasting.add(end);
     // Short faults hit other code than long ones, so they are drawn more often.
     site.world.after(upToMs * random.unit() ** 2, () => lasting.delete(end) && end());

@@ -130,7 +130,7 @@ export class SimulatedNode implements SiteNode, Hardware {
   /** Lets time pass until the node runs, unless it is kept down. */
   started(): Promise<void> {
     this.start();
-    const isDecided = (): boolean => this.running !== undefined || this.down.isActive;
+    const isDecided = (): boolean => this.running !== undefined || this.down.isActive || this.frozen.isActive;
     return this.#site.world.clock.runUntil(isDecided, { what: `the start of ${this.name}` });
   }
 
@@ -181,14 +181,16 @@ export class SimulatedNode implements SiteNode, Hardware {
 
   async restore(archive: string): Promise<void> {
     const { world, name } = this.#site;
+    await world.clock.outside(async () => (await import("../server/data/backup.ts")).countEntries(archive));
     const release = this.down.begin();
     world.note(`${name}/${this.name} is restored from a backup.`);
     await this.wipe();
-    await world.clock.outside(async () => {
-      await (await import("../server/data/restore.ts")).restoreBackup(archive, this.data);
-      await this.storage.load();
-    });
-    release();
+    await world.clock
+      .outside(async () => {
+        await (await import("../server/data/restore.ts")).restoreBackup(archive, this.data);
+        await this.storage.load();
+      })
+      .finally(release);
     await this.started();
   }
 
@@ -242,6 +244,7 @@ export class SimulatedNode implements SiteNode, Hardware {
 
   #newStorage(): Storage {
     const storage = new Storage(this.data, this.#site.world.clock, this.#fork());
+    storage.setFull(this.fullDisk.isActive);
     storage.disk.onCrash = () => {
       if (storage === this.storage) this.#ended(new SimulatedCrash("It crashed during a disk operation."));
     };

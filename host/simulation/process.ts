@@ -17,8 +17,6 @@ import type { Surroundings } from "./surroundings.ts";
 /** The store's client gives a request up after this long. */
 const STORE_TIMEOUT_MS = 10_000;
 const STORE_REQUESTS = ["get", "list", "range", "put", "swap", "compareAndSet", "delete"];
-/** Notifications show the alerts, and the other warning is about the computer that runs the simulation. */
-const NOT_NOTED = /^alert raised|put `data` on/;
 const nothing = (): void => undefined;
 
 /** What outlives a process. */
@@ -72,7 +70,11 @@ export class SimulatedProcess {
       logSink: {
         write: (line) => {
           const { message, code } = JSON.parse(line);
-          if (!NOT_NOTED.test(message)) note(code === undefined ? message : `${message} (${code})`);
+          // That warning is about the computer that runs the simulation.
+          if (message.includes("put `data` on")) return;
+          if (message.startsWith("alert raised")) {
+            if (site.config.alerts.receivers.length === 0) note(`${message.split(". ")[0]} (${code})`);
+          } else note(code === undefined ? message : `${message} (${code})`);
         },
       },
       connections: simulatedConnections(site, {

@@ -1,4 +1,6 @@
 /** Reads a real site's tardigrade.yaml for a simulated node, which lacks its secrets and network. */
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import type { ConfigFile } from "../config/config-file.ts";
 import { ANY_ENVIRONMENT, type Config, loadLayers } from "../config/load.ts";
 import type { Overrides } from "../config/overrides.ts";
@@ -47,7 +49,7 @@ export function openSimulatedConfig(node: NodeSettings): ConfigFile {
         choicesAt: () => ({ "store.segmentMb": 1, timeZone: "UTC" }),
         overrides: { ...node.set, ...overrides },
       });
-      return { ...loaded, config: adapt(loaded.config, node) };
+      return { ...loaded, config: adapt(withFilesBeside(loaded.config, source), node) };
     },
   };
 }
@@ -71,5 +73,16 @@ function adapt(given: Config, { data, hasSerialPorts, hasExternalBroker, leftOut
     if (config[key] !== undefined) leftOut.add(key);
     delete config[key];
   }
+  return config;
+}
+
+/** A real gateway usually runs in the folder of its tardigrade.yaml, but a test may run anywhere. */
+function withFilesBeside(given: Config, source: string): Config {
+  const config = structuredClone(given);
+  const find = (file: string): string => [resolve(dirname(source), file)].find(existsSync) ?? file;
+  const { serial = [], tcp = [], maps = [] } = config.modbus ?? {};
+  for (const plugin of config.plain.plugins) plugin.file = find(plugin.file);
+  for (const device of [...serial, ...tcp].flatMap(({ devices }) => devices))
+    if (!maps.some(({ name }) => name === device.map)) device.map = find(device.map);
   return config;
 }

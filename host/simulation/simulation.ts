@@ -3,6 +3,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { checkOptions } from "../../protocols/options.ts";
 import { readConfigText } from "../config/config-file.ts";
 import { pathOf } from "../testing/path-of.ts";
+import type { Duration } from "../testing/test-clock.ts";
 import { SimulatedSite } from "./site.ts";
 import type { FleetServer, Simulation, SimulationOptions, SiteOptions } from "./types.ts";
 import { World } from "./world.ts";
@@ -16,6 +17,33 @@ export function createSimulation(options?: SimulationOptions): Simulation {
 
 export class SiteSimulation extends World implements Simulation {
   readonly sites: SimulatedSite[] = [];
+  /** How many calls of pass() and until() have not ended. */
+  unfinished = 0;
+
+  override pass(time: Duration): Promise<void> {
+    return this.#count(super.pass(time));
+  }
+
+  override until(condition: () => boolean, within?: Duration): Promise<void> {
+    return this.#count(super.until(condition, within));
+  }
+
+  /** A test that has forgotten an await would otherwise pass without having checked anything. */
+  override async close(): Promise<void> {
+    await super.close();
+    if (this.unfinished > 0)
+      throw new TardigradeError(
+        "ARGUMENT",
+        "The simulation was closed during pass() or until(). Await that call, or give the test a longer time limit.",
+      );
+  }
+
+  #count(waiting: Promise<void>): Promise<void> {
+    this.unfinished += 1;
+    return waiting.finally(() => {
+      this.unfinished -= 1;
+    });
+  }
 
   async addSite(file: string | URL, options: SiteOptions = {}): Promise<SimulatedSite> {
     checkOptions("simulation", options, { nodes: "number", set: "object" });

@@ -58,6 +58,7 @@ export class SimulatedSite implements Site, FaultySite {
   readonly externalBroker: SimulatedBroker | undefined;
   readonly nodes: readonly SimulatedNode[];
   readonly devices: Device[] = [];
+  readonly siteFaults = new Set<(device: Device) => void>();
   readonly notifications: SentNotification[] = [];
   readonly outages = { uplink: new Outage((isDown) => this.uplink.setUp(!isDown)), receivers: new Outage() };
   onNotification: Site["onNotification"] = () => undefined;
@@ -163,6 +164,7 @@ export class SimulatedSite implements Site, FaultySite {
     if (this.devices.some(({ id }) => id === device.id))
       throw new TardigradeError("ARGUMENT", `The site ${this.name} already has a device "${device.id}".`);
     this.devices.push(device);
+    for (const hit of this.siteFaults) hit(device);
     this.world.after(0, () => device.install());
     this.wake();
     return device;
@@ -170,11 +172,18 @@ export class SimulatedSite implements Site, FaultySite {
 
   async request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>> {
     const { operation, input: checked } = checkedRequest(verb, JSON.parse(JSON.stringify(input)));
-    const { operations } = (node ?? this).gateway;
+    const { gateway, process, name } = this.nodes.find((one) => one === node) ?? this.node;
     if (operation.role !== "viewer")
       this.world.note(`An operator asks ${this.name}: ${verb} ${JSON.stringify(input).slice(0, 120)}`);
-    const answer = operations.run(operation, checked, { by: "operator" });
-    return this.world.clock.finish(Promise.resolve(answer as OutputOf<V>), `the answer to ${verb}`);
+    const answer = gateway.operations.run(operation, checked, { by: "operator" });
+    const lost = Promise.withResolvers<never>();
+    const stop = this.world.watch(
+      () => !process.isAlive,
+      () => lost.reject(new TardigradeError("LINK_DOWN", `${name} stopped before it had answered ${verb}.`)),
+    );
+    return this.world.clock
+      .finish(Promise.race([answer as OutputOf<V>, lost.promise]), `the answer to ${verb}`)
+      .finally(stop);
   }
 
   async configure(set: Readonly<Record<string, unknown>>): Promise<void> {
@@ -187,10 +196,13 @@ export class SimulatedSite implements Site, FaultySite {
       throw new TardigradeError("LINK_DOWN", `${node.name} can be replaced only while the other nodes run.`);
     this.world.note(`${this.name}/${node.name} is replaced.`);
     const release = node.down.begin();
-    if (member !== undefined) await removeThrough(this, node, member);
-    await node.wipe();
-    if (member !== undefined) await joinThrough(this, node, member);
-    release();
+    try {
+      if (member !== undefined) await removeThrough(this, node, member);
+      await node.wipe();
+      if (member !== undefined) await joinThrough(this, node, member);
+    } finally {
+      release();
+    }
     await node.started();
   }
 

@@ -1,4 +1,6 @@
 /** What the nodes and the devices of one simulated site have around them. */
+
+import type { Config } from "../config/load.ts";
 import type { Receiver } from "../gateway/features/alerts/settings.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { SimulatedBroker } from "../world/broker.ts";
@@ -11,6 +13,8 @@ import type { World } from "./world.ts";
 
 export interface Surroundings {
   readonly name: string;
+  /** The settings at the start. */
+  readonly config: Config;
   readonly world: World;
   readonly random: SeededRandom;
   readonly heartbeats: SparseHeartbeats | undefined;

@@ -67,7 +67,7 @@ export interface Simulation extends AsyncDisposable {
   note(text: string): void;
   /** Describes the run: its seed, its length, its faults, and what was simplified. */
   summary(): string;
-  /** Ends the simulation, and deletes its temporary folder. */
+  /** Ends the simulation, and deletes its temporary folder. Rejects if pass() or until() was not awaited. */
   close(): Promise<void>;
 }
 
@@ -104,7 +104,7 @@ export interface Site {
   addZigbeeSensor(name: string, values: () => object): ZigbeeSensor;
   /** Makes a request as an operator, such as "shadow/set". The verbs are those of the MQTT API. */
   request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>>;
-  /** Changes settings as `tardi config set` does, and waits until a running node has decided on them. */
+  /** Changes settings as `tardi config set` does, on all nodes. Rejects if they are rolled back. */
   configure(set: Readonly<Record<string, unknown>>): Promise<void>;
   /** Returns the node that commands a device now. */
   ownerOf(device: string): SiteNode | undefined;

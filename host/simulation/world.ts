@@ -89,17 +89,19 @@ export class World {
   always(what: string, condition: () => boolean, options: { readonly grace?: Duration } = {}): Dispose {
     checkOptions("simulation", options, { grace: "any" });
     const graceMs = msOf(options.grace ?? 0);
-    const fail = (): void =>
-      this.clock.fail(
-        `"${what}" ${graceMs > 0 ? `has not held for ${durationText(graceMs)}` : "does not hold"}.`,
-      );
+    const broken = new Error(
+      `"${what}" ${graceMs > 0 ? `has not held for ${durationText(graceMs)}` : "does not hold"}.`,
+    );
+    Error.captureStackTrace(broken, this.always);
+    const fail = (): void => this.clock.fail(broken);
     let cancel: Dispose | undefined;
     const stop = this.watch(
       () => !holds(condition),
       (isBroken) => {
         cancel?.();
+        if (isBroken && graceMs === 0) throw broken;
         // The condition may come true in the very last instant of its grace.
-        if (isBroken) cancel = this.clock.alarm(graceMs > 0 ? graceMs + 1 : 0, fail);
+        if (isBroken) cancel = this.clock.alarm(graceMs + 1, fail);
       },
     );
     return () => {

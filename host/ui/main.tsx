@@ -3,7 +3,9 @@ import { render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Alerts } from "./alerts.tsx";
 import { Charts } from "./charts.tsx";
+import { isClockSimulated, nowMs } from "./clock.ts";
 import { DeviceList } from "./device-list.tsx";
+import { dateTimeText } from "./format.ts";
 import { Errors, Gateway } from "./gateway.tsx";
 import { Icon } from "./icons.tsx";
 import { lazy } from "./lazy.tsx";
@@ -104,7 +106,11 @@ function App() {
             {isOpen ? "Less" : "More"}
           </button>
         </nav>
-        <span class={`connection ${connection}`}>{CONNECTIONS[connection]}</span>
+        <span class={`connection ${connection}`}>
+          {connection === "live" && isClockSimulated()
+            ? `simulated, ${dateTimeText(nowMs())}`
+            : CONNECTIONS[connection]}
+        </span>
         {session?.authentication ? <Who name={session.name} role={session.role} /> : null}
         <button type="button" class="theme" onClick={toggleTheme} aria-label="Light or dark">
           <Icon name="theme" />

@@ -12,6 +12,8 @@ import type { Clock, Dispose } from "../io/seams.ts";
 
 /** So that timers and signals of the process have their turn. */
 const TURNS_A_LOOP = 1_000;
+/** A test runner may later replace the global with a fake timer. */
+const nextTurn = globalThis.setImmediate;
 
 interface Alarm {
   readonly timeMs: number;
@@ -93,7 +95,7 @@ export class SimulatedClock implements Clock {
     this.#turns += 1;
     return new Promise((resolve) => {
       if (this.#isPure && this.#turns % TURNS_A_LOOP !== 0) afterPromises(resolve);
-      else setImmediate(resolve);
+      else nextTurn(resolve);
     });
   }
 

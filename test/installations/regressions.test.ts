@@ -32,7 +32,7 @@ async function rig(name: string, id: string, nodes = 1) {
   const board = (await addBoard(example, id, options)) as Board<Parts>;
   const bridge = site.addMqttDevice("zigbee-bridge");
   const node = site.nodes[0] as SimulatedNode;
-  const pass = (ms: number) => life.pass(ms);
+  const pass = (ms: number) => life.simulation.pass(ms);
   const restart = async (clockOffMs = 0): Promise<void> => {
     node.kill({ hasPower: false });
     setClock(node, clockOffMs);
@@ -196,7 +196,8 @@ test("head office does not hurry to announce a long breach that has ended", () =
 
 test("a state that the log had to refuse is asked for again", async () => {
   const { site, board, node, pass } = await rig("cold-chain", "freezer");
-  await pass(1100);
+  // A board that has just connected is soon asked for a sign of life anyway.
+  await pass(2 * HOUR + 1100);
   board.parts.door.isPressed = true;
   setClock(node, HOUR);
   await pass(20_000);
@@ -243,7 +244,7 @@ test("a wrong clock does not bring the alert of a stopped rollout back", async (
   const { life, example, board, node, pass, restart, told } = await rig("energy", "water");
   const cutPower = example.fault("power cut", { at: board });
   life.simulation.after("8m", () => cutPower(true));
-  await updateFirmware(example, board);
+  await example.life.play(updateFirmware(example, board));
   await pass(HOUR / 2);
   cutPower(false);
   await pass(HOUR / 2);
@@ -287,7 +288,7 @@ test("a node whose timers were held up does not think that it has lost its major
 test("a new node shows the newest value, in whichever order it copies the logs", async () => {
   const { example, site, board, pass } = await rig("irrigation", "pump", 3);
   for (let round = 0; round < 3; round += 1) {
-    await (round === 0 ? pass(HOUR / 2) : replaceBoard(example, board));
+    await (round === 0 ? pass(HOUR / 2) : example.life.play(replaceBoard(example, board)));
     await pass(10 * MINUTE);
     const node = site.ownerOf("pump") as SimulatedNode;
     node.kill({ hasPower: false });
@@ -326,7 +327,7 @@ async function runningPump() {
     { set: { running: false }, always: true },
   ];
   await site.configure({ automations: [{ name: "water", device: "pump", at: ["15:00"], steps }] });
-  await life.untilHour([15], 1000);
+  await life.play(life.untilHour([15], 1000));
   await pass(MINUTE);
   expect(board.parts.relay.isOn).toBe(true);
   return parts;

@@ -195,6 +195,6 @@ export function addAdminRoutes(
 function noService(): never {
   throw new TardigradeError(
     "NOT_FOUND",
-    "This gateway is embedded in another program, so it cannot be set up through the API.",
+    "This gateway is simulated or embedded in another program, so it cannot be set up through the API.",
   );
 }

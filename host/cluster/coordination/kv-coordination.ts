@@ -146,7 +146,7 @@ export class KvCoordination implements Coordination {
     given?.throwIfAborted();
     const lease = await this.lease(options);
     const parts = { kv: this.#kv, clock: this.#clock, backoff: this.#backoff, feed: this.#turnFeed };
-    // Node never frees an AbortSignal.any() that has a listener, so it would keep killed simulated nodes alive.
+    // Node never frees an AbortSignal.any() that has a listener, as in a killed simulated node.
     const either = new AbortController();
     const { signal } = either;
     const causes = given === undefined ? [this.#closing.signal] : [given, this.#closing.signal];

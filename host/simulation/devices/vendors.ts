@@ -1,14 +1,17 @@
 /** Models of a Tasmota plug and of a sensor behind Zigbee2MQTT, with their default topics. */
+
+import { TardigradeError } from "../../../protocols/error.ts";
 import { checkOptions } from "../../../protocols/options.ts";
 import type { Surroundings } from "../surroundings.ts";
 import { MqttDevice } from "./mqtt-device.ts";
 import type { TasmotaOptions, TasmotaPlug, ZigbeeSensor } from "./types.ts";
 
 export class Plug extends MqttDevice implements TasmotaPlug {
-  totalKwh = 0;
   readonly #name: string;
   readonly #options: TasmotaOptions;
   #isSwitchedOn = false;
+  /** The counter when the load last changed. */
+  #counted = { kwh: 0, watts: 0, atMs: 0 };
 
   constructor(site: Surroundings, name: string, options: TasmotaOptions) {
     checkOptions("simulation", options, { watts: "number", reportsEvery: "any", onReport: "function" });
@@ -25,10 +28,20 @@ export class Plug extends MqttDevice implements TasmotaPlug {
       () => this.isOn,
       (isOn) => world.note(`${site.name}/${this.id} goes ${isOn ? "on" : "off"}.`),
     );
-    world.every("1m", () => {
-      this.totalKwh += this.#watts / 60_000;
-    });
+    world.watch(
+      () => this.isOn,
+      () => this.#count(this.totalKwh),
+    );
     world.every(options.reportsEvery ?? "5m", () => this.#report());
+  }
+
+  get totalKwh(): number {
+    const { kwh, watts, atMs } = this.#counted;
+    return kwh + (watts * (this.site.world.nowMs - atMs)) / 3.6e9;
+  }
+
+  set totalKwh(kwh: number) {
+    this.#count(kwh);
   }
 
   get isOn(): boolean {
@@ -38,6 +51,10 @@ export class Plug extends MqttDevice implements TasmotaPlug {
   switch(isOn: boolean): void {
     this.#isSwitchedOn = isOn;
     this.publish(`stat/${this.#name}/RESULT`, { POWER: isOn ? "ON" : "OFF" });
+  }
+
+  #count(kwh: number): void {
+    this.#counted = { kwh, watts: this.#watts, atMs: this.site.world.nowMs };
   }
 
   get #watts(): number {
@@ -68,7 +85,12 @@ export class Sensor extends MqttDevice implements ZigbeeSensor {
       availability: { topic: `zigbee2mqtt/${name}/availability`, online: "online", offline: "offline" },
       onConnect: () => this.report(),
     });
-    this.report = () => this.publish(`zigbee2mqtt/${name}`, { battery: this.battery, ...values() });
+    this.report = () => {
+      const given = values();
+      if (given instanceof Promise)
+        throw new TardigradeError("ARGUMENT", `The values of ${name} must not be async.`);
+      this.publish(`zigbee2mqtt/${name}`, { battery: this.battery, ...given });
+    };
     site.world.every("30m", this.report);
   }
 }

@@ -42,6 +42,42 @@ test("a check may be false for its whole grace, each time anew", async () => {
   await expect(simulation.pass("1s")).rejects.toThrow("has not held for 10 min");
 });
 
+test("a check that breaks in the last event fails the run", async () => {
+  const { simulation, site } = await open();
+  const plug = site.addTasmotaPlug("fan");
+  simulation.always("the fan is off", () => !plug.isOn);
+  simulation.after("1m", () => plug.switch(true));
+  await expect(simulation.until(() => plug.isOn)).rejects.toThrow("does not hold");
+});
+
+test("a forgotten await fails the test", async () => {
+  const simulation = createSimulation();
+  void simulation.pass("1d");
+  await expect(simulation.close()).rejects.toThrow("Await that call");
+});
+
+test("an operation that fails says so, and leaves the node usable", async () => {
+  const { simulation, site } = await open();
+  const plug = site.addTasmotaPlug("fan");
+  await expect(site.nodes[0]?.restore(file)).rejects.toMatchObject({ code: "BACKUP_INVALID" });
+  const plugins = [{ family: "x", file: "none.wasm", filters: ["x/#"] }];
+  await expect(site.configure({ "plain.plugins": plugins })).rejects.toThrow(/rolled back.*none.wasm/);
+  await simulation.pass("1m");
+  site.inject("network outage", { at: plug });
+  simulation.after("1s", () => site.inject("crash", { for: "1s" }));
+  const asking = site.request("command", { device: plug.id, name: "set", args: { power: true } });
+  await expect(asking).rejects.toThrow("node-1 stopped before");
+});
+
+test("a plug that is added during a power cut counts energy only after it", async () => {
+  const { simulation, site } = await open();
+  site.inject("power cut", { for: "10s" });
+  const plug = site.addTasmotaPlug("fan", { watts: 3600 });
+  plug.switch(true);
+  await simulation.pass("40s");
+  expect(plug.totalKwh).toBeCloseTo(0.03, 6);
+});
+
 test("an error in an async model fails the run", async () => {
   const { simulation } = await open();
   simulation.every("1m", () => Promise.reject(new Error("The tank has burst.")));
@@ -53,6 +89,7 @@ test("mistakes are refused with their remedy", async () => {
   site.addTasmotaPlug("fan");
   expect(() => site.inject("powercut" as never)).toThrow("The faults are: power cut,");
   expect(() => site.inject("crash", { at: "tasmota-fan" })).toThrow("It can hit: the whole site, node-1.");
+  expect(() => site.inject("crash", { at: site.nodes[1] })).toThrow('cannot hit "undefined"');
   expect(() => site.inject("partition")).toThrow("several nodes");
   expect(() => site.inject("wrong clock")).toThrow("needs the option by");
   expect(() => site.injectRandomly({ every: 6 })).toThrow("Give it a unit");
@@ -103,16 +140,18 @@ test("a board at a serial port obeys when its cable is back, and takes an update
 });
 
 test("a model of a Modbus device is read and written", async () => {
-  const { simulation, site } = await open(`
-modbus:
-  tcp: [{ host: 127.0.0.1, port: 1, devices: [{ device: drive, unitId: 1, map: drive }] }]
-  maps:
-    - name: drive
-      numbering: from-0
-      wordOrder: high-first
-      registers:
-        - { name: speed, table: holding, address: 1, type: uint32, writable: true }
-        - { name: run, table: coil, address: 2, writable: true }`);
+  writeFileSync(
+    join(file, "../drive.yaml"),
+    `
+numbering: from-0
+wordOrder: high-first
+registers:
+  - { name: speed, table: holding, address: 1, type: uint32, writable: true }
+  - { name: run, table: coil, address: 2, writable: true }`,
+  );
+  const { simulation, site } = await open(
+    "modbus: { tcp: [{ host: 127.0.0.1, port: 1, devices: [{ device: drive, unitId: 1, map: drive.yaml }] }] }",
+  );
   const tables: Record<string, number[]> = { holding: [0, 1, 2], coil: [0, 0, 1] };
   site.addModbusDevice("drive", {
     read: ({ table, start }) => tables[table]?.slice(start) ?? [],

@@ -31,11 +31,19 @@ export async function addBoard<Parts>(
 
 export function addPlug(site: Site, name: string, watts: number) {
   const amounts = new Amounts(site, `tasmota-${name}`, "energy");
-  site.life.every(MINUTE, () => amounts.add(plug.isOn ? watts / 60_000 : 0));
+  let countedKwh = 40;
+  const count = (): void => {
+    amounts.add(Math.max(plug.totalKwh - countedKwh, 0));
+    countedKwh = plug.totalKwh;
+  };
+  site.life.every(MINUTE, count);
   const plug = site.simulated.addTasmotaPlug(name, {
     watts,
     reportsEvery: "15m",
-    onReport: () => amounts.read(),
+    onReport: () => {
+      count();
+      amounts.read();
+    },
   });
   plug.totalKwh = 40;
   plug.switch(true);

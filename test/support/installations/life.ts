@@ -55,7 +55,17 @@ export class Life {
   }
 
   pass(ms: number): Promise<void> {
-    return this.simulation.pass(Math.max(ms, 0));
+    return new Promise((resolve) => this.simulation.after(Math.max(ms, 0), resolve));
+  }
+
+  /** Lets time pass until the story has ended. Others may go on for ever. */
+  async play(story: Promise<void>, days = 1): Promise<void> {
+    let isOver = false;
+    void Promise.allSettled([story]).then(() => {
+      isOver = true;
+    });
+    await this.simulation.until(() => isOver, `${days}d`);
+    return story;
   }
 
   /** Waits until `earlyMs` before the next of these local hours. */

@@ -35,7 +35,7 @@ export async function runInstallation(options: LifeOptions & { readonly name: ke
   const life = new Life(options);
   await using simulation = life.simulation;
   const story = new Story(life, await INSTALLATIONS[options.name](life, closers), options.days);
-  await story.tell();
+  await life.play(story.tell(), options.days + 3);
   return {
     failures: life.ledger.failures,
     ...life.ledger.counts,
