@@ -16,6 +16,8 @@ import type { Surroundings } from "./surroundings.ts";
 
 /** The store's client gives a request up after this long. */
 const STORE_TIMEOUT_MS = 10_000;
+/** A request that takes this long although there is a majority waits for a heartbeat. */
+const STORE_LATE_MS = 500;
 const STORE_REQUESTS = ["get", "list", "range", "put", "swap", "compareAndSet", "delete"];
 const nothing = (): void => undefined;
 
@@ -65,7 +67,7 @@ export class SimulatedProcess {
       watchResources: async () => ({ resources: () => node.resources, close: nothing }),
       mqttNetwork: { listen: ({ port }, accept) => sockets.listen(port, ({ stream }) => accept(stream)) },
       openConfig: () => node.openConfig(),
-      openGateway: (options) => this.#openGateway(node.adjust(this.#withTimeouts(options))),
+      openGateway: (options) => this.#openGateway(node.adjust(this.#withTimeouts(options, node.address))),
       terminal: { note, print: note, progress: () => ({ update: nothing, done: nothing, clear: nothing }) },
       logSink: {
         write: (line) => {
@@ -110,13 +112,20 @@ export class SimulatedProcess {
   }
 
   /** The store's client runs on the heartbeats' clock. So its own timeouts could take hours. */
-  #withTimeouts(options: GatewayOptions): GatewayOptions {
+  #withTimeouts(options: GatewayOptions, address: string): GatewayOptions {
     const { transactions, alerts } = options;
     if (this.clock.heartbeats === undefined || !transactions || !alerts?.site) return options;
     const limit = (answer: Promise<unknown>): Promise<unknown> => {
       return new Promise((resolve, reject) => {
         const fail = (): void => reject(new TardigradeError("TIMED_OUT", "The site's store did not answer."));
-        answer.then(resolve, reject).finally(this.clock.alarm(STORE_TIMEOUT_MS + 200, fail));
+        const stopWaking = this.clock.alarm(
+          STORE_LATE_MS,
+          () => this.#site.hasMajority(address) && this.#site.wake(),
+        );
+        answer
+          .then(resolve, reject)
+          .finally(stopWaking)
+          .finally(this.clock.alarm(STORE_TIMEOUT_MS + 200, fail));
       });
     };
     // The features have been given these objects already, so they are changed in place.

@@ -224,6 +224,12 @@ export class SimulatedSite implements Site, FaultySite {
     this.world.after(0, () => this.onNotification(sent));
   }
 
+  hasMajority(from: string): boolean {
+    const isAble = ({ isRunning, fullDisk, address }: SimulatedNode): boolean =>
+      isRunning && !fullDisk.isActive && (address === from || !this.lan.isCut(from, address));
+    return this.nodes.filter(isAble).length > this.nodes.length / 2;
+  }
+
   wake(): void {
     this.heartbeats?.wake(AWAKE_MS[this.nodes.length > 1 ? "site" : "alone"]);
   }
