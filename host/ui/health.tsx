@@ -9,10 +9,10 @@ import type {
 } from "../gateway/features/health/types.ts";
 import type { MachineResources } from "../gateway/machine.ts";
 import { nowMs } from "./clock.ts";
+import { Recovery } from "./device/recovery.tsx";
 import { agoText, bytesText, countText, timeText, valueText } from "./format.ts";
 import { Figure, Prose, Recent } from "./parts.tsx";
 import { usePolled } from "./polled.ts";
-import { Recovery } from "./recovery.tsx";
 
 export function GatewayHealth({ health }: { readonly health: HealthView }) {
   const { cluster, resources } = health;

@@ -1,32 +1,32 @@
 /** The page: which view the address names, around it the state of the connection and of whoever looks. */
 import { render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { Alerts } from "./alerts.tsx";
-import { Charts } from "./charts.tsx";
 import { isClockSimulated, nowMs } from "./clock.ts";
-import { DeviceList } from "./device-list.tsx";
 import { dateTimeText } from "./format.ts";
-import { Errors, Gateway } from "./gateway.tsx";
 import { Icon } from "./icons.tsx";
 import { lazy } from "./lazy.tsx";
-import { Login, Who } from "./login.tsx";
-import { Logs } from "./logs.tsx";
+import { Alerts } from "./pages/alerts.tsx";
+import { Charts } from "./pages/charts.tsx";
+import { DeviceList } from "./pages/device-list.tsx";
+import { Errors, Gateway } from "./pages/gateway.tsx";
+import { Login, Who } from "./pages/login.tsx";
+import { Logs } from "./pages/logs.tsx";
 import { useRoute, useScrollMemory } from "./route.ts";
 import { store, useStore } from "./store.ts";
 import { isUnanswered } from "./triage.ts";
 
 const THEME_KEY = "tardigrade-theme";
 
-const Audit = lazy(async () => (await import("./audit.tsx")).Audit);
-const Automations = lazy(async () => (await import("./automations.tsx")).Automations);
+const Audit = lazy(async () => (await import("./pages/audit.tsx")).Audit);
+const Automations = lazy(async () => (await import("./pages/automations.tsx")).Automations);
 const Dashboards = lazy(async () => (await import("./dashboards/dashboards.tsx")).Dashboards);
-const Device = lazy(async () => (await import("./device.tsx")).Device);
-const Firmware = lazy(async () => (await import("./firmware.tsx")).Firmware);
-const Insight = lazy(async () => (await import("./insight.tsx")).Insight);
-const Reports = lazy(async () => (await import("./reports.tsx")).Reports);
-const Settings = lazy(async () => (await import("./settings.tsx")).Settings);
+const Device = lazy(async () => (await import("./device/device.tsx")).Device);
+const Firmware = lazy(async () => (await import("./pages/firmware.tsx")).Firmware);
+const Insight = lazy(async () => (await import("./pages/insight.tsx")).Insight);
+const Reports = lazy(async () => (await import("./pages/reports.tsx")).Reports);
+const Settings = lazy(async () => (await import("./pages/settings.tsx")).Settings);
 const Setup = lazy(async () => (await import("./setup/setup.tsx")).Setup);
-const Traces = lazy(async () => (await import("./traces.tsx")).Traces);
+const Traces = lazy(async () => (await import("./pages/traces.tsx")).Traces);
 
 const VIEWS = [
   { path: "/", name: "Devices", icon: "fleet", Content: DeviceList },

@@ -2,10 +2,10 @@
 
 import type { FleetSite } from "../../fleet/types.ts";
 import { AlertCard } from "../alert-card.tsx";
-import { Alerts } from "../alerts.tsx";
 import { nowMs } from "../clock.ts";
 import { agoText, bytesText, counted, countText } from "../format.ts";
 import { Icon } from "../icons.tsx";
+import { Alerts } from "../pages/alerts.tsx";
 import { Empty, Prose } from "../parts.tsx";
 import { usePolled } from "../polled.ts";
 import type { Words } from "../site-words.ts";

@@ -7,16 +7,16 @@ import {
   type HopTimes,
   type Trace,
   type TracesView,
-} from "../gateway/features/traces/types.ts";
-import { messageOf } from "./action.ts";
-import { nowMs } from "./clock.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { Failure } from "./fields.tsx";
-import { timeText } from "./format.ts";
-import { Prose } from "./parts.tsx";
-import { usePolled } from "./polled.ts";
-import { useRoute, withQuery } from "./route.ts";
-import { ask } from "./store.ts";
+} from "../../gateway/features/traces/types.ts";
+import { messageOf } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { DeviceLink } from "../device-link.tsx";
+import { Failure } from "../fields.tsx";
+import { timeText } from "../format.ts";
+import { Prose } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
+import { useRoute, withQuery } from "../route.ts";
+import { ask } from "../store.ts";
 
 const AGAIN_MS = 3000;
 const TRACES_SHOWN = 40;

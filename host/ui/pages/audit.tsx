@@ -1,10 +1,10 @@
 /** The audit, for admins: search, and export as a table. */
 import { useEffect, useState } from "preact/hooks";
-import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit/entry.ts";
-import { dateTimeText } from "./format.ts";
-import { Empty } from "./parts.tsx";
-import { type Params, setParams, useRoute } from "./route.ts";
-import { ApiError, ask } from "./store.ts";
+import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit/entry.ts";
+import { dateTimeText } from "../format.ts";
+import { Empty } from "../parts.tsx";
+import { type Params, setParams, useRoute } from "../route.ts";
+import { ApiError, ask } from "../store.ts";
 
 const FIELDS = [
   ["who", "User or address"],

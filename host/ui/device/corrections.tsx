@@ -5,15 +5,15 @@ import {
   type Consumption,
   type Correction,
   correctionText,
-} from "../gateway/features/consumption/types.ts";
-import { useAction } from "./action.ts";
-import { Failure } from "./fields.tsx";
-import { counted, unitText } from "./format.ts";
-import { Form } from "./forms/form.tsx";
-import type { Schema, Values } from "./forms/values.ts";
-import { usePolled } from "./polled.ts";
-import { useRefusal } from "./refusal.ts";
-import { ask } from "./store.ts";
+} from "../../gateway/features/consumption/types.ts";
+import { useAction } from "../action.ts";
+import { Failure } from "../fields.tsx";
+import { counted, unitText } from "../format.ts";
+import { Form } from "../forms/form.tsx";
+import type { Schema, Values } from "../forms/values.ts";
+import { usePolled } from "../polled.ts";
+import { useRefusal } from "../refusal.ts";
+import { ask } from "../store.ts";
 
 const ASK_AGAIN_MS = 60_000;
 

@@ -1,13 +1,13 @@
 /** Metrics of several devices in one chart. Its address is all there is to save or share. */
 
 import { useState } from "preact/hooks";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import { Choice, DeviceField } from "./fields.tsx";
-import { Graph } from "./graph.tsx";
-import { Empty } from "./parts.tsx";
-import { setParams, useRoute, withQuery } from "./route.ts";
-import { SERIES_MAX, seriesKey, seriesKeysOf, seriesNamesOf } from "./series.ts";
-import { useStore } from "./store.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import { Choice, DeviceField } from "../fields.tsx";
+import { Graph } from "../graph.tsx";
+import { Empty } from "../parts.tsx";
+import { setParams, useRoute, withQuery } from "../route.ts";
+import { SERIES_MAX, seriesKey, seriesKeysOf, seriesNamesOf } from "../series.ts";
+import { useStore } from "../store.ts";
 
 export function Charts() {
   const { model } = useStore();

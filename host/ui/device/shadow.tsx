@@ -1,13 +1,13 @@
 /** What a device should be and what it says it is, side by side; who may sets the one. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { Value } from "../../protocols/messages.generated.ts";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
-import { every } from "./clock.ts";
-import { parseDesired } from "./format.ts";
-import { useRefusal } from "./refusal.ts";
-import { ApiError, ask, store, useStore } from "./store.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { ShadowConflict, ShadowView } from "../../gateway/features/shadows/types.ts";
+import { every } from "../clock.ts";
+import { parseDesired } from "../format.ts";
+import { useRefusal } from "../refusal.ts";
+import { ApiError, ask, store, useStore } from "../store.ts";
 
 const POLL_MS = 3000;
 

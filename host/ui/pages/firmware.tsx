@@ -10,17 +10,17 @@ import {
   type RolloutAction,
   type RolloutView,
   waveName,
-} from "../gateway/features/rollouts/types.ts";
-import { useAction } from "./action.ts";
-import { nowMs } from "./clock.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { Choice, Failure } from "./fields.tsx";
-import { counted, timeText } from "./format.ts";
-import { Empty, Prose } from "./parts.tsx";
-import { usePolled } from "./polled.ts";
-import { useRefusal } from "./refusal.ts";
-import { ask, useStore } from "./store.ts";
-import { WaitingBoards } from "./waiting-boards.tsx";
+} from "../../gateway/features/rollouts/types.ts";
+import { useAction } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { DeviceLink } from "../device-link.tsx";
+import { Choice, Failure } from "../fields.tsx";
+import { counted, timeText } from "../format.ts";
+import { Empty, Prose } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
+import { useRefusal } from "../refusal.ts";
+import { ask, useStore } from "../store.ts";
+import { WaitingBoards } from "../waiting-boards.tsx";
 
 const ASK_AGAIN_MS = 2000;
 const STATES = {

@@ -1,12 +1,12 @@
 /** Forecasts: the past as a line, and what is to come as a dashed one in its interval. */
 import { useEffect, useState } from "preact/hooks";
-import { nameOfPart, type Outlook } from "../gateway/features/insight/types.ts";
-import { messageOf } from "./action.ts";
-import { Failure } from "./fields.tsx";
-import { bytesText, dateTimeText, valueText } from "./format.ts";
-import { usePolled } from "./polled.ts";
-import { setParams, useRoute, withQuery } from "./route.ts";
-import { ask } from "./store.ts";
+import { nameOfPart, type Outlook } from "../../gateway/features/insight/types.ts";
+import { messageOf } from "../action.ts";
+import { Failure } from "../fields.tsx";
+import { bytesText, dateTimeText, valueText } from "../format.ts";
+import { usePolled } from "../polled.ts";
+import { setParams, useRoute, withQuery } from "../route.ts";
+import { ask } from "../store.ts";
 
 const [WIDTH, HEIGHT] = [400, 100];
 const FIELDS = ["device", "metric", "above", "below"] as const;

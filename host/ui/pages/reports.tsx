@@ -5,14 +5,14 @@ import {
   type ReportPage,
   type ReportRow,
   type ReportSeries,
-} from "../gateway/features/reports/types.ts";
-import { messageOf } from "./action.ts";
-import { nowMs } from "./clock.ts";
-import { Failure } from "./fields.tsx";
-import { countText, dateTimeText, numberText, unitText, valueText } from "./format.ts";
-import { Empty } from "./parts.tsx";
-import { type Params, setParams, useRoute, withQuery } from "./route.ts";
-import { ask, store } from "./store.ts";
+} from "../../gateway/features/reports/types.ts";
+import { messageOf } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { Failure } from "../fields.tsx";
+import { countText, dateTimeText, numberText, unitText, valueText } from "../format.ts";
+import { Empty } from "../parts.tsx";
+import { type Params, setParams, useRoute, withQuery } from "../route.ts";
+import { ask, store } from "../store.ts";
 
 const SHOWN_MAX = 200;
 const FIELDS = [

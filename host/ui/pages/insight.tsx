@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import type { AlertView } from "../gateway/features/alerts/types.ts";
+import type { AlertView } from "../../gateway/features/alerts/types.ts";
 import {
   type Cause,
   changeText,
@@ -10,15 +10,15 @@ import {
   type Topology,
   type TuningView,
   tuningText,
-} from "../gateway/features/insight/types.ts";
-import { nowMs } from "./clock.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { counted, timeText } from "./format.ts";
-import { Inspections } from "./inspection.tsx";
-import { Outlooks } from "./outlook.tsx";
-import { Prose } from "./parts.tsx";
-import { usePolled } from "./polled.ts";
-import { TopologyDrawing } from "./topology.tsx";
+} from "../../gateway/features/insight/types.ts";
+import { nowMs } from "../clock.ts";
+import { Outlooks } from "../device/outlook.tsx";
+import { DeviceLink } from "../device-link.tsx";
+import { counted, timeText } from "../format.ts";
+import { Inspections } from "../inspection.tsx";
+import { Prose } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
+import { TopologyDrawing } from "../topology.tsx";
 
 const ALERTS_SHOWN = 5;
 const CHANGES_SHOWN = 8;

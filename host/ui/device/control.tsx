@@ -4,20 +4,20 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import type { Value } from "../../protocols/messages.generated.ts";
-import type { StateModel } from "../gateway/device-model.ts";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import type { ShadowView } from "../gateway/features/shadows/types.ts";
-import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
-import { DETECTED_CLASSES } from "../gateway/value-classes.ts";
-import { messageOf } from "./action.ts";
-import { after } from "./clock.ts";
-import { parseDesired, sliderStep, unitText } from "./format.ts";
-import { useRefusal } from "./refusal.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import type { StateModel } from "../../gateway/device-model.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import type { ShadowView } from "../../gateway/features/shadows/types.ts";
+import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
+import { DETECTED_CLASSES } from "../../gateway/value-classes.ts";
+import { messageOf } from "../action.ts";
+import { after } from "../clock.ts";
+import { parseDesired, sliderStep, unitText } from "../format.ts";
+import { useRefusal } from "../refusal.ts";
+import { ApiError, ask } from "../store.ts";
+import { stateOf, stateText } from "../values.ts";
 import { useShadow } from "./shadow.tsx";
-import { ApiError, ask } from "./store.ts";
-import { stateOf, stateText } from "./values.ts";
 
 export interface Range {
   readonly min?: number;

@@ -1,7 +1,8 @@
 /** The first view: what is wrong, then the fleet. */
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { AlertCard } from "./alert-card.tsx";
-import { Choice, CsvButton, SearchField } from "./fields.tsx";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { AlertCard } from "../alert-card.tsx";
+import { UnmatchedTopics } from "../device/raw-messages.tsx";
+import { Choice, CsvButton, SearchField } from "../fields.tsx";
 import {
   FACET_NAMES,
   FACETS,
@@ -12,22 +13,21 @@ import {
   select,
   type Tally,
   talliesOf,
-} from "./fleet-query.ts";
-import { FleetTable } from "./fleet-table.tsx";
-import { counted, countText, numberText } from "./format.ts";
-import { Group } from "./group.tsx";
-import { Icon } from "./icons.tsx";
-import { lazy } from "./lazy.tsx";
-import { RATE_MS } from "./model.ts";
-import { Empty } from "./parts.tsx";
-import { UnmatchedTopics } from "./raw-messages.tsx";
-import { setParams, useRoute, withQuery } from "./route.ts";
-import { seriesKeysOf } from "./series.ts";
-import { SiteLine } from "./site.tsx";
-import { store, useStore } from "./store.ts";
-import { isUnreported, keyOf, mostUrgent, openAlerts } from "./triage.ts";
+} from "../fleet-query.ts";
+import { FleetTable } from "../fleet-table.tsx";
+import { counted, countText, numberText } from "../format.ts";
+import { Group } from "../group.tsx";
+import { Icon } from "../icons.tsx";
+import { lazy } from "../lazy.tsx";
+import { RATE_MS } from "../model.ts";
+import { Empty } from "../parts.tsx";
+import { setParams, useRoute, withQuery } from "../route.ts";
+import { seriesKeysOf } from "../series.ts";
+import { SiteLine } from "../site.tsx";
+import { store, useStore } from "../store.ts";
+import { isUnreported, keyOf, mostUrgent, openAlerts } from "../triage.ts";
 
-const Connect = lazy(async () => (await import("./setup/connect.tsx")).Connect);
+const Connect = lazy(async () => (await import("../setup/connect.tsx")).Connect);
 
 const ALERTS_SHOWN = 3;
 const TILES_MAX = 12;

@@ -1,7 +1,7 @@
 /** Logging in and out. */
 import { useState } from "preact/hooks";
-import { Prose } from "./parts.tsx";
-import { ApiError, ask, store } from "./store.ts";
+import { Prose } from "../parts.tsx";
+import { ApiError, ask, store } from "../store.ts";
 
 const HINT =
   "Enter your name and password, or leave the name empty and enter a token. An admin creates them under Setup, or with `tardi user add`.";

@@ -1,9 +1,9 @@
 /** What the gateway runs with, for admins: each value with its origin, changes, and the way back. */
 import { useEffect, useState } from "preact/hooks";
-import type { ConfigService } from "../api/config-service.ts";
-import { every } from "./clock.ts";
-import { Empty } from "./parts.tsx";
-import { ApiError, ask } from "./store.ts";
+import type { ConfigService } from "../../api/config-service.ts";
+import { every } from "../clock.ts";
+import { Empty } from "../parts.tsx";
+import { ApiError, ask } from "../store.ts";
 
 type Settings = ReturnType<ConfigService["settings"]>;
 type Versions = ReturnType<ConfigService["versions"]>;

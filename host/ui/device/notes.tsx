@@ -1,12 +1,12 @@
 /** What people say of a device: what they call it and its values, where it is, and its tags. */
 
 import { useState } from "preact/hooks";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { useAction } from "./action.ts";
-import { Choice, Failure } from "./fields.tsx";
-import { useRefusal } from "./refusal.ts";
-import { ApiError, ask, store } from "./store.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { useAction } from "../action.ts";
+import { Choice, Failure } from "../fields.tsx";
+import { useRefusal } from "../refusal.ts";
+import { ApiError, ask, store } from "../store.ts";
 
 type Texts = { readonly [K in "label" | "place" | "tags"]?: string };
 

@@ -1,17 +1,17 @@
 /** Log search: events, log lines and errors of all devices, or the newest of one. */
 
 import { useMemo } from "preact/hooks";
-import { ENTRY_TYPES, LEVELS, type LogEntry } from "../gateway/log-search.ts";
-import { nowMs } from "./clock.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { Choice, CsvButton, DeviceField, Failure, SearchField } from "./fields.tsx";
-import { counted, dateTimeText } from "./format.ts";
-import { entryText, type Found, findLogs, timeQuery, useLogs } from "./log-data.ts";
-import { Severity } from "./parts.tsx";
-import { RangePicker, showSpan } from "./range-picker.tsx";
-import { type Params, setParams, useRoute, withQuery } from "./route.ts";
-import { useStore } from "./store.ts";
-import { rangeOf, spanOf } from "./time-range.ts";
+import { ENTRY_TYPES, LEVELS, type LogEntry } from "../../gateway/log-search.ts";
+import { nowMs } from "../clock.ts";
+import { DeviceLink } from "../device-link.tsx";
+import { Choice, CsvButton, DeviceField, Failure, SearchField } from "../fields.tsx";
+import { counted, dateTimeText } from "../format.ts";
+import { entryText, type Found, findLogs, timeQuery, useLogs } from "../log-data.ts";
+import { Severity } from "../parts.tsx";
+import { RangePicker, showSpan } from "../range-picker.tsx";
+import { type Params, setParams, useRoute, withQuery } from "../route.ts";
+import { useStore } from "../store.ts";
+import { rangeOf, spanOf } from "../time-range.ts";
 
 const PAGE_LINES = 200;
 const DEVICE_LINES = 20;

@@ -1,26 +1,26 @@
 /** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
 
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
-import { AlertCard } from "./alert-card.tsx";
-import { nowMs } from "./clock.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
+import { AlertCard } from "../alert-card.tsx";
+import { nowMs } from "../clock.ts";
+import { agoText, countText, numberText } from "../format.ts";
+import { BoardHealth } from "../health.tsx";
+import { DeviceLog } from "../pages/logs.tsx";
+import { Empty, Figure, StateMark } from "../parts.tsx";
+import { Silences } from "../silences.tsx";
+import { DevicePlace } from "../site.tsx";
+import { useStore } from "../store.ts";
+import { keyOf, openAlerts } from "../triage.ts";
 import { Commands } from "./commands.tsx";
 import { Consumption } from "./consumption.tsx";
 import { Controls } from "./control.tsx";
-import { agoText, countText, numberText } from "./format.ts";
-import { BoardHealth } from "./health.tsx";
 import { Histograms } from "./histograms.tsx";
-import { DeviceLog } from "./logs.tsx";
 import { Notes } from "./notes.tsx";
-import { Empty, Figure, StateMark } from "./parts.tsx";
 import { RawMessages } from "./raw-messages.tsx";
 import { Readings } from "./readings.tsx";
 import { Shadow } from "./shadow.tsx";
-import { Silences } from "./silences.tsx";
-import { DevicePlace } from "./site.tsx";
 import { States } from "./states.tsx";
-import { useStore } from "./store.ts";
-import { keyOf, openAlerts } from "./triage.ts";
 
 export function Device({ id }: { readonly id: string }) {
   const { model, connection } = useStore();

@@ -1,13 +1,13 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
 import { useState } from "preact/hooks";
-import type { CommandView } from "../gateway/features/commands/types.ts";
-import type { DeclaredArgument, DeviceSummary } from "../gateway/features/devices/types.ts";
-import { nowMs } from "./clock.ts";
-import { agoText, numberText, parseArguments } from "./format.ts";
-import { Form } from "./forms/form.tsx";
-import type { Schema, Values } from "./forms/values.ts";
-import { useRefusal } from "./refusal.ts";
-import { ApiError, ask, useStore } from "./store.ts";
+import type { CommandView } from "../../gateway/features/commands/types.ts";
+import type { DeclaredArgument, DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { nowMs } from "../clock.ts";
+import { agoText, numberText, parseArguments } from "../format.ts";
+import { Form } from "../forms/form.tsx";
+import type { Schema, Values } from "../forms/values.ts";
+import { useRefusal } from "../refusal.ts";
+import { ApiError, ask, useStore } from "../store.ts";
 
 const UNDECLARED: Schema = { properties: { pairs: { type: "string", title: "Arguments, as name=value" } } };
 

@@ -1,15 +1,15 @@
 /** The gateway itself: whether it is well, what it carries, what it keeps; and errors by code. */
 
 import { useEffect, useState } from "preact/hooks";
-import { every, nowMs } from "./clock.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "./format.ts";
-import { GatewayHealth } from "./health.tsx";
-import { byDevice, latencySeconds, parseMetrics, type Scrape } from "./metrics.ts";
-import { Empty, Figure, Prose, Severity } from "./parts.tsx";
-import { UnmatchedTopics } from "./raw-messages.tsx";
-import { Boxes } from "./site.tsx";
-import { useStore } from "./store.ts";
+import { every, nowMs } from "../clock.ts";
+import { UnmatchedTopics } from "../device/raw-messages.tsx";
+import { DeviceLink } from "../device-link.tsx";
+import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "../format.ts";
+import { GatewayHealth } from "../health.tsx";
+import { byDevice, latencySeconds, parseMetrics, type Scrape } from "../metrics.ts";
+import { Empty, Figure, Prose, Severity } from "../parts.tsx";
+import { Boxes } from "../site.tsx";
+import { useStore } from "../store.ts";
 
 const METRICS_EVERY_MS = 5000;
 

@@ -1,12 +1,12 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { valueText } from "./format.ts";
-import { Graph } from "./graph.tsx";
-import { Empty } from "./parts.tsx";
-import { ReadingAge } from "./reading-age.tsx";
-import { setParams, useRoute, withQuery } from "./route.ts";
-import { SERIES_MAX, seriesKey } from "./series.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { valueText } from "../format.ts";
+import { Graph } from "../graph.tsx";
+import { Empty } from "../parts.tsx";
+import { ReadingAge } from "../reading-age.tsx";
+import { setParams, useRoute, withQuery } from "../route.ts";
+import { SERIES_MAX, seriesKey } from "../series.ts";
 
 export function Readings({ device }: { readonly device: DeviceSummary }) {
   const { id, metrics } = device;

@@ -7,13 +7,13 @@ import {
   PERIOD_UNITS,
   type PeriodUnit,
   remarksOf,
-} from "../gateway/features/consumption/types.ts";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+} from "../../gateway/features/consumption/types.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { saveCsv } from "../csv.ts";
+import { unitText, valueText } from "../format.ts";
+import { usePolled } from "../polled.ts";
 import { Corrections } from "./corrections.tsx";
-import { saveCsv } from "./csv.ts";
-import { unitText, valueText } from "./format.ts";
-import { usePolled } from "./polled.ts";
 
 const ASK_AGAIN_MS = 60_000;
 const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };

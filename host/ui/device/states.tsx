@@ -1,12 +1,12 @@
 /** A device's states: a card for each, and a timeline for the chosen ones. */
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { RangePicker } from "./range-picker.tsx";
-import { setParams, useRoute } from "./route.ts";
-import { SERIES_MAX } from "./series.ts";
-import { rangeOf } from "./time-range.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { RangePicker } from "../range-picker.tsx";
+import { setParams, useRoute } from "../route.ts";
+import { SERIES_MAX } from "../series.ts";
+import { rangeOf } from "../time-range.ts";
+import { rankedStates, stateText } from "../values.ts";
 import { Timeline } from "./timeline.tsx";
-import { rankedStates, stateText } from "./values.ts";
 
 export function States({ device }: { readonly device: DeviceSummary }) {
   const { params } = useRoute();

@@ -1,13 +1,13 @@
 /** What the gateway repaired by itself, and the switches that allow it. */
-import type { RecoverySwitch, RecoveryView } from "../gateway/features/recovery/types.ts";
-import { useAction } from "./action.ts";
-import { nowMs } from "./clock.ts";
-import { Failure } from "./fields.tsx";
-import { timeText } from "./format.ts";
-import { Prose, Recent } from "./parts.tsx";
-import { usePolled } from "./polled.ts";
-import { useRefusal } from "./refusal.ts";
-import { ask } from "./store.ts";
+import type { RecoverySwitch, RecoveryView } from "../../gateway/features/recovery/types.ts";
+import { useAction } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { Failure } from "../fields.tsx";
+import { timeText } from "../format.ts";
+import { Prose, Recent } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
+import { useRefusal } from "../refusal.ts";
+import { ask } from "../store.ts";
 
 const MOODS = { done: "good", failed: "bad", limited: "warned", off: "plain", switched: "plain" } as const;
 

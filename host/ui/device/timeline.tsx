@@ -1,14 +1,14 @@
 /** One state over time, as a band with a colour for each value. The list below it says the same in words. */
 import { useMemo, useState } from "preact/hooks";
-import type { DeviceSummary, StateChange, StateTimeline } from "../gateway/features/devices/types.ts";
-import { nowMs } from "./clock.ts";
-import { saveCsv } from "./csv.ts";
-import { ageText, counted, dateTimeText, timeText } from "./format.ts";
-import { usePolled } from "./polled.ts";
-import { withQuery } from "./route.ts";
-import { SERIES_MAX } from "./series.ts";
-import { fixed, spanOf, type TimeRange } from "./time-range.ts";
-import { stateOf, stateText } from "./values.ts";
+import type { DeviceSummary, StateChange, StateTimeline } from "../../gateway/features/devices/types.ts";
+import { nowMs } from "../clock.ts";
+import { saveCsv } from "../csv.ts";
+import { ageText, counted, dateTimeText, timeText } from "../format.ts";
+import { usePolled } from "../polled.ts";
+import { withQuery } from "../route.ts";
+import { SERIES_MAX } from "../series.ts";
+import { fixed, spanOf, type TimeRange } from "../time-range.ts";
+import { stateOf, stateText } from "../values.ts";
 
 const ASK_AGAIN_MS = 60_000;
 const LISTED_MAX = 100;

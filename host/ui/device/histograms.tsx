@@ -1,8 +1,8 @@
 /** Histograms that a device reported, as quantiles. A device without any has no such part. */
-import type { HistogramView } from "../gateway/features/devices/types.ts";
-import { countText, numberText, valueText } from "./format.ts";
-import { Figure } from "./parts.tsx";
-import { usePolled } from "./polled.ts";
+import type { HistogramView } from "../../gateway/features/devices/types.ts";
+import { countText, numberText, valueText } from "../format.ts";
+import { Figure } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
 
 export function Histograms({ id }: { readonly id: string }) {
   const [answer] = usePolled<{ histograms: readonly HistogramView[] }>(`api/devices/${id}/histograms`);

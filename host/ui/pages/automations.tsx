@@ -1,15 +1,15 @@
 /**
  * The site's automations, each with a switch that pauses it, and its runs with the values that caused them.
  */
-import type { AutomationView, RunView } from "../gateway/features/automations/types.ts";
-import { useAction } from "./action.ts";
-import { DeviceLink } from "./device-link.tsx";
-import { Failure } from "./fields.tsx";
-import { dateTimeText, numberText } from "./format.ts";
-import { useAnswer } from "./forms/parts.tsx";
-import { Empty } from "./parts.tsx";
-import { setParams, useRoute } from "./route.ts";
-import { ask, useStore } from "./store.ts";
+import type { AutomationView, RunView } from "../../gateway/features/automations/types.ts";
+import { useAction } from "../action.ts";
+import { DeviceLink } from "../device-link.tsx";
+import { Failure } from "../fields.tsx";
+import { dateTimeText, numberText } from "../format.ts";
+import { useAnswer } from "../forms/parts.tsx";
+import { Empty } from "../parts.tsx";
+import { setParams, useRoute } from "../route.ts";
+import { ask, useStore } from "../store.ts";
 
 const AGAIN_MS = 2000;
 const MOODS = { running: "plain", done: "good", cancelled: "warned", skipped: "bad", failed: "bad" } as const;

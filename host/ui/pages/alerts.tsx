@@ -1,12 +1,12 @@
 /** All alerts of the site, open or resolved, and what keeps them quiet. */
-import type { AlertView } from "../gateway/features/alerts/types.ts";
-import { AlertCard } from "./alert-card.tsx";
-import { Choice, CsvButton, SearchField } from "./fields.tsx";
-import { Empty } from "./parts.tsx";
-import { setParams, useRoute } from "./route.ts";
-import { Silences } from "./silences.tsx";
-import { store, useStore } from "./store.ts";
-import { isUnanswered, keyOf, openAlerts, stateOf, titleOf } from "./triage.ts";
+import type { AlertView } from "../../gateway/features/alerts/types.ts";
+import { AlertCard } from "../alert-card.tsx";
+import { Choice, CsvButton, SearchField } from "../fields.tsx";
+import { Empty } from "../parts.tsx";
+import { setParams, useRoute } from "../route.ts";
+import { Silences } from "../silences.tsx";
+import { store, useStore } from "../store.ts";
+import { isUnanswered, keyOf, openAlerts, stateOf, titleOf } from "../triage.ts";
 
 const CARDS_MAX = 200;
 
