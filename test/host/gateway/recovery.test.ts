@@ -4,11 +4,11 @@ import { describe, expect, test } from "vitest";
 import type { RecoveryChange } from "../../../host/gateway/features/recovery/types.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { OPEN_MS, pluginDecoder } from "../../../host/gateway/links/plain/plugin-decoder.ts";
-import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openTestCore } from "../../support/core.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
+import { ShareTable } from "../../support/gateway/share-table.ts";
 import { brokerBoard } from "../../support/mqtt/broker-board.ts";
 
 const MINUTE_MS = 60_000;

@@ -109,8 +109,8 @@ export const PLANTED_DRIVER: readonly PlantedBug[] = [
     edits: [
       {
         file: "host/cluster/kv-node.ts",
-        from: "    const timeMs = Math.floor(base.logMs + this.#clock.monotonicMs() - base.clockMs);",
-        to: "    const timeMs = Math.max(base.logMs, this.#clock.wallMs());",
+        from: "    const timeMs = Math.floor(this.#base.logMs + clockMs - this.#base.clockMs);",
+        to: "    const timeMs = Math.max(this.#base.logMs, this.#clock.wallMs());",
       },
     ],
   },

@@ -10,10 +10,10 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { PeerNetwork } from "../../../host/world/peer-network.ts";
-import { Office } from "../../../host/world/site/office.ts";
-import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
+import { Office } from "./office.ts";
+import { ShareTable } from "./share-table.ts";
 
 export interface Box {
   readonly name: string;

@@ -11,9 +11,9 @@ import type { AuditEntry } from "../../../../host/io/audit/entry.ts";
 import type { Broker, Delivery } from "../../../../host/io/seams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { ShareTable } from "../../../../host/world/site/share-table.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
+import { ShareTable } from "../../../support/gateway/share-table.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";
 
 let world: GatewayWorld;

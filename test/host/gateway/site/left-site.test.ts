@@ -1,7 +1,7 @@
 // @module-tag slow
 /** A node's log outlives its site, as in a restore: forwarding goes on where the site's forwarder stopped. */
 import { expect, test } from "vitest";
-import { Office } from "../../../../host/world/site/office.ts";
+import { Office } from "../../../support/gateway/office.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 
 const NAMES = ["attic", "barn", "cellar"];

@@ -8,8 +8,8 @@ import { decodersOf } from "../../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { ShareTable } from "../../../../host/world/site/share-table.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
+import { ShareTable } from "../../../support/gateway/share-table.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";
 
 let world: GatewayWorld;

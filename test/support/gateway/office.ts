@@ -1,5 +1,5 @@
 /** An office that one gateway holds at a time, as the replicated store gives it. */
-import type { Lock } from "../../cluster/coordination/coordination.ts";
+import type { Lock } from "../../../host/cluster/coordination/coordination.ts";
 
 interface Holder {
   readonly name: string;
