@@ -148,7 +148,7 @@ export async function openSiteBox(
         JOIN_PROTOCOL,
         (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),
       );
-      stops.push(users.close, shareSettings(data, { ...parts, box: gateway }));
+      stops.push(users.close, shareSettings(data, { ...parts, box: gateway, isFirst: membership.isFirst }));
     }
     stops.push(keepVoters(parts, random));
     if (membership.host === undefined) stops.push(tellMoves(parts, port));

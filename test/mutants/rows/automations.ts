@@ -121,4 +121,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/gateway/automations/moving-window.test.ts",
   },
+  {
+    name: "a site that is founded on a backup forgets its settings",
+    file: "host/server/site/settings/versions.ts",
+    find: "isFirst && has > 0",
+    replace: "false",
+    test: "test/host/gateway/automations/runs.test.ts",
+  },
+  {
+    name: "a site that is founded on a backup forgets its pauses",
+    file: "host/gateway/features/automations/coordinator.ts",
+    find: "coordinator.\n    this.#copyPauses();",
+    replace: "coordinator.",
+    test: "test/host/gateway/automations/runs.test.ts",
+  },
 ];

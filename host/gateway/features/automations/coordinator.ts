@@ -64,6 +64,8 @@ export class Coordinator {
     this.automations = automations;
     this.#plan(changedMs);
     this.lead();
+    // The store of a new site must have the pauses before another node becomes the coordinator.
+    this.#copyPauses();
   }
 
   /** Begins a term if this node should have one. */
@@ -111,8 +113,13 @@ export class Coordinator {
         code: "TIMED_OUT",
         message: `No automation can run, because runs cannot be stored. ${failure.message}`,
       });
-    if (this.#shared === undefined || this.automations.length === 0 || nowMs < this.#copyDueMs) return;
+    if (this.automations.length === 0 || nowMs < this.#copyDueMs) return;
     this.#copyDueMs = nowMs + COPY_EVERY_MS;
+    this.#copyPauses();
+  }
+
+  #copyPauses(): void {
+    if (this.#shared === undefined || this.automations.length === 0) return;
     // A failing disk or store has an alert of its own.
     this.#pauses.read().catch(() => undefined);
   }

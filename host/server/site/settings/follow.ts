@@ -25,19 +25,21 @@ export function shareSettings(
   data: string,
   options: {
     readonly box: string;
+    /** This node has founded the site. */
+    readonly isFirst?: boolean;
     readonly coordination: Coordination;
     readonly clock: Clock;
     readonly logger: Logger;
   },
 ): Dispose {
-  const { box, coordination, clock, logger } = options;
+  const { box, isFirst = false, coordination, clock, logger } = options;
   let found: Uint8Array | undefined;
   let [isKnown, isClosed] = [false, false];
   let told = "";
   let stop: Dispose = () => undefined;
   const step = async (): Promise<void> => {
     if (!isKnown) return;
-    const next = nextStep(parse(found), readVersions(data), { box, nowMs: clock.wallMs() });
+    const next = nextStep(parse(found), readVersions(data), { box, isFirst, nowMs: clock.wallMs() });
     // Another box was faster: the store tells its version, and the next look decides anew.
     if (next.what === "tell") await coordination.compareAndSet(KEY, found, serialize(next.site));
     if (next.what === "take")

@@ -88,10 +88,19 @@ const WAIT: Step = { what: "wait" };
 export function nextStep(
   site: SiteVersions,
   local: Versions,
-  { box, nowMs }: { readonly box: string; readonly nowMs: number },
+  { box, nowMs, isFirst }: { readonly box: string; readonly nowMs: number; readonly isFirst?: boolean },
 ): Step {
   const target = siteInForce(site);
-  const has = latest(local).site?.number ?? 0;
+  const { site: layer = NOTHING_SET, who } = latest(local);
+  const has = layer.number;
+  // A backup has no store. So a site that is founded again gets its settings from its first node.
+  if (isFirst && has > 0 && site.versions.length === 0) {
+    const boxes = { [box]: { state: "confirmed", sinceMs: nowMs } } as const;
+    return {
+      what: "tell",
+      site: { ...site, versions: [{ ...layer, who, via: "cli", timeMs: nowMs, changes: [], boxes }] },
+    };
+  }
   if (target === undefined) return has === 0 ? WAIT : take(local, undefined);
   const state = target.boxes[box]?.state;
   const tell = (change: (one: SiteVersion) => SiteVersion): Step => ({

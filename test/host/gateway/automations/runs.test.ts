@@ -186,11 +186,9 @@ test.each([{ when: "level > 5" }, { event: "press" }])(
   },
 );
 
-test("a site that is restored without its runs switches nothing, and keeps its pauses", async () => {
+test("a site that is restored without its runs switches nothing, and keeps its settings and pauses", async () => {
   const { site, automation, seen, wet } = await rig({}, 3);
-  // A site that is founded again forgets the settings in its former store, so the file has them too.
-  site.file.automations = [automation, { ...automation, name: "b" }];
-  await site.configure({ automations: site.file.automations });
+  await site.configure({ automations: [automation, { ...automation, name: "b" }] });
   await site.settle(site.request("automation/pause", { name: "b", isPaused: true }));
   // Each node copies the pauses once a minute.
   await site.pass(70);
@@ -200,8 +198,6 @@ test("a site that is restored without its runs switches nothing, and keeps its p
   for (const node of site.nodes) await node.wipe();
   await first.restore(archive);
   await found(site, first);
-  // A coordinator reads the pauses only once, so the first node must store them before another takes over.
-  await site.pass(20);
   await site.open();
   await site.pass(60);
   expect(seen.doses).toBe(1);
