@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { checkOptions } from "../../protocols/options.ts";
 import type { Dispose } from "../io/seams.ts";
+import { writePrivately } from "../server/data/private-files.ts";
 import { type Duration, durationText, msOf, wallMsOf } from "../testing/test-clock.ts";
 import { type SeededRandom, seededRandom } from "../world/random.ts";
 import { SimulationTime } from "./time.ts";
@@ -53,6 +54,8 @@ export class World {
         for (const check of this.#checks) check();
       },
     });
+    // The nodes do this anyway, and it must not outlast them in a user's process.
+    this.closers.push(writePrivately());
     this.folder = mkdtempSync(join(tmpdir(), "tardigrade-simulation-"));
   }
 

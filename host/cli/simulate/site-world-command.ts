@@ -1,10 +1,11 @@
 /** `tardi world run --gateways N`: simulated sites, whose boards run the shipped firmware and an app. */
 import { relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { RAFT_MEMBERS_MAX } from "../../core/raft.ts";
 import { usableWiring } from "../../develop/image-folder.ts";
 import { SITE_FAULTS, type SiteFault } from "../../simulation/delivery/types.ts";
 import { undisturbedReadings } from "../../simulation/delivery/undisturbed.ts";
-import { progress } from "../../terminal/output.ts";
+import { note, progress } from "../../terminal/output.ts";
 import { buildSiteFirmware } from "../../testing/worlds/site-firmware.ts";
 import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
 import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
@@ -26,7 +27,10 @@ export interface SiteWorldCommandOptions extends PlayOptions {
 }
 
 export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
-  const { gateways, boards, serial, picos, app, copies = false, faultEvery: faultEveryMs = {} } = options;
+  const { boards, serial, picos, app, copies = false, faultEvery: faultEveryMs = {} } = options;
+  const gateways = copies ? Math.min(options.gateways, RAFT_MEMBERS_MAX) : options.gateways;
+  if (gateways < options.gateways)
+    note(`Warning: a site has at most ${gateways} nodes, so only those are simulated.`);
   const { ownBrokers = false, meters } = options;
   const faults = faultsOf(options.faults);
   checkRates(faultEveryMs, faults);

@@ -12,10 +12,13 @@ const OWNER_ONLY = 0o600;
 /** What a data folder consists of; the folder may be the user's own, with other things in it. */
 const FOLDERS = ["log", "state", "stamps", "forwarder", "raft", "member"];
 
-/** For all that this process writes from now on. */
-export function writePrivately(): void {
+/** Makes all that this process writes from now on private. Returns what undoes that. */
+export function writePrivately(): () => void {
   // Node refuses this in a worker thread. Only simulated nodes run there, in a private temporary folder.
-  if (isMainThread) process.umask(OTHERS);
+  const before = isMainThread ? process.umask(OTHERS) : OTHERS;
+  return () => {
+    if (before !== OTHERS) process.umask(before);
+  };
 }
 
 /** That, and for what an earlier version left open. Throws FILE_UNREADABLE. */

@@ -9,7 +9,6 @@
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { RAFT_MEMBERS_MAX } from "../../core/raft.ts";
 import type { Dispose } from "../../io/seams.ts";
 import type { DeviceOptions } from "../devices/types.ts";
 import type { SimulatedNode } from "../node.ts";
@@ -55,8 +54,6 @@ export async function runSiteWorld(options: SiteWorldOptions): Promise<SiteWorld
       "ARGUMENT",
       "Third-party devices (meters) need a broker on each gateway (ownBrokers), and that needs replication (copies).",
     );
-  if (options.copies === true && options.gateways > RAFT_MEMBERS_MAX)
-    throw new TardigradeError("ARGUMENT", `A site can have at most ${RAFT_MEMBERS_MAX} nodes.`);
   const world = new World({ seed: options.seed, heartbeats: "all" });
   try {
     return await new SiteWorld(world, options).run();

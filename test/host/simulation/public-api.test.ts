@@ -50,6 +50,12 @@ test("a check that breaks in the last event fails the run", async () => {
   await expect(simulation.until(() => plug.isOn)).rejects.toThrow("does not hold");
 });
 
+test("the process has its own file mode mask again afterwards", async () => {
+  const before = process.umask(0o022);
+  await (await open()).simulation.close();
+  expect(process.umask(before)).toBe(0o022);
+});
+
 test("a forgotten await fails the test", async () => {
   const simulation = createSimulation();
   void simulation.pass("1d");
