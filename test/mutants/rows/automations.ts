@@ -135,4 +135,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "coordinator.",
     test: "test/host/gateway/automations/runs.test.ts",
   },
+  {
+    name: "a resumed automation stays deaf although its condition has been false",
+    file: "host/gateway/features/automations/triggers/armed-trigger.ts",
+    find: "isCut || samples.some(({ value }) => value === false)",
+    replace: "false",
+    test: "test/host/gateway/automations/runs.test.ts",
+  },
 ];

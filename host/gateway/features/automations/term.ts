@@ -3,13 +3,13 @@ import type { WatchParts } from "../alerts/watches/watch.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
 import { Runner, type RunnerParts } from "./runs/runner.ts";
+import { LOOK_BACK_MS_MAX } from "./triggers/armed-trigger.ts";
 import { Triggers } from "./triggers/triggers.ts";
 import { type Automation, INSTANCES_MAX } from "./types.ts";
 
 /** The next coordinator looks for missed triggers since the time that is stored this often. */
 const SEEN_EVERY_MS = 600_000;
 const SEEN_MARGIN_MS = 60_000;
-const LOOK_BACK_MS_MAX = 7 * 86_400_000;
 
 export interface Plan {
   readonly automations: readonly Automation[];

@@ -208,6 +208,34 @@ test("a site that is restored without its runs switches nothing, and keeps its s
   expect(["automations", "paused-automations"].map(isLeftOut)).toEqual([true, false]);
 });
 
+test.each([
+  { level: 1, doses: 2 },
+  { level: 8, doses: 1 },
+])(
+  "a level of $level during a pause gives $doses runs in all, also across a restart",
+  async ({ level, doses }) => {
+    const { site, sensor, seen, problems } = await rig({ when: "level > 5" });
+    const measure = (value: number, seconds: number) => {
+      sensor.telemetry([value]);
+      return site.pass(seconds);
+    };
+    const pause = (isPaused: boolean) =>
+      site.settle(site.request("automation/pause", { name: "a", isPaused }));
+    await measure(1, 5);
+    await measure(9, 5);
+    await pause(true);
+    await measure(level, 5);
+    for (let count = 0; count < 24; count += 1) await measure(9, 300);
+    site.cutPower(1);
+    await site.pass(60);
+    await pause(false);
+    await site.pass(60);
+    expect(seen.doses).toBe(1);
+    await measure(9, 5);
+    expect([seen.doses, problems()]).toEqual([doses, ""]);
+  },
+);
+
 test("pausing or removing an automation ends its run safely", async () => {
   const { site, pump, wet, runs } = await rig({ steps: WATER });
   await wet(true);

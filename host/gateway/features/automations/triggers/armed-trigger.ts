@@ -1,6 +1,8 @@
 /** Connects a runner to the trigger that its settings name, and keeps the trigger's memory usable. */
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { isInFuture, isSetTime } from "../../../time/wall-clock.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Automation, DEFAULTS } from "../types.ts";
@@ -8,6 +10,8 @@ import { ConditionTrigger } from "./condition.ts";
 import { EventTrigger } from "./event.ts";
 import { ScheduleTrigger } from "./schedule.ts";
 import type { Memory, Trigger, TriggerParts } from "./trigger.ts";
+
+export const LOOK_BACK_MS_MAX = 7 * 86_400_000;
 
 export interface Arming {
   /** Nobody has looked at the data since this time. */
@@ -45,7 +49,12 @@ export function armTrigger(
   const memory =
     known.version === version
       ? adjusted(known.memory, arming, sources.host.clock.wallMs(), isSchedule)
-      : { ...known.memory, armedMs: arming.armedMs, markMs: arming.armedMs };
+      : {
+          ...known.memory,
+          ...(hasEndedDuringPause(runner, settings, sources) && { latch: undefined }),
+          armedMs: arming.armedMs,
+          markMs: arming.armedMs,
+        };
   if (memory !== known.memory) runner.tell(version, memory);
   const isAhead = arming.stepMs === undefined && isInFuture(known.memory.markMs, sources.host.clock);
   const isUnwatched = known.version === version && (arming.wasClockSet || isAhead);
@@ -62,6 +71,22 @@ export function armTrigger(
   };
   if (isSchedule) return new ScheduleTrigger(parts);
   return when === undefined ? new EventTrigger(parts) : new ConditionTrigger(parts);
+}
+
+/** No trigger watches during a pause, so the history must tell whether the condition has been false. */
+function hasEndedDuringPause(
+  { latest, device }: Runner,
+  { when, maxAgeSeconds }: Automation,
+  sources: Sources,
+): boolean {
+  const { latch, markMs } = latest.memory;
+  if (latest.version !== "" || latch === undefined || when === undefined) return false;
+  using formula = new Formula(sources, compile(when, "truth"), { device, maxAgeSeconds });
+  const nowMs = formula.presentMs();
+  // What is too long to look through counts as ended, because a deaf automation is the greater danger.
+  if (nowMs - markMs > LOOK_BACK_MS_MAX) return true;
+  const { samples, isCut } = formula.samples(Math.min(Math.ceil(markMs), nowMs), nowMs);
+  return isCut || samples.some(({ value }) => value === false);
 }
 
 /** A memory from the future would hide every trigger until the clock has reached it. */
