@@ -25,13 +25,16 @@ test("a refused password and a broker that is away are told once each, with what
     clientId: "the-gateway",
     username: "gateway",
     password: "old",
-    backoff: () => 5,
+    // The broker closes between two attempts, because an attempt that is cut off has a third cause.
+    backoff: (failures) => {
+      if (failures === 3) void server.close();
+      return failures === 3 ? 200 : 5;
+    },
     meter: new RecordingMeter(),
     logger: { ...quietLogger, warn: (_message, fields) => void warnings.push(fields ?? {}) },
   });
   try {
     await until("the refusal is told", () => warnings.length > 0);
-    await server.close();
     await until("its end is told", () => warnings.length > 1);
     await new Promise((done) => setTimeout(done, 50));
     expect(warnings).toEqual([
