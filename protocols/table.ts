@@ -1086,12 +1086,6 @@ export const ERRORS = {
     "The gateway rolled back a change of settings because it did not run properly with it; the message " +
       "gives the cause. Correct the change, or confirm the old settings with `tardi config rollback`.",
   ),
-  SIMULATION_FAILED: host(
-    590,
-    "error",
-    "escalate",
-    "A simulated site failed a check; the message has the seed that repeats the run.",
-  ),
 
   BUILD_FAILED: build(600, "The app does not compile; the compiler's messages show where."),
   BUILD_CLOSURE: build(

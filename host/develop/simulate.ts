@@ -7,6 +7,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { Dashboard } from "../simulation/dashboard.ts";
 import { SiteSimulation } from "../simulation/simulation.ts";
 import type { Simulation } from "../simulation/types.ts";
+import { SimulationError } from "../simulation/world.ts";
 import { note, print } from "../terminal/output.ts";
 
 const FILES = ["simulation.mts", "simulation.ts", "simulation.js", "simulation.mjs"];
@@ -35,6 +36,10 @@ export async function simulateCommand(path: string | undefined, options: Simulat
   try {
     await Promise.race([stopped.promise, run(simulation, build, options)]);
     print(simulation.summary());
+  } catch (error) {
+    if (!(error instanceof SimulationError)) throw error;
+    note(error.message);
+    process.exitCode = 1;
   } finally {
     simulation.unfinished = 0;
     await simulation.close();
@@ -71,9 +76,8 @@ async function run(simulation: SiteSimulation, build: Builder, options: Simulate
   try {
     await build(simulation);
   } catch (error) {
-    if (error instanceof TardigradeError) throw error;
-    throw new TardigradeError(
-      "SIMULATION_FAILED",
+    if (error instanceof TardigradeError || error instanceof SimulationError) throw error;
+    throw new SimulationError(
       String(Object(error).stack ?? error)
         .split("\n", 2)
         .join("\n"),

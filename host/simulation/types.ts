@@ -34,7 +34,7 @@ export interface SimulationOptions {
 
 /**
  * Sites, their devices and your physical model in virtual time. Time passes only while a call is awaited.
- * That call rejects with SIMULATION_FAILED if a check fails, an app traps or a model throws.
+ * That call rejects with the code SIMULATION_FAILED if a check fails, an app traps or a model throws.
  */
 export interface Simulation extends AsyncDisposable {
   /** The true time in milliseconds since 1970. */

@@ -14,6 +14,12 @@ import type { SimulationOptions } from "./types.ts";
 
 const LINES = { kept: 1000, shown: 15 };
 
+/** A run has failed. It is no TardigradeError, because every board's firmware has a table of those codes. */
+export class SimulationError extends Error {
+  override readonly name = "SimulationError";
+  readonly code = "SIMULATION_FAILED";
+}
+
 export class World {
   readonly clock: SimulationTime;
   readonly random: SeededRandom;
@@ -168,7 +174,7 @@ export class World {
       `  ${this.#timeText()} The run fails.`,
       `${this.summary()} To repeat the run, ${this.repeatBy(this.#seed)}.`,
     ];
-    const error = new TardigradeError("SIMULATION_FAILED", lines.join("\n"));
+    const error = new SimulationError(lines.join("\n"));
     // Test runners show the line at the top of the stack, which should be the one that has failed.
     const frames = cause instanceof Error && cause.stack?.match(/^ +at .*/gm);
     if (frames) error.stack = [`${error.name}: ${error.message}`, ...frames].join("\n");

@@ -3,6 +3,7 @@ import { globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
+import { SimulationError } from "../simulation/world.ts";
 import { buildFirmware, type Firmware, type FirmwareOptions } from "./firmware.ts";
 import { junitOf, type ScenarioResult } from "./junit.ts";
 import { readScenario, runScenario } from "./scenario.ts";
@@ -73,7 +74,7 @@ async function run(
     built.set(scenario.app, firmware);
     return { name, ...(await runScenario(scenario, await (await firmware).start(), options.timeout * 1000)) };
   } catch (error) {
-    if (!isTardigradeError(error)) throw error;
+    if (!isTardigradeError(error) && !(error instanceof SimulationError)) throw error;
     return { name, error: error.message, output: "" };
   }
 }

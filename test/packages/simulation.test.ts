@@ -75,6 +75,16 @@ test("the dashboard has the simulated time, survives a power cut, and switches a
   expect(output).toContain("with 1 fault.");
 });
 
+test("a failed check ends the command with code 1 and its seed", async () => {
+  const program = `export default async (simulation) => {
+    await simulation.addSite("tardigrade.yaml");
+    simulation.always("all is well", () => false);
+  };`;
+  writeFileSync(join(folder, "broken.mjs"), program);
+  const { code, stderr } = await node(...SIMULATE, "broken.mjs", "--seed", "5");
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/"all is well" does not hold.*--seed 5/s)]);
+});
+
 test("a wrong file is refused with a pointer to the guide", async () => {
   for (const file of ["nothing.mts", "tardigrade.yaml"])
     expect((await node(...SIMULATE, file)).stderr).toMatch(new RegExp(`${file}.*simulate-a-site.md`, "s"));

@@ -16,7 +16,7 @@ export function stepsInSources(): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
   for (const path of globSync("host/**/*.ts", { cwd: ROOT })) {
     const source = readFileSync(join(ROOT, path), "utf8");
-    if (!/terminal\/(output|next-step)\.ts"/.test(source)) continue;
+    if (!/terminal\/(output|next-step)\.ts"|\bterminal\.(note|print)\(/.test(source)) continue;
     const steps = stepsBelow(ts.createSourceFile(path, source, ts.ScriptTarget.Latest, true));
     if (steps.length > 0) found.set(path.replaceAll("\\", "/"), steps);
   }
