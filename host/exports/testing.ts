@@ -46,6 +46,7 @@ export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
 export { Ws2812 } from "../../boards/parts/ws2812.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { ReportPage, ReportQuery, ReportRow } from "../gateway/features/reports/types.ts";
+export { createSimulation } from "../simulation/create-simulation.ts";
 export type {
   BoardOptions,
   DeviceOptions,
@@ -59,7 +60,6 @@ export type {
   TasmotaPlug,
   ZigbeeSensor,
 } from "../simulation/devices/types.ts";
-export { createSimulation } from "../simulation/simulation.ts";
 export type {
   FaultName,
   FaultOptions,

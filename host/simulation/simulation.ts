@@ -1,19 +1,14 @@
-/** The entry to the simulator. Its nodes are opened by openNode(), as in production. */
+/** A world with users' sites. Its nodes are opened by openNode(), as in production. */
 import { TardigradeError } from "../../protocols/error.ts";
 import { checkOptions } from "../../protocols/options.ts";
 import { readConfigText } from "../config/config-file.ts";
 import { pathOf } from "../testing/path-of.ts";
 import type { Duration } from "../testing/test-clock.ts";
 import { SimulatedSite } from "./site.ts";
-import type { FleetServer, Simulation, SimulationOptions, SiteOptions } from "./types.ts";
+import type { FleetServer, Simulation, SiteOptions } from "./types.ts";
 import { World } from "./world.ts";
 
 const NODES_MAX = 9;
-
-/** Begins a simulation of whole sites. To test one app alone, buildFirmware() is simpler. */
-export function createSimulation(options?: SimulationOptions): Simulation {
-  return new SiteSimulation(options);
-}
 
 export class SiteSimulation extends World implements Simulation {
   readonly sites: SimulatedSite[] = [];

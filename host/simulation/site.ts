@@ -170,7 +170,9 @@ export class SimulatedSite implements Site, FaultySite {
     return device;
   }
 
-  async request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>> {
+  request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>>;
+  request<Answer>(verb: string, input: object, node?: SiteNode): Promise<Answer>;
+  async request(verb: string, input: object, node?: SiteNode): Promise<unknown> {
     const { operation, input: checked } = checkedRequest(verb, JSON.parse(JSON.stringify(input)));
     const { gateway, process, name } = this.nodes.find((one) => one === node) ?? this.node;
     if (operation.role !== "viewer")
@@ -182,7 +184,7 @@ export class SimulatedSite implements Site, FaultySite {
       () => lost.reject(new TardigradeError("LINK_DOWN", `${name} stopped before it had answered ${verb}.`)),
     );
     return this.world.clock
-      .finish(Promise.race([answer as OutputOf<V>, lost.promise]), `the answer to ${verb}`)
+      .finish(Promise.race([answer, lost.promise]), `the answer to ${verb}`)
       .finally(stop);
   }
 

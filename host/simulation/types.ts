@@ -1,7 +1,6 @@
 /** The public interface of the simulator. The manual's page is docs/guides/simulate-a-site.md. */
 import type { Notification } from "../gateway/features/alerts/settings.ts";
 import type { ReportPage, ReportQuery } from "../gateway/features/reports/types.ts";
-import type { InputOf, OutputOf, Verb } from "../gateway/operations/table.ts";
 import type { Gateway } from "../gateway/options.ts";
 import type { Duration } from "../testing/test-clock.ts";
 import type { Parts } from "../testing/wiring.ts";
@@ -103,7 +102,7 @@ export interface Site {
   /** Adds the device zigbee2mqtt-NAME, which reports these values twice an hour. */
   addZigbeeSensor(name: string, values: () => object): ZigbeeSensor;
   /** Makes a request as an operator, such as "shadow/set". The verbs are those of the MQTT API. */
-  request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>>;
+  request<Answer = unknown>(verb: string, input: object, node?: SiteNode): Promise<Answer>;
   /** Changes settings as `tardi config set` does, on all nodes. Rejects if they are rolled back. */
   configure(set: Readonly<Record<string, unknown>>): Promise<void>;
   /** Returns the node that commands a device now. */

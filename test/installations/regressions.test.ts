@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag long
 /** Short forms of the faults that the simulated years have found. */
 import { expect, onTestFinished, test } from "vitest";
 import type { Button, Ds18b20, PulseMeter, Relay } from "../../host/exports/testing.ts";

@@ -1,5 +1,6 @@
 /** The events that can happen to any installation. Each resolves when it is over. */
 
+import type { FirmwareView } from "../../../host/exports/gateway.ts";
 import type { SiteBoard, SiteDevice, SiteNode } from "../../../host/exports/testing.ts";
 import type { Fact } from "./ledger.ts";
 import type { Site } from "./site.ts";
@@ -77,7 +78,7 @@ export async function updateFirmware(
     isLost(!board.isConnected);
   }
   isLost(false);
-  const [rollout] = (await site.simulated.request("firmware", {})).rollouts;
+  const [rollout] = (await site.simulated.request<FirmwareView>("firmware", {})).rollouts;
   if (
     (rollout?.state !== "done" || site.simulated.gateway.device(id)?.version !== version) &&
     !life.ledger.wasDisturbed(site.name, [id], sinceMs + 6 * MINUTE)

@@ -1,4 +1,6 @@
 /** Draws the events of an installation's life from a seed, and compares its reports with the truth. */
+
+import type { DeviceSummary, ShadowView } from "../../../host/exports/gateway.ts";
 import type { FleetServer, ReportPage, ReportQuery } from "../../../host/exports/testing.ts";
 import type { Amounts } from "./amounts.ts";
 import { coldChain } from "./cold-chain.ts";
@@ -17,6 +19,8 @@ export const INSTALLATIONS = { "cold-chain": coldChain, irrigation, energy };
 const EPISODES = 100;
 /** Growth is judged over a stretch without restarts, which begins when 90 days of minutes are stored. */
 const STEADY_DAYS = { from: 120, to: 180 };
+
+type Dashboards = { dashboards: { tiles: { device: string; name: string }[] }[] };
 
 export interface Installation {
   readonly sites: readonly Site[];
@@ -137,11 +141,11 @@ class Story {
 
   async #checkDashboards(): Promise<void> {
     for (const site of this.#installation.sites) {
-      const { tiles = [] } = (await site.simulated.request("dashboards", {})).dashboards[0] ?? {};
+      const { tiles = [] } = (await site.simulated.request<Dashboards>("dashboards", {})).dashboards[0] ?? {};
       this.#life.ledger.expect("the number of tiles", tiles.length, site.setup.dashboard.tiles.length);
       for (const { device, name } of tiles) {
-        const { metrics } = await site.simulated.request("device", { device });
-        const { reported } = await site.simulated.request("shadow/get", { device });
+        const { metrics } = await site.simulated.request<DeviceSummary>("device", { device });
+        const { reported } = await site.simulated.request<ShadowView>("shadow/get", { device });
         if (!metrics.some((one) => one.name === name) && !(name in reported))
           this.#life.ledger.fail(
             `The dashboard shows ${name}, but ${device} has only ${[metrics.map((one) => one.name), Object.keys(reported)]}.`,

@@ -91,14 +91,17 @@ export function nextStep(
   { box, nowMs, isFirst }: { readonly box: string; readonly nowMs: number; readonly isFirst?: boolean },
 ): Step {
   const target = siteInForce(site);
-  const { site: layer = NOTHING_SET, who } = latest(local);
+  const { site: layer = NOTHING_SET } = latest(local);
   const has = layer.number;
   // A backup has no store. So a site that is founded again gets its settings from its first node.
   if (isFirst && has > 0 && site.versions.length === 0) {
     const boxes = { [box]: { state: "confirmed", sinceMs: nowMs } } as const;
     return {
       what: "tell",
-      site: { ...site, versions: [{ ...layer, who, via: "cli", timeMs: nowMs, changes: [], boxes }] },
+      site: {
+        ...site,
+        versions: [{ ...layer, who: "a backup", via: "cli", timeMs: nowMs, changes: [], boxes }],
+      },
     };
   }
   if (target === undefined) return has === 0 ? WAIT : take(local, undefined);
