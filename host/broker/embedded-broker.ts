@@ -213,6 +213,12 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     return this.#byClient.size;
   }
 
+  disconnectSubscribers(isMeant: (filter: string) => boolean): void {
+    for (const { clientId, link, subscriptions } of [...this.router.sessions.all()])
+      if (link !== undefined && [...subscriptions.keys()].some(isMeant))
+        this.#byClient.get(clientId)?.close(REASON.busy, "left");
+  }
+
   endWhere(isOver: (principal: P) => boolean): number {
     const over = [...this.#byClient.values()].filter(
       ({ who }) => who !== undefined && isOver(who.principal as P),

@@ -127,6 +127,8 @@ export function layersOf(
     logger,
     ownership,
     isFull: () => monitor.isRaised("disk-full"),
+    boardOf: (device) => projection.rows.get(device)?.board,
+    hearsAllNodes: () => copies?.hearsAll ?? true,
     hasCopies: options.copies !== undefined,
     mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
     onStandInEnded: (device) => {

@@ -78,6 +78,7 @@ export function guardedBroker(broker: Broker, reports: FailureReports): Broker {
     publish: (topic, payload, options) => broker.publish(topic, payload, options),
     retainLazily: (topic, payloadOf) => broker.retainLazily?.(topic, payloadOf) ?? false,
     subscribe: (filter, handler, options) => broker.subscribe(filter, guarded(handler, entrance), options),
+    disconnectSubscribers: (isMeant) => broker.disconnectSubscribers?.(isMeant),
     onState: (listener) => broker.onState(listener),
     onRefused: (listener) => broker.onRefused?.(listener) ?? (() => undefined),
     onUnheard: (listener) => broker.onUnheard?.(guarded(listener, entrance)),

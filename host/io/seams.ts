@@ -274,6 +274,8 @@ export interface Broker {
     handler: (delivery: Delivery) => void,
     options?: { readonly isRepeated?: boolean; readonly isTemporary?: boolean },
   ): Promise<Dispose>;
+  /** Disconnects the clients that have such a filter, without their wills. Only the embedded broker can. */
+  disconnectSubscribers?(isMeant: (filter: string) => boolean): void;
   /** Connection to the broker lost (up=false) or back (up=true); the embedded one is always up. */
   onState(listener: (up: boolean) => void): Dispose;
   /**

@@ -7,10 +7,11 @@
  */
 import { decodeMessage } from "../../../protocols/message.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
-import type { Broker, Clock, Delivery, Dispose, Logger } from "../../io/seams.ts";
+import type { Clock, Delivery, Dispose, Logger } from "../../io/seams.ts";
 import { every } from "../every.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import { Heartbeats, type OwnBeat, SILENT_MS } from "./heartbeats.ts";
+import { SendAway, type SendAwayParts } from "./send-away.ts";
 import { type Fate, StandIn } from "./stand-in.ts";
 
 const TICK_MS = 250;
@@ -20,10 +21,9 @@ const ROOM_MS = 10_000;
 /** Without replicated logs, boards wait this long for an owner that has a lease but sends no heartbeats. */
 const CUT_OFF_MS = 30_000;
 
-export interface StoringParts {
+export interface StoringParts extends SendAwayParts {
   readonly site: string;
-  readonly broker: Broker;
-  readonly clock: Clock;
+  readonly hearsAllNodes: () => boolean;
   readonly logger: Logger;
   readonly ownership: OwnershipGate;
   readonly isFull: () => boolean;
@@ -40,6 +40,7 @@ export class Storing {
   readonly #clock: Clock;
   readonly #heartbeats: Heartbeats;
   readonly #standIn: StandIn;
+  readonly #sendAway: SendAway;
   #isShedding = false;
   #isRetired = false;
   #disk: { readonly isFull: boolean; readonly sinceMs: number };
@@ -53,6 +54,7 @@ export class Storing {
     this.#tickedMs = clock.monotonicMs();
     this.#disk = { isFull: false, sinceMs: this.#tickedMs };
     this.#heartbeats = new Heartbeats({ site, broker, clock, own: () => this.#ownBeat() });
+    this.#sendAway = new SendAway(parts);
     this.#standIn = new StandIn({
       clock,
       heartbeats: this.#heartbeats,
@@ -140,6 +142,8 @@ export class Storing {
     this.#followDisk(nowMs - this.#disk.sinceMs);
     this.#heartbeats.tick();
     this.#standIn.tick(lateMs > SILENT_MS);
+    const hasNoLease = this.#heartbeats.reachable.every(({ status }) => status === "no-lease");
+    this.#sendAway.tick(hasNoLease && !this.#parts.hearsAllNodes());
   }
 
   #standsIn(device: string, { storeAt, served }: Delivery, isGreeting: () => boolean): boolean {

@@ -97,15 +97,34 @@ test("a setting that needs a restart is tried and confirmed, and the run goes on
   expect(relay.isOn).toBe(false);
 });
 
+test("a partitioned node sends its board to the majority, which switches it off on time", async () => {
+  await using run = await watering("board", { nodes: 3 });
+  run.site.inject("partition", { at: run.last });
+  await run.world.pass("30s");
+  expect(run.relay.isOn).toBe(false);
+});
+
+test("a board returns to the last node that has power, and is then left there", async () => {
+  await using run = await watering("board", { nodes: 3 });
+  const { site, world } = run;
+  for (const at of site.nodes.slice(0, 2)) site.inject("power cut", { at });
+  await world.pass("30s");
+  site.heartbeats?.wake(90_000);
+  world.always("the board is connected", () => site.devices[0]?.isConnected === true);
+  await world.pass("90s");
+  expect(site.devices[0]?.node).toBe(run.last);
+});
+
 /**
  * Real processes show the same faults. In each of them the output should be off, so the fix of a fault must
  * change its test to expect false.
  */
 describe("known faults that leave an output on", () => {
   test.each(["sparse", "all"] as const)(
-    "the board's node is partitioned, with %s heartbeats",
+    "the only node that the board reaches is partitioned, with %s heartbeats",
     async (heartbeats) => {
       await using run = await watering("board", { nodes: 3, heartbeats });
+      run.site.lan.cut((...ends) => ends.includes("pump") && !ends.includes(run.last.address));
       const heal = run.site.inject("partition", { at: run.last });
       await run.world.pass("90s");
       expect(run.relay.isOn).toBe(true);

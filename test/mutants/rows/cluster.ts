@@ -96,4 +96,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "fault.site",
     test: "test/host/simulation/public-api.test.ts",
   },
+  {
+    name: "a partitioned node keeps its boards, so a pump stays on",
+    file: "host/gateway/storing/send-away.ts",
+    find: "nowMs - this.#sinceMs >= CUT_OFF_MS",
+    replace: "false",
+    test: "test/host/simulation/site.test.ts",
+  },
+  {
+    name: "the last node of a site sends its boards away again and again",
+    file: "host/gateway/storing/send-away.ts",
+    find: "nowMs < stayUntilMs",
+    replace: "false",
+    test: "test/host/simulation/site.test.ts",
+  },
 ];
