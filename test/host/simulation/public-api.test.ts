@@ -31,7 +31,7 @@ test("a check sees a short moment, and its failure has the timeline and the seed
   await expect(simulation.pass(1)).rejects.toMatchObject({ code: "SIMULATION_FAILED" });
 });
 
-test("a check may be false for its whole grace, each time anew", async () => {
+test("a check gets its whole grace period each time that it becomes false", async () => {
   const { simulation } = await open();
   let isGood = true;
   simulation.always("all is well", () => isGood, { grace: "10m" });
