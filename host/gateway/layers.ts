@@ -32,7 +32,7 @@ import { RecoveryLog } from "./runtime/recovery-log.ts";
 import { StorageAlerts } from "./runtime/storage-alerts.ts";
 import type { Applied } from "./state/apply-message.ts";
 import { isFirmwareNews } from "./state/device-firmware.ts";
-import { type DeviceRow, sessionOf, storedDevice } from "./state/device-row.ts";
+import { type DeviceRow, sessionOf, stampedMs, storedDevice } from "./state/device-row.ts";
 import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
 import { Meanings } from "./state/meanings.ts";
@@ -281,6 +281,7 @@ export function layersOf(
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
+    reportedMs: (device) => stampedMs(row(device), "reported"),
     onObserved: (device, observation) => features.observed(device, observation),
     onError: (error) => failed("proxies", error),
   });

@@ -69,6 +69,8 @@ export interface ProxiesOptions {
   readonly devicesMax: () => number;
   /** What is known of the device. */
   readonly row: (device: string) => StoredDevice | undefined;
+  /** Returns when the device's reported states were stored. */
+  readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
   readonly appender: Pick<LogAppender, "append">;
   readonly onObserved: (device: string, observation: Observation) => void;
@@ -236,7 +238,15 @@ export class Proxies {
         const row = this.#options.row(id);
         if (row === undefined) return undefined;
         const { label = "", values, model, isRemoved = false, reported } = row;
-        return { label, metrics: Object.keys(values), model, isRemoved, values, reported: reported.entries };
+        return {
+          label,
+          metrics: Object.keys(values),
+          model,
+          isRemoved,
+          values,
+          reported: reported.entries,
+          reportedMs: this.#options.reportedMs(id),
+        };
       },
       knownOf: (app) => [...this.#options.rows.values()].filter((row) => row.app === app).map(({ id }) => id),
       wasGone: (id) => {

@@ -309,6 +309,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     else this.#message.hasReport = true;
   }
 
+  forgetReport(): void {
+    this.#reported = undefined;
+  }
+
   observed(observation: Observation): void {
     this.#options.observed(observation);
   }

@@ -76,6 +76,8 @@ export interface ProxyPort {
    * must call it before report(). For other adapters, each report() counts.
    */
   observed?(observation: Observation): void;
+  /** Keeps the last report from being repeated, because another node has stored newer states. */
+  forgetReport?(): void;
   /** The device itself was heard just now: a retained message is no such word. */
   heard(): void;
   /** The device is gone. */
@@ -169,6 +171,8 @@ export interface KnownDevice {
   /** The newest reading of each metric. */
   readonly values?: Readonly<Record<string, { readonly value: number; readonly timeMs: number }>>;
   readonly reported?: Readonly<Record<string, Value>>;
+  /** When the reported states were stored. */
+  readonly reportedMs?: number | undefined;
 }
 
 export interface ProxyOptions {

@@ -154,6 +154,12 @@ export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean 
   return true;
 }
 
+/** Returns when the newest record of this kind was written. */
+export function stampedMs(row: DeviceRow | undefined, kind: Stamped): number | undefined {
+  const text = row?.stamps?.[kind];
+  return text === undefined ? undefined : Number(BigInt(`0x${text}`) >> 16n);
+}
+
 /** Returns a string that sorts as the timestamp does. */
 export function stampText(stamp: bigint): string {
   return stamp.toString(16).padStart(16, "0");

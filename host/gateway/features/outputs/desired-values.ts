@@ -10,7 +10,7 @@ import {
 } from "../../arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
 import { conflictsOf } from "../../state/desired-replica.ts";
-import type { DeviceRow } from "../../state/device-row.ts";
+import { type DeviceRow, stampedMs } from "../../state/device-row.ts";
 import { isAction, isNearAnswer } from "../../value-answers.ts";
 import type { GatewayHost } from "../feature.ts";
 import { isBoard, mayBeMeasured, reportedIn, valueInDeviceTerms } from "./device-terms.ts";
@@ -61,8 +61,7 @@ export function adopt(
   const rival = conflictsOf(row).conflicts?.some(({ key }) => key === state)
     ? decisionIn(output, SLOTS.desired)
     : undefined;
-  const stampMs =
-    row.stamps?.desired === undefined ? nowMs : Number(BigInt(`0x${row.stamps.desired}`) >> 16n);
+  const stampMs = stampedMs(row, "desired") ?? nowMs;
   const proposal = proposalFor(host, row, state, stored, Math.min(rival?.atMs ?? stampMs, nowMs));
   const next = decide(
     output,

@@ -60,6 +60,7 @@ export class PlainDevice implements ControlledDevice {
   #controller: Controller | undefined;
   #version = "";
   #isReported = false;
+  #hasMissedStates = false;
   #hasOverflowed = false;
   #hasDoubted = false;
   /** The last message with states was from a backlog. */
@@ -93,13 +94,14 @@ export class PlainDevice implements ControlledDevice {
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
     this.#newestMs = newestMs;
     this.#storedMs = newestMs;
-    // A device that has a topic for each state does not repeat them all when the gateway restarts.
-    for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
-      const value = known?.reported?.[name];
-      if (value === undefined || typeof value === "function") continue;
-      this.states[name] = value;
-      this.#stateTimes.set(name, newestMs);
-    }
+    this.#loadStates();
+  }
+
+  /** Notes that another node has stored some of the device's states, so those of this object are outdated. */
+  missedStates(): void {
+    this.#hasMissedStates = true;
+    this.#isReported = false;
+    this.port.forgetReport?.();
   }
 
   modelOf(state: string): StateModel | undefined {
@@ -296,6 +298,7 @@ export class PlainDevice implements ControlledDevice {
     let hasRestarted = false;
     const leftOut: string[] = [];
     const nowMs = this.#host.clock.wallMs();
+    if (this.#hasMissedStates) this.#loadStates();
     for (const state of states) {
       const name = this.values.state(state)?.name;
       if (name === undefined) {
@@ -324,6 +327,18 @@ export class PlainDevice implements ControlledDevice {
     const wasOld = this.#isOld;
     this.#isOld = isOld(nowMs - timeMs);
     if (!this.#isReported || (wasOld && !this.#isOld)) this.#sendStates();
+  }
+
+  /** A device that has a topic for each state does not repeat them all for a node that begins to serve it. */
+  #loadStates(): void {
+    const known = this.#host.known(this.id);
+    this.#hasMissedStates = false;
+    for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
+      const value = known?.reported?.[name];
+      if (value === undefined || typeof value === "function") continue;
+      this.states[name] = value;
+      if (!this.#stateTimes.has(name)) this.#stateTimes.set(name, this.#storedMs);
+    }
   }
 
   #observe(states: Readonly<Record<string, Value>> | undefined, uptimeMs: number | undefined): void {

@@ -28,6 +28,7 @@ import { DeviceNames } from "./names.ts";
 import { PlainDevice } from "./plain-device.ts";
 import { Reserve, type TimedValue } from "./reserve.ts";
 import { traceContextOf } from "./trace-context.ts";
+import { UnattendedStates } from "./unattended-states.ts";
 
 const GONE_MAX = 10_000;
 /** Descriptions come in bursts, so messages are decoded again this long after the first. */
@@ -62,15 +63,18 @@ export class PlainDevices {
   readonly #redeclared = new Set<PlainDevice>();
   readonly #allowance = keptMessagesAllowance();
   readonly #reserve: Reserve;
+  readonly #unattended: UnattendedStates;
   #stopReplay: Dispose | undefined;
 
   constructor(host: ProxyHost) {
     this.#host = host;
     this.#reserve = new Reserve(host);
+    this.#unattended = new UnattendedStates(host);
   }
 
   close(): void {
     this.#reserve.close();
+    this.#unattended.close();
     this.#stopReplay?.();
   }
 
@@ -132,6 +136,8 @@ export class PlainDevices {
     const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
     if (hasValues && !isStoredHere && storeAt === undefined && isOfferedOnce)
       this.#keepInReserve(id, decoded, received);
+    if (isAttended) this.#unattended.store(id);
+    else this.#leaveToOwner(id, decoded, received);
     if (!isAttended && !isStoredHere) return undefined;
     const isLastWill = decoded.presence === "offline" && !hasValues;
     // The last will of a device that is gone makes no device.
@@ -149,16 +155,17 @@ export class PlainDevices {
     device: PlainDevice,
     message: Decoded,
     received: Received,
-    { isAttended, isStoredHere }: Duties,
+    { isAttended, isStoredHere, wasUnattended = false }: Duties,
   ): Promise<void> | undefined {
     const { delivery, waitedMs } = received;
     const { retain, isLate = false, isRedelivered = false, hold } = delivery;
+    if (!isAttended) device.missedStates();
     const decoded = device.withNewEvents(this.#describe(device, message));
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
     const freshness = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
     this.#present(device, decoded, { retain, isAlive: !retain && freshness === "fresh" });
     const stated = retain ? {} : timeOfMessage(device, decoded.time, { arrivedMs, isLate });
-    const live = retain || isLate || isRedelivered ? undefined : freshness;
+    const live = retain || isLate || isRedelivered || wasUnattended ? undefined : freshness;
     const time = live === "fresh" ? device.timeOfLive(decoded, stated, arrivedMs) : stated;
     const isStored = isStoredHere && freshness !== "repeated";
     const isAwaited = isStored && hold !== undefined;
@@ -303,6 +310,19 @@ export class PlainDevices {
     return all.find((decoded) => this.knownId(decoded.app, decoded) === device.id);
   }
 
+  /** Keeps a message's states in case the device has no owner that gets them. */
+  #leaveToOwner(id: string, decoded: Decoded, received: Received): void {
+    const { delivery, decoder } = received;
+    if (decoded.states.length > 0) this.#devices.get(id)?.missedStates();
+    if (delivery.retain || delivery.isRedelivered) return;
+    const store = (waitedMs: number): void => {
+      const device = this.#devices.get(id) ?? this.#welcome(id, decoded, decoder);
+      const duties = { isAttended: true, isStoredHere: false, wasUnattended: true };
+      void this.#apply(device, decoded, { ...received, waitedMs }, duties);
+    };
+    this.#unattended.add(id, { decoded, delivery, store }, received.waitedMs);
+  }
+
   #keepInReserve(id: string, decoded: Decoded, { decoder, delivery, waitedMs }: Received): void {
     const { isLate = false } = delivery;
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
@@ -363,4 +383,6 @@ interface Duties {
   /** This node keeps the device's states and presence. */
   readonly isAttended: boolean;
   readonly isStoredHere: boolean;
+  /** The message came before this node attended to the device, so it answers none of this node's writes. */
+  readonly wasUnattended?: boolean;
 }
