@@ -8,6 +8,7 @@ import {
   type Doubt,
   mergeOutput,
   type Output,
+  type Outputs,
   revisionOf,
   type Seen,
   SLOTS,
@@ -37,6 +38,14 @@ export function isRunning({ forMs, outcome }: Decision): boolean {
 /** Returns whether the decision undoes changes at the device. */
 export function isHeld({ rank, isEnforced }: Decision): boolean {
   return rank === "interlock" || rank === "condition" || isEnforced === true;
+}
+
+/** Returns whether a change at the device would leave one of its outputs wrong. */
+export function hasHeldOutput(outputs: Outputs = {}): boolean {
+  return Object.values(outputs).some((output) => {
+    const winner = winnerOf(output);
+    return winner !== undefined && isHeld(winner);
+  });
 }
 
 /** Returns a name that changes whenever the decision has to be delivered again. */

@@ -1,7 +1,52 @@
 /** Bugs that leave an output in another state than the one that was last decided. */
 import type { Mutant } from "../table.ts";
 
+const UNSEEN = "test/host/gateway/outputs/unseen-changes.test.ts";
+const BETWEEN_OWNERS = "test/host/gateway/site/states-between-owners.test.ts";
+
 export const ROWS: readonly Mutant[] = [
+  {
+    name: "decisions: an interlock is not sent again after the gateway has missed reports",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "isBoard ? Number.POSITIVE_INFINITY : this.#recheckMs(winner)",
+    replace: "Number.POSITIVE_INFINITY",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a report from before an override confirms the decision after it",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "revision > seen.revision &&",
+    replace: "false &&",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a held board gets four minutes to find a gateway that has started",
+    file: "host/gateway/features/alerts/watches/silence.ts",
+    find: "heard === undefined && hasHeldOutput(row.outputs)",
+    replace: "false",
+    test: UNSEEN,
+  },
+  {
+    name: "states: one that arrives between two owners is lost",
+    file: "host/gateway/links/plain/unattended-states.ts",
+    find: "for (const one of this.#missing(device, kept)) store(one);",
+    replace: "",
+    test: BETWEEN_OWNERS,
+  },
+  {
+    name: "states: a new owner repeats what it stored as a stand-in",
+    file: "host/gateway/links/plain/plain-device.ts",
+    find: "this.port.forgetReport?.();",
+    replace: "",
+    test: BETWEEN_OWNERS,
+  },
+  {
+    name: "states: a new owner adds a message to outdated states",
+    file: "host/gateway/links/plain/plain-device.ts",
+    find: "if (this.#hasMissedStates) this.#loadStates();",
+    replace: "",
+    test: BETWEEN_OWNERS,
+  },
   {
     name: "decisions: the last decision to arrive wins",
     file: "host/gateway/arbiter/arbiter.ts",

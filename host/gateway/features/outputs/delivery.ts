@@ -26,6 +26,7 @@ import {
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
 import type { Accepted } from "../../device-model.ts";
 import { isEqualAnswer, isNearAnswer } from "../../value-answers.ts";
+import { RANKS } from "./types.ts";
 
 export const REPEAT_MS = 5000;
 /** A sensor on a radio network takes only a few messages a day, so desired values are repeated seldom. */
@@ -42,6 +43,8 @@ const EARLY_MS = 5000;
 export const RESTART_NOTICE_MS = 15_000;
 /** A value that has moved, and then stood still for this long, has stopped short. */
 const STILL_MS = 45_000;
+/** A device gets this long to report by itself before it gets a held decision again. */
+const RECHECK_MS = 15_000;
 /** After so many writes without an answer, a device that may be asleep is tried less often. */
 const QUICK_SENDS_MAX = 12;
 const JUST_STARTED_MS = 90_000;
@@ -80,9 +83,17 @@ export function timerOf(output: Output, nowMs: number): Next | undefined {
   return next?.value === true && next.decision.outcome !== "ended" ? undefined : next;
 }
 
+/** An answer from before an interlock or an override does not count, because the device may have obeyed it. */
 export function isAnswered(output: Output, boot: number | undefined): boolean {
+  const { seen, decisions } = output;
   const winner = winnerOf(output);
-  return winner !== undefined && output.seen?.answers === deliveryName(winner) && output.seen.boot === boot;
+  if (winner === undefined || seen?.answers !== deliveryName(winner) || seen.boot !== boot) return false;
+  return !decisions.some(
+    ({ rank, revision, value }) =>
+      revision > seen.revision &&
+      RANKS.indexOf(rank) < RANKS.indexOf(winner.rank) &&
+      value !== presentValue(winner),
+  );
 }
 
 export class Delivery {
@@ -116,10 +127,13 @@ export class Delivery {
   #movedMs: number | undefined;
   /** When a third-party device has restarted, until its next report. */
   #restartedMs: number | undefined;
+  /** Since when this node may have missed a report, until the next report or write. */
+  #unwatchedMs: number | undefined;
   readonly #traits: Traits;
 
-  constructor(traits: Traits) {
+  constructor(traits: Traits, monotonicMs: number) {
     this.#traits = traits;
+    this.#unwatchedMs = monotonicMs;
   }
 
   get hasMoved(): boolean {
@@ -162,7 +176,8 @@ export class Delivery {
       const isTimerRight =
         seen.timer === timerName(output, now.wallMs) || (!isBoard && seen.timer === undefined);
       // An older write may have reached the device since, and its report may be lost.
-      if (isTimerRight && this.#unanswered.length === 0) return Number.POSITIVE_INFINITY;
+      if (isTimerRight && this.#unanswered.length === 0)
+        return isBoard ? Number.POSITIVE_INFINITY : this.#recheckMs(winner);
     }
     if (this.hasMoved) return (this.#movedMs ?? 0) + STILL_MS;
     // Most devices keep their levels through a restart, and writing a level can switch a lamp on.
@@ -180,6 +195,13 @@ export class Delivery {
     this.sends += 1;
     this.#sentMs = monotonicMs;
     this.#since = "nothing";
+    this.#unwatchedMs = undefined;
+  }
+
+  /** Reports may be missed from now on. */
+  lostSight(monotonicMs: number): void {
+    this.isWatched = false;
+    this.#unwatchedMs = monotonicMs;
   }
 
   /** The device has connected again, so the last write may be lost. */
@@ -246,6 +268,7 @@ export class Delivery {
         : this.#interpret(output, winner, report, now);
     this.reported = report.value;
     this.isWatched = true;
+    this.#unwatchedMs = undefined;
     this.#restartedMs = undefined;
     return next;
   }
@@ -378,6 +401,17 @@ export class Delivery {
     const isGivenUp =
       source === "automation" && rank === "ordinary" && outcome === "withdrawn" && forMs === undefined;
     return isGivenUp && !this.isSafe(presentValue(winnerOf(output)));
+  }
+
+  /**
+   * A device may have been changed unseen, and may never say so. It therefore gets a held decision again.
+   * A level is left out unless an interlock holds it, because writing a level can switch a lamp on.
+   */
+  #recheckMs(winner: Decision): number {
+    const isRepeated = isHeld(winner) && (typeof winner.value === "boolean" || winner.rank === "interlock");
+    return isRepeated
+      ? (this.#unwatchedMs ?? Number.POSITIVE_INFINITY) + RECHECK_MS
+      : Number.POSITIVE_INFINITY;
   }
 
   #pauseMs(winner: Decision): number {

@@ -113,13 +113,14 @@ export class DeviceReconciler {
   }
 
   deliveryOf(state: string): Delivery {
+    const { host } = this.#parts;
     const { row } = this;
     const delivery =
       this.#deliveries.get(state) ??
-      new Delivery({
-        isPrompt: isBoard(this.#parts.host, row) || alwaysAnswers(row),
-        isLock: isLock(this.#parts.host, this.id, state),
-      });
+      new Delivery(
+        { isPrompt: isBoard(host, row) || alwaysAnswers(row), isLock: isLock(host, this.id, state) },
+        host.clock.monotonicMs(),
+      );
     delivery.reported ??= delivery.isWatched ? undefined : reportedIn(row, state);
     this.#deliveries.set(state, delivery);
     return delivery;
@@ -146,7 +147,8 @@ export class DeviceReconciler {
 
   /** Reports may be missed from now on. */
   lostSight(): void {
-    for (const delivery of this.#deliveries.values()) delivery.isWatched = false;
+    const nowMs = this.#parts.host.clock.monotonicMs();
+    for (const delivery of this.#deliveries.values()) delivery.lostSight(nowMs);
   }
 
   handedOver(): void {

@@ -1,0 +1,88 @@
+// @module-tag slow
+/** Somebody changes a held output while the gateway is down, so that no report of it ever arrives. */
+import { expect, test } from "vitest";
+import type { Overrides } from "../../../../host/config/overrides.ts";
+import { AutomatedSite } from "../../../support/automations/site.ts";
+
+const LAMP = "zigbee2mqtt-lamp";
+const ALWAYS = { name: "always", while: "true" };
+
+/** The lamp reports only after a write. */
+async function lamp(settings: Overrides) {
+  const site = new AutomatedSite(settings);
+  const state = { state: "OFF", brightness: 20 };
+  const writes: object[] = [];
+  const bridge = site.addMqttDevice("bridge", {
+    hasBattery: true,
+    subscribe: "zigbee2mqtt/lamp/set",
+    onMessage: (_topic, payload) => {
+      writes.push(JSON.parse(String(payload)));
+      bridge.publish("zigbee2mqtt/lamp", Object.assign(state, writes.at(-1)));
+    },
+  });
+  await site.open();
+  bridge.publish("zigbee2mqtt/lamp", state);
+  await site.pass(30);
+  const changeUnseen = async (change: Partial<typeof state>) => {
+    site.cutPower(20);
+    await site.pass(10);
+    Object.assign(state, change);
+    writes.length = 0;
+    await site.pass(70);
+  };
+  return { site, state, writes, changeUnseen };
+}
+
+test("an interlock is sent again after a restart of the gateway, and only once", async () => {
+  const { site, state, writes, changeUnseen } = await lamp({
+    interlocks: [{ ...ALWAYS, device: LAMP, state: "state" }],
+  });
+  await changeUnseen({ state: "ON" });
+  expect(state.state).toBe("OFF");
+  await site.pass(900);
+  expect([writes, site.openAlerts()]).toEqual([[{ state: "OFF" }], []]);
+});
+
+test.each([true, false])("a desired off is sent again only if it is enforced: %s", async (enforce) => {
+  const { site, state, changeUnseen } = await lamp({});
+  await site.settle(site.request("shadow/set", { device: LAMP, desired: { state: false }, enforce }));
+  await changeUnseen({ state: "ON" });
+  expect(state.state).toBe(enforce ? "OFF" : "ON");
+});
+
+test("an enforced level is not sent again, because it would switch the lamp on", async () => {
+  const { site, writes, changeUnseen } = await lamp({});
+  await site.settle(site.request("shadow/set", { device: LAMP, desired: { brightness: 90 }, enforce: true }));
+  await changeUnseen({});
+  await site.pass(900);
+  expect([writes, site.openAlerts()]).toEqual([[], []]);
+});
+
+test.each([true, false])(
+  "a missing board is named sooner after a start if it is held: %s",
+  async (isHeld) => {
+    const site = new AutomatedSite({
+      interlocks: isHeld ? [{ ...ALWAYS, device: "pump", state: "running" }] : [],
+    });
+    await site.open();
+    await site.addBoard("pump", "test/fixtures/judged-relay/app.ts");
+    await site.pass(400);
+    site.cutPower(30);
+    site.inject("network outage", { at: "pump" });
+    await site.pass(30 + 100);
+    expect(site.openAlerts()).toEqual(isHeld ? ["DEVICE_SILENT pump is silent"] : []);
+  },
+);
+
+test("a decision needs a new report after an override that the device may have obeyed", async () => {
+  const site = new AutomatedSite({});
+  site.addTasmotaPlug("plug");
+  await site.open();
+  const device = "tasmota-plug";
+  await site.settle(site.request("shadow/set", { device, desired: { power: false } }));
+  site.inject("network outage", { at: device });
+  await site.settle(site.request("output/override", { device, values: { power: true }, forSeconds: 20 }));
+  await site.pass(100);
+  expect(site.gateway.outputs(device)).toMatchObject([{ decision: { value: false }, status: "pending" }]);
+  expect(site.openAlerts()).toContain(`OUTPUT_DIFFERS The output "power" of ${device} should be off`);
+});
