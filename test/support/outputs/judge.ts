@@ -81,7 +81,9 @@ function findAllowance(
   const askedMs = Math.max(sinceMs, ...winners.map(({ mayFromMs }) => mayFromMs));
   if (atMs - askedMs <= AT_ONCE_MS + pollMs) return "delay";
   if (site.down.find(atMs)) return "no gateway";
-  const isAway = device.unreachable.find(atMs) !== undefined;
+  const outage = device.unreachable.find(atMs);
+  const isAway = outage !== undefined;
+  const changes = entries.filter(({ kind }) => kind === "press" || kind === "default");
   const decidedMs = Math.max(
     ...winners.map(({ earliestMs, mustFromMs }) => (mustFromMs <= atMs ? earliestMs : 0)),
   );
@@ -90,14 +92,18 @@ function findAllowance(
   for (const [alert, spans] of device.alerts) {
     const open = spans.find(atMs);
     if (open === undefined) continue;
+    // This alert comes at once, so it would hide an undelivered decision that has no alert of its own.
+    if (
+      alert.startsWith("MODBUS_SILENT") &&
+      !(outage && changes.some((change) => change.atMs > outage.fromMs - pollMs && change.atMs <= atMs))
+    )
+      continue;
     // A reachable device is excused only by a fault since the decision, and not by an older alert.
     const isAboutIt = hadTrouble(open.fromMs >= decidedMs ? atMs : decidedMs);
     if (isAway || (isAboutIt && /^(OUTPUT_|AUTOMATION_FAILED)/.test(alert))) return "alert";
   }
   if (!isAway) return device.unreachable.find(atMs - RETURN_MS, atMs) ? "delay" : undefined;
-  const isUnseen = entries.some(
-    (entry) => (entry.kind === "press" || entry.kind === "default") && Math.abs(entry.atMs - sinceMs) < 1500,
-  );
+  const isUnseen = changes.some((change) => Math.abs(change.atMs - sinceMs) < 1500);
   return atMs - sinceMs <= (isUnseen ? SILENCE_MS : ALERT_MS) || site.changing.find(atMs - ALERT_MS, atMs)
     ? "delay"
     : undefined;

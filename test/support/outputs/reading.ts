@@ -20,6 +20,13 @@ export function readClaims(site: SiteLedger, output: OutputLedger): readonly Cla
   return new Reading(site, output).claims;
 }
 
+interface Run {
+  readonly on: Claim;
+  readonly end: Claim;
+  /** When the end would be certain if no other run shared the output. */
+  readonly endMustFromMs: number;
+}
+
 class Reading {
   readonly claims: Claim[] = [];
   readonly #site: SiteLedger;
@@ -27,7 +34,7 @@ class Reading {
   /** Until when each automation may have a run, and so may skip a trigger. */
   readonly #busyUntilMs = new Map<string, number>();
   readonly #paused = new Set<string>();
-  readonly #runs: { readonly on: Claim; readonly end: Claim }[] = [];
+  readonly #runs: Run[] = [];
   #temperature = 20;
 
   constructor(site: SiteLedger, output: OutputLedger) {
@@ -36,7 +43,11 @@ class Reading {
     if (output.writers.hasInterlock) this.#readInterlock();
     if (output.writers.heating === "followed") this.#readCondition();
     if (output.writers.heating === "pair") for (const { toMs } of site.losses) this.#rearm(toMs);
-    for (const entry of output.entries) this.#read(entry);
+    for (const entry of output.entries) {
+      this.#settleEnds();
+      this.#read(entry);
+    }
+    this.#settleEnds();
   }
 
   #read(entry: Entry): void {
@@ -191,11 +202,33 @@ class Reading {
       mustFromMs: isCertain ? endedMs : NEVER,
     });
     this.#busyUntilMs.set(name, this.#deliveredAt(troubled.clearAt(endedMs)));
-    for (const other of this.#runs) {
-      yieldTo(other.on, end);
-      yieldTo(on, other.end);
+    this.#runs.push({ on, end, endMustFromMs: end.mustFromMs });
+  }
+
+  /** If two runs share an output, it stays on until the later end, unless somebody has switched it off. */
+  #settleEnds(): void {
+    for (const { on: own, end, endMustFromMs } of this.#runs) {
+      const others = this.#runs.flatMap(({ on }) =>
+        on !== own && mayHold(on, end.mayFromMs, end.latestMs) ? on : [],
+      );
+      if (others.length === 0) continue;
+      const rest = this.claims.filter(
+        (claim) =>
+          claim.rank === RANK.ordinary && claim !== own && !this.#runs.some((run) => run.end === claim),
+      );
+      const moments = [end.mayFromMs - CLOSE_MS, end.latestMs + CLOSE_MS];
+      const values = [
+        ...moments.flatMap((atMs) => findWinners(rest, atMs)),
+        ...rest.filter(({ mayFromMs }) => mayFromMs >= end.mayFromMs - CLOSE_MS && mayFromMs <= end.latestMs),
+      ].map(({ value }) => value);
+      const isKeptOn =
+        !values.includes(false) && others.some((on) => mustHold(on, end.mayFromMs - CLOSE_MS, end.latestMs));
+      end.mayUntilMs = isKeptOn ? 0 : NEVER;
+      end.mustFromMs = Math.max(
+        endMustFromMs,
+        ...(values.includes(true) ? others.map((on) => on.mayUntilMs) : []),
+      );
     }
-    this.#runs.push({ on, end });
   }
 
   /** Returns when a run may have been cut short. Its end then counts from that time. */
@@ -229,10 +262,6 @@ class Reading {
         return;
       const mayYield =
         before.some(mayBeAutomatic) ||
-        // The end of a run does not yield to another run that somebody has switched off.
-        (before.some((claim) => claim.value === false) &&
-          this.#runs.some(({ on }) => mayHold(on, atMs)) &&
-          this.#runs.some(({ end }) => end.mayUntilMs === 0 && end.mayFromMs <= atMs)) ||
         this.claims.some((claim) => claim.rank < RANK.ordinary && mayHold(claim, atMs, latestMs));
       this.#add(kind, value, atMs, mayYield ? { latestMs, mustFromMs: NEVER } : made);
       return;
@@ -326,12 +355,6 @@ class Reading {
   #isIdle(name: string, atMs: number): boolean {
     return (this.#busyUntilMs.get(name) ?? 0) + GREETING_MS < atMs;
   }
-}
-
-/** If two runs share an output, it stays on until the later end. */
-function yieldTo(on: Claim, end: Claim): void {
-  if (mustHold(on, end.mayFromMs - CLOSE_MS, end.latestMs)) end.mayUntilMs = 0;
-  else if (mayHold(on, end.mayFromMs, end.latestMs)) end.mustFromMs = Math.max(end.mustFromMs, on.mayUntilMs);
 }
 
 function mayBeAutomatic({ isAutomatic, mayRepeat }: Claim): boolean {

@@ -9,7 +9,7 @@ import { type Plan, POLL_MS } from "./settings.ts";
 
 /** The nodes divide the work again within this time. Triggers rest for less. */
 const SETTLE_MS = 20_000;
-const NAMING_CODES = /^(OUTPUT_|AUTOMATION_FAILED|DEVICE_SILENT)/;
+const NAMING_CODES = /^(OUTPUT_|AUTOMATION_FAILED|DEVICE_SILENT|MODBUS_SILENT)/;
 
 export type Output = Plan &
   OutputLedger & { readonly hardware: Hardware; readonly sensed: { temperature: number; wet: boolean } };
