@@ -27,6 +27,13 @@ export const ROWS: readonly Mutant[] = [
     test: UNSEEN,
   },
   {
+    name: "decisions: an old event starts a pump after the clock was set back",
+    file: "host/gateway/features/automations/triggers/event.ts",
+    find: "newEvents?.has(eventKey(device, entry)) === false",
+    replace: "false",
+    test: "test/host/gateway/automations/old-events.test.ts",
+  },
+  {
     name: "states: one that arrives between two owners is lost",
     file: "host/gateway/links/plain/unattended-states.ts",
     find: "for (const one of this.#missing(device, kept)) store(one);",

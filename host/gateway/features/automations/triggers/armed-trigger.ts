@@ -28,6 +28,7 @@ export interface Arming {
   readonly stepMs?: number | undefined;
   /** A clock was set shortly before or since the last coordinator stopped. */
   readonly wasClockSet?: boolean;
+  readonly newEvents?: TriggerParts["newEvents"];
 }
 
 /** Returns a trigger for each of the settings' triggers. `onChange` gets its position. */
@@ -73,6 +74,7 @@ export function armTriggers(
       version,
       memory,
       fromMs: arming.fromMs,
+      newEvents: arming.newEvents,
       forMs: () => {
         const seconds = presentSeconds(forSeconds, sources, options) ?? Number.POSITIVE_INFINITY;
         if (seconds > DAY_SECONDS)

@@ -33,6 +33,10 @@ export function isWanted(
   );
 }
 
+export function eventKey(device: string, { boot, seq }: Pick<Sent, "boot" | "seq">): string {
+  return `${device}/${boot}/${seq}`;
+}
+
 export class EventTrigger implements Trigger {
   readonly formulas = [];
   readonly #parts: TriggerParts;
@@ -60,6 +64,7 @@ export class EventTrigger implements Trigger {
       sources: { host },
       device,
       fromMs,
+      newEvents,
     } = this.#parts;
     const query = {
       device,
@@ -76,6 +81,10 @@ export class EventTrigger implements Trigger {
     const late = entries.filter(({ name }) => name === CAME_LATE.name);
     for (const entry of entries.slice(0, known < 0 ? undefined : known).reverse()) {
       if (ids.includes(this.#idOf(entry))) continue;
+      if (newEvents?.has(eventKey(device, entry)) === false) {
+        this.#passOver(entry);
+        continue;
+      }
       const wasKept = late.some(({ timeMs }) => Math.abs(timeMs - entry.timeMs) < CAME_LATE.withinMs);
       // An event from the future came before the clock was set back, and may be of any age.
       this.#take(
@@ -83,6 +92,17 @@ export class EventTrigger implements Trigger {
         wasKept || isInFuture(entry.timeMs, host.clock) || isOld(host.clock.wallMs() - entry.timeMs),
       );
     }
+  }
+
+  /**
+   * An event from before the trigger was armed looks new when the clock has been set back to its time. Its id
+   * is remembered, so that it does not start a run after a restart either.
+   */
+  #passOver(event: Sent): void {
+    const { settings, emit } = this.#parts;
+    if (!isWanted(settings, event) || event.timeMs < this.#memory.armedMs) return;
+    this.#memory = withId(this.#memory, this.#idOf(event));
+    emit(this.#memory);
   }
 
   #take(event: Sent, isMissed: boolean): void {

@@ -9,6 +9,7 @@ import type { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Runner } from "../runs/runner.ts";
 import { type Arming, armTriggers } from "./armed-trigger.ts";
+import { eventKey } from "./event.ts";
 import { triggersOf } from "./settings.ts";
 import type { Trigger } from "./trigger.ts";
 
@@ -22,6 +23,17 @@ const MARGIN_MS = 1000;
 const TICK_MS = 10_000;
 /** Devices are served after this many triggers. */
 const SLICE = 200;
+/** If more events come during a rest, their times must tell which of the stored ones are new. */
+const REST_EVENTS_MAX = 10_000;
+
+interface Rest {
+  /** It is by passedMs(). */
+  readonly sinceMs: number;
+  readonly stepMs: number | undefined;
+  /** The events since the rest began. It is undefined unless the triggers have seen all earlier ones. */
+  events: Set<string> | undefined;
+  readonly stop: Dispose;
+}
 
 interface Armed {
   readonly trigger: Trigger;
@@ -38,10 +50,7 @@ export class Triggers {
   readonly #ofDevices = new Map<string, Set<Armed>>();
   readonly #due = new Set<Armed>();
   readonly #takeStep: TakeStep;
-  /** `sinceMs` is by passedMs(). */
-  #rest:
-    | { readonly sinceMs: number; readonly stepMs: number | undefined; readonly stop: Dispose }
-    | undefined;
+  #rest: Rest | undefined;
   #stopSlice: Dispose | undefined;
 
   constructor(sources: Sources, runners: () => Iterable<Runner>) {
@@ -87,10 +96,15 @@ export class Triggers {
   }
 
   applied(applied: readonly Applied[]): void {
-    if (this.#ofDevices.size > 0)
-      for (const one of applied)
-        if (one.type === "event" && this.#isSteady())
+    if (this.#ofDevices.size > 0 || this.#rest !== undefined)
+      for (const one of applied) {
+        if (one.type !== "event") continue;
+        if (this.#isSteady())
           for (const { trigger } of this.#ofDevices.get(one.row.id) ?? []) trigger.event?.(one);
+        const rest = this.#rest;
+        if (rest?.events && rest.events.add(eventKey(one.row.id, one)).size > REST_EVENTS_MAX)
+          rest.events = undefined;
+      }
     this.look();
   }
 
@@ -120,8 +134,10 @@ export class Triggers {
   /** Disarms all triggers for a while. Afterwards they look at what has been stored in the meantime. */
   rest(stepMs?: number): void {
     const [{ clock }, before] = [this.#sources.host, this.#rest];
+    const hasSeenAll = this.#armed.size > 0 && this.#stopSlice === undefined;
     this.close();
     this.#rest = {
+      events: hasSeenAll ? new Set() : before?.events,
       sinceMs: before?.sinceMs ?? passedMs(clock) - MARGIN_MS,
       stepMs: stepMs === undefined ? before?.stepMs : stepMs + (before?.stepMs ?? 0),
       stop: clock.alarm(REST_MS, () => this.#resume(), { background: true }),
@@ -141,7 +157,7 @@ export class Triggers {
     this.#rest = undefined;
     const fromMs = Math.floor(clock.wallMs() - (passedMs(clock) - rest.sinceMs));
     for (const runner of this.#runners()) {
-      this.arm(runner, { fromMs, armedMs: fromMs, stepMs: rest.stepMs });
+      this.arm(runner, { fromMs, armedMs: fromMs, stepMs: rest.stepMs, newEvents: rest.events });
       if (runner.record.run ?? runner.record.lastStartMs) runner.touch();
     }
     this.look();
