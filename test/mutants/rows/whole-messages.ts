@@ -21,7 +21,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/links/proxy-outbox.ts",
     find: "next && next.afterSeq <= seq;",
     replace: "next;",
-    test: "test/host/gateway/automations/whole-messages.test.ts",
+    test: "test/host/gateway/links/proxy-outbox.test.ts",
   },
   {
     name: "hazards: only true is a leak",
