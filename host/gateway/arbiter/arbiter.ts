@@ -99,7 +99,10 @@ export function decide(output: Output, proposal: Proposal, nowMs: number): Outpu
     ...(meetsAutomation && !isSame && source === "fleet" && { hasYielded: true }),
   };
   let next = put(output, decision, nowMs);
-  if (decision.hasYielded && before?.id === decision.id) next = put(next, { ...before, id: "former" }, nowMs);
+  const replaced = decisionIn(output, decision.id);
+  // A decision that yields changes nothing. The one in its slot may be what has switched a run off.
+  if (decision.hasYielded && replaced !== undefined && !replaced.hasYielded)
+    next = put(next, { ...replaced, id: "former" }, nowMs);
   if (rank === "ordinary" && value !== undefined)
     for (const one of output.decisions) {
       if (!isRunning(one) || one.order > decision.order) continue;

@@ -83,6 +83,13 @@ export const ROWS: readonly Mutant[] = [
     test: "test/host/gateway/outputs/arbiter.test.ts",
   },
   {
+    name: "decisions: head office's value removes the off that has ended a run",
+    file: "host/gateway/arbiter/arbiter.ts",
+    find: "replaced !== undefined && !replaced.hasYielded",
+    replace: "replaced !== undefined && replaced === before",
+    test: "test/host/gateway/outputs/arbiter.test.ts",
+  },
+  {
     name: "decisions: a merge revives a timed decision",
     file: "host/gateway/arbiter/decisions.ts",
     find: "? older : newer",

@@ -72,10 +72,11 @@ export function desire(
       const last = ordinaryWinnerOf(before);
       const isUnderWay =
         last && last.id !== SLOTS.desired && (isRunning(last) || before.seen?.answers !== deliveryName(last));
-      // Removing a desired value must not stop what somebody else has decided.
+      const removed = decisionIn(before, SLOTS.desired);
+      // Removing a desired value must neither stop a later decision, nor bring back an earlier one.
       const after =
         given === null && isUnderWay
-          ? put(before, { ...proposal, order: 0 }, nowMs)
+          ? put(before, { ...proposal, order: removed && !removed.hasYielded ? removed.order : 0 }, nowMs)
           : decide(before, proposal, nowMs);
       return winnerOf(after)?.rank === "override"
         ? withBaseline(after, presentValue(ordinaryWinnerOf(before)), nowMs)

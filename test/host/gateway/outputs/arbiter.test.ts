@@ -63,6 +63,11 @@ test("a shared pump runs until the later end, unless somebody has switched it of
   expect(valueAt(play(timed("a", 10, 100), person(false, 15), timed("b", 20, 10)), 50)).toBe(false);
 });
 
+test("head office does not bring back a run that somebody has switched off", () => {
+  const runs = [timed("a", 10, 50), timed("b", 20, 100)];
+  expect(valueAt(play(...runs, person(false, 30), fleet(true, 70), fleet(true, 80)), 90)).toBe(false);
+});
+
 test("the end also applies after a person has switched on", () => {
   expect(valueAt(play(timed("a", 10, 100), person(true, 50)), 110)).toBe(false);
 });
