@@ -7,11 +7,14 @@
  *   timer    u8 index    u32 milliseconds from now    f64 the value after that time; a boolean is 0 or 1
  *   change   u8 index    u40 the board's uptime in milliseconds, which lasts for 34 years
  * ```
+ *
+ * If a timer's index has its highest bit set, a change of the value at the board cancels the timer.
  */
 import type { Shadow } from "./messages.generated.ts";
 
 const TIMER_BYTES = 13;
 const CHANGE_BYTES = 6;
+const YIELDS = 0x80;
 const TIMER_MS_MAX = 2 ** 32 - 1;
 
 export interface ShadowTimer {
@@ -20,14 +23,16 @@ export interface ShadowTimer {
   /** It is rounded up, and clamped to between 0 and 49.7 days. */
   readonly inMs: number;
   readonly value: number | boolean;
+  /** A change at the board cancels it. */
+  readonly yields?: boolean;
 }
 
 /** Returns the field `timers`. Firmware before protocol 1.18 ignores it. */
 export function encodeTimers(timers: readonly ShadowTimer[]): Uint8Array {
   const view = new DataView(new ArrayBuffer(timers.length * TIMER_BYTES));
-  for (const [position, { index, inMs, value }] of timers.entries()) {
+  for (const [position, { index, inMs, value, yields }] of timers.entries()) {
     const at = position * TIMER_BYTES;
-    view.setUint8(at, index);
+    view.setUint8(at, yields ? index | YIELDS : index);
     view.setUint32(at + 1, Math.min(Math.max(Math.ceil(inMs), 0), TIMER_MS_MAX), true);
     view.setFloat64(at + 5, Number(value), true);
   }

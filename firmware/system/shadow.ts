@@ -41,7 +41,8 @@ import { NEVER } from "./timers";
 import { tokensSpare } from "./tokens";
 
 /**
- * The layout of a slot. Both times are uptimes in milliseconds, and 0 stands for none.
+ * The layout of a slot. Both times are uptimes in milliseconds, and 0 stands for none. The highest bit of the
+ * timer's end is YIELDS, which leaves room for 17 years.
  *
  *   +0 value f64, or a text's address u32 and length u32   +8 the timer's value f64
  *   +16 the timer's end u40   +21 the app's last change u40   +26 type u8   +27 name length u8   +28 name
@@ -49,6 +50,7 @@ import { tokensSpare } from "./tokens";
 const SLOT_BYTES: usize = 52;
 const TIMER_VALUE: usize = 8;
 const TIMER_END: usize = 16;
+const TIMER_END_HIGH: usize = 20;
 const CHANGED_AT: usize = 21;
 const TYPE: usize = 26;
 const NAME_LENGTH: usize = 27;
@@ -57,6 +59,8 @@ const TIME_BYTES: usize = 5;
 /** The sizes of an item in the fields `timers` and `changes`. */
 const TIMER_BYTES: usize = 13;
 const CHANGE_BYTES: usize = 6;
+/** This bit of a timer's index says that a change by the app cancels the timer. */
+const YIELDS: u8 = 0x80;
 
 const slots: usize = reserve(<usize>SHADOW_ENTRIES_MAX * SLOT_BYTES);
 let slotCount: u32 = 0;
@@ -121,7 +125,9 @@ export function shadowReport(slot: u32, value: f64, decidedUs: u64): i32 {
 
 function noteChange(slot: usize, decidedUs: u64): void {
   unreported = true;
-  if (decidedUs != NEVER) storeTime(slot + CHANGED_AT, max<u64>(decidedUs / 1000, 1));
+  if (decidedUs == NEVER) return;
+  if (load<u8>(slot, TIMER_END_HIGH) & YIELDS) forgetTimes(slot);
+  storeTime(slot + CHANGED_AT, max<u64>(decidedUs / 1000, 1));
 }
 
 /** Reads a little-endian number byte by byte, because a Cortex-M0 faults on a word that is not aligned. */
@@ -220,10 +226,11 @@ function startTimer(slot: usize, entry: i32): void {
   if (field < 0) return;
   const end = parsePointer(field) + parseLength(field);
   for (let item = parsePointer(field); item + TIMER_BYTES <= end; item += TIMER_BYTES) {
-    if (<i32>load<u8>(item) != entry) continue;
+    if (<i32>(load<u8>(item) & ~YIELDS) != entry) continue;
     store<u64>(slot, loadBytes(item + 5, 8), TIMER_VALUE);
     // The end is rounded up, so it is never early and never 0.
     storeTime(slot + TIMER_END, hal_now_us() / 1000 + 1 + loadBytes(item + 1, 4));
+    store<u8>(slot, load<u8>(slot, TIMER_END_HIGH) | (load<u8>(item) & YIELDS), TIMER_END_HIGH);
   }
 }
 
@@ -237,7 +244,7 @@ export function shadowExpire(now: u64): bool {
   let changed = false;
   deadlineUs = NEVER;
   for (let at = slots; at < slots + <usize>slotCount * SLOT_BYTES; at += SLOT_BYTES) {
-    const endUs = loadBytes(at + TIMER_END, TIME_BYTES) * 1000;
+    const endUs = (loadBytes(at + TIMER_END, TIME_BYTES) & 0x7f_ffff_ffff) * 1000;
     if (endUs > now) deadlineUs = min(deadlineUs, endUs);
     else if (endUs != 0) {
       forgetTimes(at);

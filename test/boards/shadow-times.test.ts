@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { buildSystem } from "../../boards/toolchain/build.ts";
 import type { Shadow, Value } from "../../protocols/messages.generated.ts";
-import { changesIn, encodeTimers } from "../../protocols/shadow-times.ts";
+import { changesIn, encodeTimers, type ShadowTimer } from "../../protocols/shadow-times.ts";
 import { statesDescribedIn } from "../../protocols/state-descriptions.ts";
 import { PROTOCOL_MINOR } from "../../protocols/table.ts";
 import { boardRig } from "../support/boards/board-rig.ts";
@@ -40,7 +40,7 @@ const compactSystem = async () => WebAssembly.compile((await buildSystem(MICROBI
 const valuesIn = ({ entries }: Shadow) => Object.fromEntries(entries.map(({ key, value }) => [key, value]));
 
 /** Returns a message of version 7. Its last entry has the timer. */
-function desired(values: Record<string, Value>, timer?: { inMs: number; value: number | boolean }): Shadow {
+function desired(values: Record<string, Value>, timer?: Omit<ShadowTimer, "index">): Shadow {
   const entries = Object.entries(values).map(([key, value]) => ({ key, value }));
   const timers = timer && { timers: encodeTimers([{ index: entries.length - 1, ...timer }]) };
   return { kind: "shadow", role: 0, version: 7, entries, ...timers };
@@ -107,6 +107,15 @@ describe.each(["full", "compact"])("the %s system", (build) => {
     run("knob", 4);
     expect(await reportAfter(6000)).toMatchObject({ on: false, speed: 4, changes: { speed: 1000 } });
     expect(await reportAfter(1100)).toMatchObject({ speed: 0.1, changes: undefined });
+  });
+
+  test("lets the app's own change cancel a timer that yields, and no other", async () => {
+    const { send, run, reportAfter } = await start();
+    send(desired({ speed: 9 }, { inMs: 3000, value: 2, yields: true }));
+    send(desired({ on: true }, { inMs: 3000, value: false, yields: true }));
+    run("knob", 4);
+    expect(await reportAfter(2900)).toMatchObject({ on: true, speed: 4 });
+    expect(await reportAfter(200)).toMatchObject({ on: false, speed: 4, changes: { speed: 1000 } });
   });
 
   test("ignores a timer that is out of range, for a text, or cut short", async () => {

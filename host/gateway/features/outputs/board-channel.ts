@@ -88,10 +88,10 @@ export class BoardChannel {
       ...(isComplete ? this.#unreported(row, unsent) : []),
     ];
     const timers = unsent.flatMap(({ output }, index) => {
-      const { value, atMs = 0 } = timerOf(output, now.wallMs) ?? {};
+      const { value, atMs = 0, yields = false } = timerOf(output, now.wallMs) ?? {};
       return value === undefined || typeof value === "string"
         ? []
-        : { index, value, inMs: atMs - now.wallMs + TIMER_MARGIN_MS };
+        : { index, value, yields, inMs: atMs - now.wallMs + TIMER_MARGIN_MS };
     });
     const shadow: Shadow = {
       kind: "shadow",

@@ -63,6 +63,11 @@ export interface Traits {
   readonly isLock: boolean;
 }
 
+export interface Timer extends Next {
+  /** A change at the device cancels it, because that ends an override and is the latest decision. */
+  readonly yields: boolean;
+}
+
 export interface Report {
   /** It is undefined if a board has no such state. */
   readonly value: Value | undefined;
@@ -78,9 +83,11 @@ export interface Report {
 /**
  * Returns what the device's own timer should do. Only the end of a step may switch on without the gateway.
  */
-export function timerOf(output: Output, nowMs: number): Next | undefined {
+export function timerOf(output: Output, nowMs: number): Timer | undefined {
   const next = nextOf(output, nowMs);
-  return next?.value === true && next.decision.outcome !== "ended" ? undefined : next;
+  if (next === undefined || (next.value === true && next.decision.outcome !== "ended")) return undefined;
+  const isOverrideAlone = output.decisions.every((one) => !isRunning(one) || one.rank === "override");
+  return { ...next, yields: isOverrideAlone && next.decision.rank === "ordinary" };
 }
 
 /** An answer from before an interlock or an override does not count, because the device may have obeyed it. */
@@ -434,7 +441,7 @@ export class Delivery {
 
 function timerName(output: Output, nowMs: number): string | undefined {
   const timer = timerOf(output, nowMs);
-  return timer && `${timer.value}@${timer.atMs}`;
+  return timer && `${timer.value}@${timer.atMs}${timer.yields ? " yields" : ""}`;
 }
 
 /** Puts back what a supposed change at the device has replaced. */

@@ -86,3 +86,22 @@ test("a decision needs a new report after an override that the device may have o
   expect(site.gateway.outputs(device)).toMatchObject([{ decision: { value: false }, status: "pending" }]);
   expect(site.openAlerts()).toContain(`OUTPUT_DIFFERS The output "power" of ${device} should be off`);
 });
+
+test.each([true, false])(
+  "a board ends an override alone, unless its knob was turned: %s",
+  async (isTurned) => {
+    const site = await new AutomatedSite({}).open();
+    type Parts = { knob: { isPressed: boolean } };
+    const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+    await site.pass(5);
+    await site.settle(
+      site.request("output/override", { device: "pump", values: { target: 2 }, forSeconds: 60 }),
+    );
+    site.inject("network outage", { at: "pump", for: "2m" });
+    knob.isPressed = isTurned;
+    await site.pass(0.1);
+    knob.isPressed = false;
+    await site.pass(200);
+    expect(site.gateway.outputs("pump")).toMatchObject([{ reported: isTurned ? 3 : 0, status: "confirmed" }]);
+  },
+);
