@@ -76,6 +76,10 @@ export function openAutomations({
     };
     coordinator.configure(automationsOf(settings()), knownMs);
     reconciler.isLeftOver = (row, state, value) => isTimedValue(coordinator.automations, row, state, value);
+    // A message that the disk has just refused may be the one that must switch something off.
+    const stopListening = host.monitor.onAlert(({ id }) => {
+      if (id === "disk-full") queueMicrotask(() => isClosed || conditions.lookAtAll());
+    });
     return {
       name: NAME,
       declaredAs: NAME,
@@ -113,6 +117,7 @@ export function openAutomations({
       },
       close: () => {
         isClosed = true;
+        stopListening();
         computed.close();
         conditions.close();
         return coordinator.close();

@@ -439,6 +439,14 @@ describe.each(["a full disk", "no majority"])("with %s", (trouble) => {
   });
 });
 
+test("an interlock acts at once on the very message that finds the disk full", async () => {
+  const { site, plug, wet, set } = await rig({ interlocks: [LEAK] });
+  await set(true);
+  site.inject("full disk");
+  await wet(true, 0.5);
+  expect(plug.isOn).toBe(false);
+});
+
 test("a coordinator of version 0.4.0 can still switch a plug that this node owns", async () => {
   const { site, plug } = await rig();
   for (const power of [true, false, true]) {
