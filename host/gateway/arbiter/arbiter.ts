@@ -115,7 +115,8 @@ export function decide(output: Output, proposal: Proposal, nowMs: number): Outpu
   const isFirm =
     (proposal.outcome ?? proposal.giveUpMs ?? proposal.isUncertain) === undefined &&
     ordinaryWinnerOf(next)?.id === decision.id;
-  return isFirm || rank === "condition" ? withoutDoubt(next, nowMs) : next;
+  if (rank === "condition") return withoutDoubt(next, nowMs);
+  return isFirm ? settled(next, nowMs) : next;
 }
 
 /** Stores a decision with the order that it has. */
@@ -133,6 +134,14 @@ export function withDoubt(output: Output, reason: Doubt["reason"], nowMs: number
 
 function withoutDoubt(output: Output, nowMs: number): Output {
   return output.doubt?.reason === undefined ? output : withDoubt(output, undefined, nowMs);
+}
+
+/** Ends a doubt after an ordinary decision, unless a condition or an override, which may be stale, wins. */
+function settled(output: Output, nowMs: number): Output {
+  const isOverruled = output.decisions.some(
+    ({ rank, outcome }) => (rank === "condition" || rank === "override") && outcome === undefined,
+  );
+  return isOverruled ? output : withoutDoubt(output, nowMs);
 }
 
 export function withdraw(output: Output, id: string, nowMs: number): Output {
@@ -173,7 +182,7 @@ export function markApplied(output: Output, nowMs: number): Output {
     if (one.giveUpMs === undefined || one.value !== value) continue;
     const untilMs = one.forMs === undefined ? undefined : nowMs + one.forMs;
     next = put(next, { ...one, giveUpMs: undefined, delivery: undefined, wasApplied: true, untilMs }, nowMs);
-    next = withoutDoubt(next, nowMs);
+    next = settled(next, nowMs);
   }
   return next;
 }
@@ -222,7 +231,7 @@ export function isDesiredReplaced(output: Output): boolean {
 }
 
 /** A decision from the future was made before the clock was set back, so it counts as an earlier one. */
-function orderAt({ decisions }: Output, atMs: number, nowMs: number): number {
+export function orderAt({ decisions }: Output, atMs: number, nowMs: number): number {
   const earlier = decisions.filter((one) => one.atMs <= atMs || one.atMs > nowMs);
   return Math.max(atMs, ...earlier.map(({ order }) => order + 1));
 }

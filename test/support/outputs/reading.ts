@@ -276,7 +276,12 @@ class Reading {
       this.#add(kind, value, atMs, {
         ...made,
         rank: RANK.override,
-        mustUntilMs: Math.min(atMs + forMs, lostMs),
+        // Like a run, an override is cut short with an alert, unless it keeps the output off.
+        mustUntilMs: Math.min(
+          atMs + forMs,
+          lostMs,
+          value === false ? NEVER : this.#findCut(atMs, atMs + forMs),
+        ),
         mayUntilMs: latestMs + forMs,
       });
     } else if (kind !== "release") this.#add(kind, value, atMs, { ...made, isEnforced: kind === "enforce" });

@@ -6,6 +6,7 @@ import {
   finish,
   isOff,
   isRunning,
+  orderAt,
   ordinaryWinnerOf,
   presentValue,
   put,
@@ -78,13 +79,24 @@ export function needsWriter(decision: Decision, isWitnessed: IsWitnessed): boole
 export function afterRestore(output: Output, nowMs: number): Output {
   const winner = winnerOf(output);
   let next = output;
-  for (const one of output.decisions.filter(isRunning))
-    next = isOff(one.value)
-      ? withdraw(next, one.id, nowMs)
-      : finish(next, one, Math.min(deadlineOf(one), nowMs), nowMs);
+  for (const one of output.decisions.filter(isRunning)) {
+    if (!isOff(one.value)) next = finish(next, one, Math.min(deadlineOf(one), nowMs), nowMs);
+    // An override to off goes on, because somebody may be working on the machine.
+    else if (one.rank !== "override") next = withdraw(next, one.id, nowMs);
+  }
   // The end of a timed "off" would switch on.
   if (winner !== undefined && isRunning(winner) && isOff(winner.value))
-    next = decide(next, { ...BY_DEVICE, by: "the restore", value: winner.value, atMs: nowMs }, nowMs);
+    next = put(
+      next,
+      {
+        ...BY_DEVICE,
+        by: "the restore",
+        value: winner.value,
+        atMs: nowMs,
+        order: orderAt(next, nowMs, nowMs),
+      },
+      nowMs,
+    );
   if (presentValue(winnerOf(next)) === undefined) return next;
   const last = ordinaryWinnerOf(next);
   const isDoubtful =

@@ -68,6 +68,23 @@ test("head office does not bring back a run that somebody has switched off", () 
   expect(valueAt(play(...runs, person(false, 30), fleet(true, 70), fleet(true, 80)), 90)).toBe(false);
 });
 
+test("after a restore, only the condition itself ends the doubt about a followed output", () => {
+  const restored = afterRestore(play(step("condition", true, 1, { rank: "condition" })), 10);
+  expect(decide(restored, person(true, 20), 20).doubt?.reason).toBe("restored");
+  expect(
+    decide(restored, step("condition", false, 20, { rank: "condition" }), 20).doubt?.reason,
+  ).toBeUndefined();
+});
+
+test("an override to off outlasts a restore, and its end does not switch on", () => {
+  const override = step("override", false, 5, { rank: "override", forMs: 100, untilMs: 105 });
+  const restored = afterRestore(play(person(true, 1), override), 10);
+  expect([valueAt(decide(restored, step("a", true, 20), 20), 50), valueAt(restored, 200)]).toEqual([
+    false,
+    false,
+  ]);
+});
+
 test("the end also applies after a person has switched on", () => {
   expect(valueAt(play(timed("a", 10, 100), person(true, 50)), 110)).toBe(false);
 });
