@@ -62,6 +62,13 @@ export const ROWS: readonly Mutant[] = [
     test: "test/host/gateway/outputs/arbiter.test.ts",
   },
   {
+    name: "decisions: an off is not sent because the last report says off",
+    file: "host/gateway/features/outputs/adapter-channel.ts",
+    find: ' && typeof value !== "boolean";',
+    replace: ";",
+    test: UNSEEN,
+  },
+  {
     name: "states: one that arrives between two owners is lost",
     file: "host/gateway/links/plain/unattended-states.ts",
     find: "for (const one of this.#missing(device, kept)) store(one);",

@@ -10,7 +10,7 @@ import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { DesiredStore } from "../shadows/desired-store.ts";
 import { TIMER_MARGIN_MS, type Unsent } from "./channel.ts";
-import { type Delivery, isAnswered, type Moment, REPEAT_MS, timerOf } from "./delivery.ts";
+import { type Delivery, type Moment, REPEAT_MS, timerOf } from "./delivery.ts";
 
 /** These families report a state after each write, even if it has not changed. Many others stay silent. */
 const ALWAYS_ANSWERING: ReadonlySet<string> = new Set(["tasmota", "zigbee2mqtt", "modbus", "firmata"]);
@@ -155,9 +155,9 @@ export class AdapterChannel {
       delivery.failure
     )
       return false;
-    // A decision that is answered already is sent again because the stored report may be out of date.
-    const isNewDesired = decision.id === SLOTS.desired && !isAnswered(output, undefined);
-    const isTried = delivery.sends > 0 || (isNewDesired && output.seen?.timer === undefined);
+    // A setting is spared a needless write. A switch gets one, because the report of a change may be lost.
+    const isSetting = decision.id === SLOTS.desired && typeof value !== "boolean";
+    const isTried = delivery.sends > 0 || isSetting;
     return isTried && this.#device.reported(state) === value && !delivery.mayHaveChanged(output, value);
   }
 }

@@ -105,3 +105,21 @@ test.each([true, false])(
     expect(site.gateway.outputs("pump")).toMatchObject([{ reported: isTurned ? 3 : 0, status: "confirmed" }]);
   },
 );
+
+test("a desired off is sent once although the last report says off", async () => {
+  const site = await new AutomatedSite({
+    "plain.rules": [{ family: "z", topic: "z/{device}/state", fields: [{ path: "open", state: "open" }] }],
+    "plain.controls": [{ family: "z", state: "open", topic: "z/{device}/set", on: "1", off: "0" }],
+  }).open();
+  const writes: string[] = [];
+  const valve = site.addMqttDevice("valve", {
+    subscribe: "z/valve/set",
+    onMessage: (_topic, payload) => writes.push(String(payload)),
+  });
+  await site.pass(2);
+  valve.publish("z/valve/state", { open: false });
+  await site.pass(2);
+  await site.settle(site.request("shadow/set", { device: "z-valve", desired: { open: false } }));
+  await site.pass(60);
+  expect([writes, site.gateway.outputs("z-valve")[0]?.status]).toEqual([["0"], "confirmed"]);
+});
