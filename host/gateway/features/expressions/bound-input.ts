@@ -16,7 +16,7 @@ const EXACT_WINDOW_MS_MAX = 24 * HOUR_MS;
 /** Returns the unit of an input whose sources have these units. */
 export function quantityOf(input: Input, units: readonly (string | undefined)[]): Units["inputs"][number] {
   if (input.clock) return { unit: CLOCK_UNITS[input.clock] };
-  if (input.sinceMs) return { unit: "s" };
+  if (input.sinceMs || input.trigger === "seconds") return { unit: "s" };
   if (!input.aggregate)
     return { unit: units[0], isDifference: input.window?.kind === "change", window: input.window?.kind };
   if (TESTING_AGGREGATES.includes(input.aggregate)) return {};

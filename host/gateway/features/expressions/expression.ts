@@ -21,7 +21,7 @@ export const EXPRESSION_CHARS_MAX = 1024;
 const CACHED_MAX = { expressions: 5000, programs: 32 };
 
 const TRIGGERS_WITH = new Map(
-  Object.entries({ from: "change or goes", to: "change or goes", value: "event" }),
+  Object.entries({ from: "change or goes", to: "change or goes", seconds: "change or goes", value: "event" }),
 );
 
 const compiled = new Map<string, Expression>();

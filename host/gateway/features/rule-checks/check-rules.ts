@@ -22,6 +22,7 @@ import { compile } from "../expressions/expression.ts";
 import { byHandText, converterOf } from "../expressions/quantities.ts";
 import { keyOfName } from "../expressions/translation.ts";
 import { type Checking, checkExpression } from "./expression-checks.ts";
+import { checkSince } from "./since-checks.ts";
 import { type RuleSettings, SiteModel } from "./site-model.ts";
 import { canBe, modelOf, reportMisfit } from "./value-model.ts";
 
@@ -163,7 +164,11 @@ function checkAutomation(automation: WrittenAutomation, at: At): void {
       );
     if ("set" in use) checkSet(use.set, use.value, checking);
     else if ("event" in use) checkEvent(use.event, checking);
-    else checkExpression(compile(use.expression, use.type), { ...checking, triggers, advise });
+    else {
+      const expression = compile(use.expression, use.type);
+      checkExpression(expression, { ...checking, triggers, advise });
+      checkSince(expression, use, { automation, starts }, checking);
+    }
   }
 }
 

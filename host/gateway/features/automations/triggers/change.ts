@@ -100,7 +100,7 @@ export class ChangeTrigger implements Trigger {
   #fire(throughMs: number, isPast: (dueMs: number) => boolean): void {
     const change = pendingChange(this.#memory);
     if (change === undefined || change.dueMs > throughMs) return;
-    const { from, to, dueMs } = change;
+    const { from, to, dueMs, seconds } = change;
     const isMissed = isPast(dueMs);
     this.#memory = { ...this.#memory, pending: undefined };
     if (isMissed && this.#hasMissed) return;
@@ -110,7 +110,7 @@ export class ChangeTrigger implements Trigger {
       isMissed,
       cause: triggerText(this.#parts.settings),
       values: { "trigger.from": from, "trigger.to": to },
-      details: { from, to },
+      details: { from, to, ...(seconds !== undefined && { seconds }) },
     });
   }
 }

@@ -27,7 +27,7 @@ export function triggersOf<One = Start>(
 /** Returns the names that can follow `trigger.` in this automation. */
 export function triggerNamesOf(settings: WrittenTriggers): readonly string[] {
   const names = triggersOf(settings).flatMap(({ change, goes, event }) =>
-    (change ?? goes) ? ["from", "to"] : event ? ["value"] : [],
+    (change ?? goes) ? ["from", "to", "seconds"] : event ? ["value"] : [],
   );
   return ["id", "device", ...new Set(names)];
 }

@@ -19,8 +19,8 @@ export interface Memory {
   readonly ids?: readonly string[];
   /** The last known value of a trigger that watches changes. It has held since `markMs`. */
   readonly value?: Value | undefined;
-  /** The change to that value fires when it has held for this long. */
-  readonly pending?: { readonly from: Value; readonly forMs: number } | undefined;
+  /** The change to that value fires when it has held for `forMs`. The former value lasted `seconds`. */
+  readonly pending?: { readonly from: Value; readonly forMs: number; readonly seconds?: number } | undefined;
 }
 
 export interface Slot {
