@@ -3,7 +3,7 @@
 import { crc32 } from "../../protocols/crc.ts";
 import type { Severity } from "../../protocols/table.ts";
 import { zoneOffsetMs } from "../core/time-zone.ts";
-import { headlineOf, quotesExpression } from "../gateway/features/alerts/headline.ts";
+import { headlineOf, isSummaryDetail } from "../gateway/features/alerts/headline.ts";
 import { isNotice } from "../gateway/features/alerts/records.ts";
 import type { Notification } from "../gateway/features/alerts/settings.ts";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
@@ -26,7 +26,7 @@ export function messageOf(notification: Notification): Message {
   const { id, site, status, alert, timeZone } = notification;
   const { message, summary = message, severity } = alert;
   const whole = `[${site}] ${levelOf(notification)}: ${headlineOf(alert)}`;
-  const isShortened = quotesExpression(alert) || whole.length > TITLE_CHARS_MAX;
+  const isShortened = isSummaryDetail(alert) || whole.length > TITLE_CHARS_MAX;
   const facts = [...(isShortened ? [["What", oneLine(summary)]] : []), ...factsOf(alert, timeZone)];
   return {
     id,
@@ -85,7 +85,14 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
     Answered: answer && `${answer.step} by ${answer.by}${answer.comment ? `: ${answer.comment}` : ""}`,
     Devices: deviceCount > 1 ? devices.join(", ") + more : "",
   };
-  const ofNotice = { Where: facts.Where, Time: facts.Since, Source: alert.cause, Answered: facts.Answered };
+  const ofNotice = {
+    Link: alert.notice?.link,
+    Picture: alert.notice?.picture,
+    Where: facts.Where,
+    Time: facts.Since,
+    Source: alert.cause,
+    Answered: facts.Answered,
+  };
   return Object.entries(isNotice(alert) ? ofNotice : facts).flatMap(([heading, text]) =>
     text ? [[heading, oneLine(text)] as const] : [],
   );

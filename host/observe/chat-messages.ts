@@ -3,6 +3,7 @@ import { type Message, withPage } from "./alert-text.ts";
 
 /** Teams takes 28 KB for the whole card. */
 const CHARS_MAX = { discord: 2000, telegram: 4096, teams: 6000 };
+const URL_LINE = /^(Link|Picture): (https?:\/\/[^\s<>]+)$/;
 
 /**
  * Returns the text for Slack and Mattermost. Slack reads <…> as a mention or a link, and Mattermost does so
@@ -15,7 +16,11 @@ export function chatText({ title, text }: Message, pageUrl: string | undefined):
 
 export function discordText({ title, text }: Message): string {
   const escaped = (part: string): string => part.replace(/[\\*_~`|[\]<]/g, "\\$&");
-  return `**${escaped(title)}**\n${escaped(text)}`;
+  // A backslash would become part of a notice's URL. Discord reads no markup between angle brackets.
+  const lines = text
+    .split("\n")
+    .map((line) => (URL_LINE.test(line) ? line.replace(URL_LINE, "$1: <$2>") : escaped(line)));
+  return `**${escaped(title)}**\n${lines.join("\n")}`;
 }
 
 export function discordMessage(message: Message, pageUrl: string | undefined): object {

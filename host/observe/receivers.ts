@@ -1,7 +1,9 @@
 /** Notifications as each kind of receiver wants them. */
 
+import { crc32 } from "../../protocols/crc.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import { withoutEnding } from "../../protocols/trim.ts";
+import { noticeEndsOf } from "../gateway/features/alerts/receiver-config.ts";
 import { isNotice } from "../gateway/features/alerts/records.ts";
 import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
 import type { RECEIVER_TYPES } from "../gateway/features/alerts/types.ts";
@@ -124,20 +126,7 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
     }),
   }),
 
-  // As JSON, which goes to the server's root: a title in a header could be ASCII only.
-  ntfy: (config, { post, pageUrl }) =>
-    forPeople("ntfy", ({ title, text, severity, isOver }) => {
-      const url = new URL(withoutEnding(config.url, "/"));
-      const body = {
-        topic: url.pathname.split("/").at(-1),
-        title,
-        click: pageUrl,
-        message: text.slice(0, NTFY_CHARS_MAX).toWellFormed(),
-        priority: NTFY_PRIORITIES[isOver ? "info" : severity],
-        tags: [isOver ? "white_check_mark" : "warning"],
-      };
-      return post(new URL(`./${url.search}`, url), body, { headers: loginOf(config), tls: config.tls });
-    }),
+  ntfy: openNtfy,
 
   alertmanager: (config, { post, clock, pageUrl }) => {
     const url = new URL(withoutEnding(config.url, "/").replace(/(\/api\/v[12]\/alerts)?$/, "/api/v2/alerts"));
@@ -159,7 +148,40 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
 };
 
 export function receiverOf(config: ReceiverConfig, ways: Ways): Receiver {
-  return { ...config, ...TYPES[config.type]({ url: "", ...config }, ways) };
+  return { ...config, noticeEnds: noticeEndsOf(config), ...TYPES[config.type]({ url: "", ...config }, ways) };
+}
+
+/** See https://docs.ntfy.sh/publish/. A message replaces the one that has the same `sequence_id`. */
+function openNtfy(config: Parameters<Open>[0], { post, pageUrl }: Ways): Sender {
+  const url = new URL(withoutEnding(config.url, "/"));
+  const topic = url.pathname.split("/").at(-1);
+  const options = { headers: loginOf(config), tls: config.tls };
+  // As JSON, which goes to the server's root: a title in a header could be ASCII only.
+  const publish = ({ title, text, severity, isOver }: Message, more: object = {}): Promise<void> => {
+    const body = {
+      topic,
+      title,
+      click: pageUrl,
+      message: text.slice(0, NTFY_CHARS_MAX).toWellFormed(),
+      priority: NTFY_PRIORITIES[isOver ? "info" : severity],
+      tags: [isOver ? "white_check_mark" : "warning"],
+      ...more,
+    };
+    return post(new URL(`./${url.search}`, url), body, options);
+  };
+  const send = async (notification: Notification): Promise<void> => {
+    const { site, status, alert } = notification;
+    const { key, link = pageUrl, picture } = alert.notice ?? {};
+    const sequence = key && `tardi-${crc32(new TextEncoder().encode(`${site} ${alert.id}`))}`;
+    if (!sequence || status === "firing")
+      return publish(messageOf(notification), { click: link, attach: picture, sequence_id: sequence });
+    const clearing = new URL(`./${topic}/${sequence}/clear${url.search}`, url);
+    await post(clearing, "", { ...options, method: "PUT" }).catch((error: unknown) => {
+      // A server before version 2.16 cannot clear a message, and retries would hold up the next alerts.
+      if (Object(error).context?.status !== 404) throw error;
+    });
+  };
+  return { ...forPeople("ntfy", (message) => publish(message)), send };
 }
 
 /** Only these receivers get merged messages, because programs expect one alert in each request. */

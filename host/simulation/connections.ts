@@ -1,4 +1,5 @@
 /** Connects a simulated process to the models of what lies outside its site. Nothing leaves this computer. */
+import { noticeEndsOf } from "../gateway/features/alerts/receiver-config.ts";
 import { systemClock } from "../io/clock.ts";
 import type { SerialPorts } from "../io/seams.ts";
 import { type Connections, SYSTEM_CONNECTIONS } from "../server/node/connections.ts";
@@ -29,6 +30,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     uplink: async () => (store, live) => site.uplink.link({ store, live, clock, isOnline }),
     receiver: (config) => ({
       ...config,
+      noticeEnds: noticeEndsOf(config),
       send: async (notification) => {
         if (!isOnline()) throw new Error("The network is down.");
         site.notify(config.name, notification);

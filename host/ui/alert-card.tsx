@@ -1,7 +1,7 @@
 /** One alert: what, where, since when, why and what to do, with one click to answer it. */
 
 import { useId, useState } from "preact/hooks";
-import { headlineOf, quotesExpression } from "../gateway/features/alerts/headline.ts";
+import { headlineOf, isSummaryDetail } from "../gateway/features/alerts/headline.ts";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
@@ -32,7 +32,7 @@ export function AlertCard({ alert }: Props) {
   const [duration, setDuration] = useState("1h");
   const isOver = stateOf(alert) === "resolved";
   const facts = Object.entries({
-    What: quotesExpression(alert) ? alert.summary : undefined,
+    What: isSummaryDetail(alert) ? alert.summary : undefined,
     Suspect: alert.suspect,
     "Likely cause": alert.cause,
     "Next step": alert.advice,
@@ -44,7 +44,7 @@ export function AlertCard({ alert }: Props) {
       aria-labelledby={title}
     >
       <div>
-        <h2 id={title}>{quotesExpression(alert) ? headlineOf(alert) : titleOf(alert)}</h2>
+        <h2 id={title}>{isSummaryDetail(alert) ? headlineOf(alert) : titleOf(alert)}</h2>
         <Where alert={alert} devicesMax={isOpen ? undefined : DEVICES_SHOWN} />
       </div>
       {facts.length > 0 && (isOpen || !isOver) && (
@@ -61,6 +61,14 @@ export function AlertCard({ alert }: Props) {
       )}
       <div class="actions">
         {!isOver && <Answers alert={alert} comment={comment} duration={duration} />}
+        {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
+          ([label, url]) =>
+            url && (
+              <a key={label} href={url} target="_blank" rel="noreferrer">
+                {label}
+              </a>
+            ),
+        )}
         <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           Details
         </button>

@@ -2,7 +2,8 @@
 import type { IncomingMessage } from "node:http";
 import type { RequestOptions } from "node:https";
 
-export interface PostOptions extends Pick<RequestOptions, "agent" | "signal" | "ca" | "servername"> {
+export interface PostOptions
+  extends Pick<RequestOptions, "agent" | "method" | "signal" | "ca" | "servername"> {
   /** They are added to `content-type: application/json`, and may replace it. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Ends a connection on which nothing has moved for this long. */
@@ -24,9 +25,9 @@ export function post(
     const request = send(
       url,
       {
+        method: "POST",
         ...options,
         ...(idleMs !== undefined && { timeout: idleMs }),
-        method: "POST",
         headers: { "content-type": "application/json", ...headers },
       },
       resolve,

@@ -20,11 +20,12 @@ export interface WebhookOptions {
 export async function postWebhook(
   url: URL,
   body: object | string,
-  { headers, tls }: WebhookOptions,
+  { headers, tls, method = "POST" }: WebhookOptions & { readonly method?: "POST" | "PUT" },
 ): Promise<void> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const options = {
     ...clientTlsOptions(tls),
+    method,
     agent: false,
     signal,
     headers: { "user-agent": "tardigrade", ...headers },

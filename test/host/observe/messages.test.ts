@@ -1,11 +1,16 @@
 /** What receivers are sent: merged messages for people, and a device's text as mere text. */
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
 import type { Notification } from "../../../host/gateway/features/alerts/settings.ts";
 import { systemClock } from "../../../host/io/clock.ts";
+import { postWebhook } from "../../../host/io/http/webhook.ts";
 import { greetingName } from "../../../host/io/mail.ts";
 import { openTemplates } from "../../../host/io/templates.ts";
 import { mergedMessageOf } from "../../../host/observe/merged-text.ts";
-import { type ReceiverConfig, receiverOf } from "../../../host/observe/receivers.ts";
+import { type ReceiverConfig, receiverOf, type Ways } from "../../../host/observe/receivers.ts";
 
 function notification(site: string, alert: Partial<Notification["alert"]>): Notification {
   return {
@@ -17,16 +22,19 @@ function notification(site: string, alert: Partial<Notification["alert"]>): Noti
   };
 }
 
-function open(config: Omit<ReceiverConfig, "name">) {
-  const bodies: unknown[] = [];
-  const keep = async (_to: unknown, body: unknown) => void bodies.push(body);
-  const ways = {
+function waysOf(keep: (to: unknown, body: unknown) => Promise<void>): Ways {
+  return {
     clock: systemClock(),
     post: keep,
     mail: keep,
     publish: keep,
     templates: async () => openTemplates(),
   };
+}
+
+function open(config: Omit<ReceiverConfig, "name">) {
+  const bodies: unknown[] = [];
+  const ways = waysOf(async (_to, body) => void bodies.push(body));
   return { bodies, ...receiverOf({ name: "a", url: "http://127.0.0.1/a", ...config }, ways) };
 }
 
@@ -92,4 +100,57 @@ test.each([
   ["pi.local", "example.com"],
 ])("the machine %s greets a mail server as %s", (machine, name) => {
   expect(greetingName(machine, "gateway@example.com")).toBe(name);
+});
+
+const NOTICE = {
+  code: "AUTOMATION_NOTICE",
+  summary: "It is open.",
+  notice: { key: "door", title: "Door", link: "https://a.example/x_y", picture: "https://a.example/p.jpg" },
+};
+
+test("a notice has its title first, and Discord gets its link unchanged", async () => {
+  const discord = open({ type: "discord" });
+  await discord.send(notification("s", NOTICE));
+  const start = "WARNING: Door**\nWhat: It is open.\nLink: <https://a.example/x_y>\nPicture: <https://a.";
+  expect(discord.bodies).toMatchObject([{ content: expect.stringContaining(start) }]);
+});
+
+test("ntfy clears a notice by its sequence, and a server that cannot do so holds nothing up", async () => {
+  const requests: string[] = [];
+  let [sequence, status] = ["", 404];
+  const server = createServer(async (request, response) => {
+    const body = JSON.parse((await text(request)) || "{}");
+    sequence ||= body.sequence_id;
+    requests.push([request.method, request.url, body.click, body.attach].join(" ").trim());
+    response.writeHead(request.method === "PUT" ? status : 200).end();
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/ntfy/farm`;
+  const ntfy = receiverOf(
+    { name: "a", type: "ntfy", url },
+    { ...waysOf(async () => undefined), post: postWebhook },
+  );
+  const end = notification("s", { ...NOTICE, clearedMs: 1 });
+  await ntfy.send(notification("s", NOTICE));
+  await ntfy.send(end);
+  expect(requests).toEqual([
+    "POST /ntfy/ https://a.example/x_y https://a.example/p.jpg",
+    `PUT /ntfy/farm/${sequence}/clear`,
+  ]);
+  status = 503;
+  await expect(ntfy.send(end)).rejects.toThrow("503");
+});
+
+test.each([
+  ["all", { type: "alertmanager" }],
+  ["all", { type: "webhook", template: "{% if\nstatus == 'firing' %}open{% endif %}" }],
+  ["all", { type: "webhook", headers: { "X-Status": "{{ status }}" } }],
+  ["all", { type: "webhook", noticeEnds: "all" }],
+  ["keyed", { type: "ntfy" }],
+  ["none", { type: "webhook", template: { status: "new", text: "{{ title }}" } }],
+  ["none", { type: "webhook", template: { text: "{{ status }} {{ chatText }}" } }],
+  ["none", { type: "email" }],
+] as const)("noticeEnds is %s for %j", (ends, config) => {
+  expect(open(config).noticeEnds).toBe(ends);
 });

@@ -21,7 +21,7 @@ import { KINDS } from "./kinds.ts";
 import { receiverProblem } from "./receiver-config.ts";
 import { expressionProblemsOf } from "./rules/rule-expressions.ts";
 import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "./settings.ts";
-import { RECEIVER_TYPES } from "./types.ts";
+import { NOTICE_ENDS, RECEIVER_TYPES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
 const ADDRESS = { pattern: "^[^\\s@<>,;]+@[^\\s@<>,;]+$" };
@@ -210,6 +210,12 @@ const Receiver = Type.Object(
         maximum: 10_080,
         default: 0,
       },
+    ),
+    noticeEnds: Type.Optional(
+      oneOf(NOTICE_ENDS, {
+        description:
+          "Notices whose end this receiver gets (default: all for Alertmanager and a template that reads status, none for chats, mail and other templates, otherwise keyed)",
+      }),
     ),
     ...WHICH,
   },

@@ -7,7 +7,7 @@
  *      └── silenced, maintenance: nothing is sent until that ends
  *
  * Each notice is an alert of its own, in a group of its own. It ends the one before it that has the same id,
- * and nobody is notified of that end.
+ * and each receiver's `noticeEnds` says whether it is notified of an end.
  */
 import { settleBreaches } from "./closed-breaches.ts";
 import type { Facts } from "./facts.ts";
@@ -53,13 +53,18 @@ export function changedAlerts(facts: Facts): Changes {
   const lastOfId = new Map(incidents.map((one) => [one.members[0]?.id, one]));
   const ids = new Set(incidents.flatMap(({ alert, members }) => (members.length > 0 && alert?.id) || []));
   const changed = new Map<string, KeptAlert>();
+  const replaced: (readonly [KeptAlert, Incident | undefined])[] = [];
+  const results = new Map<Incident | undefined, KeptAlert>();
   let { serial } = facts;
   for (const incident of incidents) {
     const before = incident.alert ?? raised(incident, ids, (key) => alerts.has(key) || changed.has(key));
-    let next = incident.members.length === 0 ? resolved(before, facts) : continued(before, incident, facts);
-    if (isNotice(next) && isOpen(next) && lastOfId.get(next.id) !== incident) next = resolved(next, facts);
-    if (JSON.stringify(next) !== JSON.stringify(incident.alert)) changed.set(keyOf(next), next);
+    const next = incident.members.length === 0 ? resolved(before, facts) : continued(before, incident, facts);
+    const isReplaced = isNotice(next) && isOpen(next) && lastOfId.get(next.id) !== incident;
+    results.set(incident, next);
+    if (isReplaced) replaced.push([next, lastOfId.get(next.id)]);
+    if (isReplaced || JSON.stringify(next) !== JSON.stringify(incident.alert)) changed.set(keyOf(next), next);
   }
+  for (const [notice, by] of replaced) changed.set(keyOf(notice), resolved(notice, facts, results.get(by)));
   const settled = settleBreaches(facts, changed);
   for (const next of changed.values()) {
     const history = next.history.map((step) =>
@@ -92,17 +97,30 @@ function raised(incident: Incident, ids: Set<string>, isTaken: (key: string) => 
   return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
 }
 
-function resolved({ silence, notified, peak, ...last }: KeptAlert, facts: Facts): KeptAlert {
+/** `successor` is the notice that takes this one's place. */
+function resolved(
+  { silence, notified, peak, ...last }: KeptAlert,
+  facts: Facts,
+  successor?: KeptAlert,
+): KeptAlert {
   // These describe only the device that recovered last.
   const { place, suspect, values, ...general } = last;
   const alert = peak === undefined ? last : { ...general, ...peak };
-  const to = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
-  const step = {
-    step: "resolved",
-    timeMs: facts.nowMs,
-    ...(to.length > 0 && !isNotice(alert) && { to }),
-  } as const;
+  const known = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
+  const to = isNotice(alert) ? known.filter((name) => getsEnd(name, alert, successor, facts)) : known;
+  const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
   return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
+}
+
+function getsEnd(
+  name: string,
+  { notice }: KeptAlert,
+  successor: KeptAlert | undefined,
+  facts: Facts,
+): boolean {
+  const { noticeEnds = "all" } = facts.settings.receivers.find((one) => one.name === name) ?? {};
+  if (noticeEnds !== "keyed") return noticeEnds === "all";
+  return notice?.key !== undefined && !receiversOf(successor?.history ?? []).has(name);
 }
 
 function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAlert {

@@ -1,5 +1,5 @@
-/** Checks the keys of an entry in `alerts.receivers` against its type. */
-import type { RECEIVER_TYPES } from "./types.ts";
+/** Checks the keys of an entry in `alerts.receivers` against its type, and finds what follows from them. */
+import type { NoticeEnds, RECEIVER_TYPES } from "./types.ts";
 
 type Type = (typeof RECEIVER_TYPES)[number];
 type Keys = { readonly type: Type; readonly url?: string; readonly [key: string]: unknown };
@@ -40,4 +40,24 @@ export function receiverProblem(receiver: Keys): string | undefined {
   return type === "ntfy" && parsed.pathname === "/"
     ? "needs the topic in its url: https://ntfy.sh/TOPIC"
     : undefined;
+}
+
+/** A pager needs the end of what it has opened, whereas people would only get a needless "Resolved". */
+export function noticeEndsOf(receiver: {
+  readonly type: Type;
+  readonly template?: unknown;
+  readonly headers?: unknown;
+  readonly noticeEnds?: NoticeEnds;
+}): NoticeEnds {
+  const { type, template, headers, noticeEnds } = receiver;
+  if (noticeEnds !== undefined) return noticeEnds;
+  if (type === "alertmanager") return "all";
+  const code =
+    JSON.stringify([template, headers])
+      .match(/\{\{.*?\}\}|\{%.*?%\}/g)
+      ?.join()
+      .replaceAll(/\\./g, " ") ?? "";
+  if (/\bchatText\b/.test(code)) return "none";
+  if (/\b(status|state|clearedMs)\b/.test(code)) return "all";
+  return template === undefined && ["webhook", "mqtt", "ntfy"].includes(type) ? "keyed" : "none";
 }

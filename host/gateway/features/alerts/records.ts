@@ -2,7 +2,16 @@
 
 import type { Severity } from "../../../../protocols/table.ts";
 import type { Breach } from "./rules/track.ts";
-import type { AlertLabels, AlertStep, AlertView, LastValue, Remark, Silence, Undelivered } from "./types.ts";
+import type {
+  AlertLabels,
+  AlertStep,
+  AlertView,
+  LastValue,
+  NoticeDetails,
+  Remark,
+  Silence,
+  Undelivered,
+} from "./types.ts";
 
 /** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
 export interface Condition {
@@ -16,6 +25,7 @@ export interface Condition {
   readonly rule?: string;
   /** The only receiver of a notice. */
   readonly receiver?: string;
+  readonly notice?: NoticeDetails;
   /** Follows the number where several devices have it: "are silent". */
   readonly ofMany?: string;
   readonly cause?: string;
@@ -160,7 +170,7 @@ export function isOpen({ clearedMs }: AlertView): boolean {
   return clearedMs === undefined;
 }
 
-/** Returns whether it is the message of a `notify` step, which is sent once and has no end to report. */
+/** Returns whether it is the message of a `notify` step, whose end only some receivers get. */
 export function isNotice({ code }: Pick<AlertView, "code">): boolean {
   return code === "AUTOMATION_NOTICE";
 }

@@ -56,6 +56,8 @@ const Text = Type.Optional(Type.String());
 
 const Texts = Type.Optional(Type.Array(Type.String()));
 
+const WebUrl = Type.Optional(Type.String({ pattern: "^https?://[^\\s<>]+$" }));
+
 const Value = Type.Object({
   device: Type.String(),
   metric: Type.String(),
@@ -92,6 +94,7 @@ export const Alert = Type.Object(
     summary: Text,
     rule: Text,
     receiver: Text,
+    notice: Type.Optional(Type.Object({ key: Text, title: Text, link: WebUrl, picture: WebUrl })),
     cause: Text,
     suspect: Text,
     advice: Text,

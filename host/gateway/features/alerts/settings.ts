@@ -4,7 +4,15 @@ import type { ErrorCode, Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
 import type { WEEKDAYS } from "../../../core/time-zone.ts";
 import type { KINDS } from "./kinds.ts";
-import type { AlertLabels, AlertMatch, AlertUpdate, AlertView, DeviceMatch, Rule } from "./types.ts";
+import type {
+  AlertLabels,
+  AlertMatch,
+  AlertUpdate,
+  AlertView,
+  DeviceMatch,
+  NoticeEnds,
+  Rule,
+} from "./types.ts";
 
 export type { DeviceMatch, Rule };
 
@@ -45,6 +53,8 @@ export interface Receiver extends DeviceMatch {
   readonly severity?: Severity;
   /** If set, the receiver gets only alerts that nobody has acknowledged for this many minutes. */
   readonly afterMinutes?: number;
+  /** The notices whose end the receiver is notified of. The default is all. */
+  readonly noticeEnds?: NoticeEnds;
   /** The recipients, if each of them can fail by itself, as with mail. */
   readonly addresses?: readonly string[];
   /**

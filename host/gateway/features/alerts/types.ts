@@ -35,6 +35,20 @@ export interface LastValue {
   readonly worstMs?: number;
 }
 
+/** What a `notify` step adds to its text. */
+export interface NoticeDetails {
+  /** A notice with a key stands until it is replaced, withdrawn or acknowledged. */
+  readonly key?: string;
+  readonly title?: string;
+  /** These two are URLs with http or https. */
+  readonly link?: string;
+  readonly picture?: string;
+}
+
+/** Whose end a receiver is notified of: that of each notice, of those that have a key, or of none. */
+export const NOTICE_ENDS = ["all", "keyed", "none"] as const;
+export type NoticeEnds = (typeof NOTICE_ENDS)[number];
+
 /**
  * An alert. Those that version 0.1.0 stored, and those that an event stream replays, have no fields after
  * `clearedMs`.
@@ -55,6 +69,7 @@ export interface AlertView {
   readonly rule?: string;
   /** The only receiver of a notice, if its step names one. */
   readonly receiver?: string;
+  readonly notice?: NoticeDetails;
   /** The likely cause, and the next step. */
   readonly cause?: string;
   readonly advice?: string;

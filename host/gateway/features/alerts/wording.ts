@@ -32,6 +32,7 @@ export function describe({
     message: message ?? [`${summary}.`, cause, advice].filter(Boolean).join(" "),
     ...(worst.rule && { rule: worst.rule }),
     ...(worst.receiver && { receiver: worst.receiver }),
+    ...(worst.notice && { notice: worst.notice }),
     ...(cause && { cause }),
     ...(advice && { advice }),
     ...(suspect && { suspect }),

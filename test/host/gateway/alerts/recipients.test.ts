@@ -86,7 +86,7 @@ test("a critical alert overtakes a backlog, and a power cut then loses and repea
 /** Runs only the alert manager, whose receiver is down, so that a day passes quickly. */
 function managerRig() {
   const { clock, disk } = new GatewayWorld(1, { isPure: true });
-  const phone = Object.assign(pager("phone"), { isDown: true });
+  const phone = Object.assign(pager("phone", { noticeEnds: "none" }), { isDown: true });
   const manager = new AlertManager({
     site: "home",
     clock,
