@@ -4,8 +4,9 @@ import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { Config } from "../config/load.ts";
 import { every } from "../gateway/every.ts";
-import { isNotice } from "../gateway/features/alerts/records.ts";
+import { isNotice, isOpen } from "../gateway/features/alerts/records.ts";
 import type { WatchParts } from "../gateway/features/alerts/watches/watch.ts";
+import type { AutomationService } from "../gateway/features/automations/types.ts";
 import type { Expression } from "../gateway/features/expressions/expression.ts";
 import { Formula } from "../gateway/features/expressions/formula.ts";
 import type { ProxyHost, ProxyPort } from "../gateway/links/proxy-port.ts";
@@ -142,13 +143,27 @@ export class ScriptedSite {
     if (device.isOnline) this.#ports.get(device)?.event(name, value);
   }
 
-  /** Returns the notices since the last call, each with the name of its receiver if it has one. */
+  /** Returns the notices since the last call. */
   takeNotices(): readonly string[] {
     const notices = this.gateway.alerts().filter((one) => isNotice(one) && !this.hasTaken(one));
     for (const one of notices) this.#takenNotices.add(keyOf(one));
-    return notices
+    return notices.sort((a, b) => (a.sinceMs ?? 0) - (b.sinceMs ?? 0)).map(noticeText);
+  }
+
+  /** Returns the notices that have a key, and have been neither replaced nor withdrawn. */
+  standingNotices(): readonly string[] {
+    return this.gateway
+      .alerts()
+      .filter((one) => one.notice?.key !== undefined && isOpen(one))
       .sort((a, b) => (a.sinceMs ?? 0) - (b.sinceMs ?? 0))
-      .map(({ summary = "", receiver }) => (receiver ? `${summary} (to ${receiver})` : summary));
+      .map(noticeText);
+  }
+
+  /** Returns the names of the automations that have a run, in the order of the settings. */
+  async running(): Promise<readonly string[]> {
+    const service = this.#site.node.host?.serviceOf("automations") as AutomationService | undefined;
+    const all = service ? await this.clock.finish(service.list()) : [];
+    return all.filter(({ running }) => running > 0).map(({ name }) => name);
   }
 
   hasTaken(notice: AlertView): boolean {
@@ -226,6 +241,11 @@ export class ScriptedSite {
     this.actions.push(action.trim());
     this.#log(action);
   }
+}
+
+function noticeText({ summary = "", receiver, notice: { title, link, picture } = {} }: AlertView): string {
+  const details = Object.entries({ title, link, picture, to: receiver }).filter(([, text]) => text);
+  return [summary, ...details.map((entry) => `(${entry.join(" ")})`)].join(" ");
 }
 
 function keyOf({ id, raisedMs }: AlertView): string {

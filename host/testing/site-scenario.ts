@@ -62,6 +62,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
   expect,
   "expect-actions": (entry) => expectList(entry, "actions", ({ actions }) => actions.splice(0)),
   "expect-notices": (entry) => expectList(entry, "notices", (site) => site.takeNotices()),
+  "expect-standing": (entry) => expectList(entry, "standing notices", (site) => site.standingNotices()),
+  "expect-running": (entry) => expectList(entry, "running automations", (site) => site.running()),
   "expect-retained": (entry) => {
     const wanted = entry.entries("{ shop/sign: open }").map((one) => [one.name, one.text()] as const);
     return ({ broker }) =>
@@ -202,11 +204,15 @@ function input(give: (site: ScriptedSite) => void): Step {
   };
 }
 
-function expectList(entry: YamlEntry, what: string, take: (site: ScriptedSite) => readonly string[]): Step {
+function expectList(
+  entry: YamlEntry,
+  what: string,
+  take: (site: ScriptedSite) => readonly string[] | Promise<readonly string[]>,
+): Step {
   const items = entry.isList ? entry.items("[one, two], or none") : [entry];
   const wanted = items.map((one) => one.text()).join("; ");
-  return (site) => {
-    const seen = take(site).join("; ") || "none";
+  return async (site) => {
+    const seen = (await take(site)).join("; ") || "none";
     return seen === wanted ? undefined : `expected the ${what} ${wanted}, but saw ${seen}`;
   };
 }

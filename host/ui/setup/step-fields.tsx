@@ -10,7 +10,9 @@ const STEPS = {
   "Set a state": ["set", "device", "onFailure", "always"],
   "Send a command": ["command", "device", "args", "onFailure", "always"],
   Publish: ["publish", "payload", "retain", "onFailure", "always"],
-  Notify: ["notify", "receiver", "severity", "always"],
+  Notify: ["notify", "title", "link", "picture", "key", "receiver", "severity", "always"],
+  "Withdraw a notice": ["withdraw", "always"],
+  "Stop an automation": ["stop", "device", "always"],
   Wait: ["waitSeconds", "always"],
   "Wait for a condition": ["waitUntil", "forSeconds", "timeoutSeconds", "onTimeout"],
 };

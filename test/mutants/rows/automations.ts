@@ -345,4 +345,25 @@ export const ROWS: readonly Mutant[] = [
     replace: ': this.#end(one, "failed");',
     test: "test/host/gateway/expressions/scenarios.test.ts",
   },
+  {
+    name: "stop: the next step overtakes the steps with always",
+    file: "host/gateway/features/automations/runs/other-runners.ts",
+    find: "STOPPING_MS = 3000",
+    replace: "STOPPING_MS = 0",
+    test: "test/host/gateway/automations/stop.test.ts",
+  },
+  {
+    name: "stop: one device stops the others' runs",
+    file: "host/gateway/features/automations/runs/other-runners.ts",
+    find: "return own === by.device ||",
+    replace: "return true ||",
+    test: "test/host/gateway/automations/stop.test.ts",
+  },
+  {
+    name: "change: the former value lasts for no time",
+    file: "host/gateway/features/automations/triggers/change-memory.ts",
+    find: "timeMs - memory.markMs",
+    replace: "0",
+    test: "test/host/gateway/automations/former-value.test.ts",
+  },
 ];

@@ -47,8 +47,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "the end of a notice is sent",
     file: "host/gateway/features/alerts/lifecycle.ts",
-    find: " && !isNotice(alert) && ",
-    replace: " && ",
+    find: "getsEnd(name, alert, successor, facts)",
+    replace: "name",
     test: "test/host/gateway/automations/notices.test.ts",
   },
   {
@@ -85,5 +85,33 @@ export const ROWS: readonly Mutant[] = [
     find: 'path[0] === "automations"',
     replace: "false",
     test: "test/host/server/secrets.test.ts",
+  },
+  {
+    name: "notices: a pager gets no end",
+    file: "host/gateway/features/alerts/receiver-config.ts",
+    find: 'clearedMs)\\b/.test(code)) return "all";',
+    replace: 'clearedMs)\\b/.test(code)) return "none";',
+    test: "test/host/observe/messages.test.ts",
+  },
+  {
+    name: "notices: one with a key ends after five minutes",
+    file: "host/gateway/features/automations/runs/run-alerts.ts",
+    find: "if (alert && own.notice?.key !== undefined)",
+    replace: "if (alert && own.isOver && own.notice?.key !== undefined)",
+    test: "test/host/gateway/automations/standing-notices.test.ts",
+  },
+  {
+    name: "notices: a replaced one is reported as resolved",
+    file: "host/gateway/features/alerts/lifecycle.ts",
+    find: "resolved(notice, facts, results.get(by))",
+    replace: "resolved(notice, facts)",
+    test: "test/host/gateway/automations/standing-notices.test.ts",
+  },
+  {
+    name: "notices: a value in a link is not escaped",
+    file: "host/gateway/features/automations/runs/notices.ts",
+    find: "? String : encodeURIComponent",
+    replace: "? String : String",
+    test: "test/host/gateway/automations/standing-notices.test.ts",
   },
 ];

@@ -35,10 +35,14 @@ const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonl
     days: ["at", "everyMinutes"],
   },
   step: {
-    device: ["set", "command"],
+    device: ["set", "command", "stop"],
     args: ["command"],
     payload: ["publish"],
     retain: ["publish"],
+    title: ["notify"],
+    link: ["notify"],
+    picture: ["notify"],
+    key: ["notify"],
     receiver: ["notify"],
     severity: ["notify"],
     waitUntil: ["timeoutSeconds"],
@@ -46,7 +50,7 @@ const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonl
     forSeconds: ["waitUntil"],
     onTimeout: ["waitUntil"],
     onFailure: ["set", "command", "publish"],
-    always: ["set", "command", "publish", "notify", "waitSeconds"],
+    always: ["set", "command", "publish", "notify", "withdraw", "stop", "waitSeconds"],
   },
 };
 
@@ -150,6 +154,13 @@ function checkStep(step: Step, hasDevice: boolean, report: Report): void {
       step.onFailure === "continue" &&
       "cannot be continue beside always, which tries the step for a day; keep one",
   );
+  for (const key of ["link", "picture"] as const)
+    report(
+      [key],
+      key in step &&
+        !/^(https?:\/\/|\{\{[^{}]*\}\}$)/i.test(step[key] ?? "") &&
+        "must begin with https:// or http://, or be one {{ expression }}",
+    );
   report(["command"], command && problemOf(command, true));
   for (const key of ["waitSeconds", "timeoutSeconds"] as const)
     report([key], durationProblem(step[key], 1, WEEK_SECONDS));

@@ -88,7 +88,7 @@ const Computed = Type.Object(
 
 const Step = Type.Object(
   {
-    device: devices("Device that gets the states or the command"),
+    device: devices("Device that gets the states or the command, or whose run is stopped"),
     set: values("States or variables to set"),
     command: optionalText("Name of a command to send"),
     args: values("Arguments of the command"),
@@ -106,8 +106,16 @@ const Step = Type.Object(
     ),
     retain: flag("Have the broker keep the message for later subscribers"),
     notify: optionalText("Message for the alert receivers, in which {{ expressions }} are filled in"),
+    title: optionalText("Title of the message, in which {{ expressions }} are filled in"),
+    link: optionalText("URL that the message links to, in which {{ expressions }} are filled in"),
+    picture: optionalText("URL of a picture for the message, in which {{ expressions }} are filled in"),
+    key: optionalText(
+      "Name under which the message stands until a later one replaces it, or a step withdraws it",
+    ),
     receiver: optionalText("The only alert receiver that gets the message"),
     severity: choice(SEVERITIES, "Severity of the message (default: warning)"),
+    withdraw: optionalText("Key of the messages to withdraw, whichever automation has sent them"),
+    stop: optionalText("Name of an automation whose runs are cancelled, except for their steps with always"),
     waitSeconds: seconds("Time to wait"),
     waitUntil: optionalText("Expression to wait for; needs timeoutSeconds"),
     forSeconds: count("Seconds for which that expression must stay true", 0, DAY_SECONDS),

@@ -1,5 +1,6 @@
 /** One node's term as the coordinator, in which it has a runner for each automation and device. */
 import type { WatchParts } from "../alerts/watches/watch.ts";
+import { withdrawNotices } from "./runs/notices.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
 import { Runner, type RunnerParts } from "./runs/runner.ts";
@@ -36,10 +37,17 @@ export class Term {
   #seenDueMs = 0;
   #isTidying = false;
 
-  constructor(parts: WatchParts & Omit<RunnerParts, "onAlerts">, stored: ReadonlyMap<string, string>) {
+  constructor(
+    parts: WatchParts & Omit<RunnerParts, "onAlerts" | "runners">,
+    stored: ReadonlyMap<string, string>,
+  ) {
     this.records = parts.records;
     this.#alerts = new RunAlerts(parts);
-    this.#parts = { ...parts, onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts) };
+    this.#parts = {
+      ...parts,
+      runners: () => this.runners.values(),
+      onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts),
+    };
     this.triggers = new Triggers(parts.sources, () => this.runners.values());
     const { timeMs = 0 } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
     this.#seenMs = Math.max(timeMs - SEEN_MARGIN_MS, parts.host.clock.wallMs() - LOOK_BACK_MS_MAX);
@@ -126,7 +134,9 @@ export class Term {
     const { clock } = this.#parts.sources.host;
     this.#isTidying = true;
     for (const [id, runner] of this.runners.size > this.#wanted.size ? this.runners : []) {
-      if (this.#wanted.has(runner) || !runner.isIdle) continue;
+      if (this.#wanted.has(runner)) continue;
+      if (withdrawNotices(runner.record.alerts)) runner.touch();
+      if (!runner.isIdle) continue;
       this.runners.delete(id);
       await this.records.write(runner.key, undefined);
       if (!this.#names.has(runner.name)) await this.records.prune(runner.name, 0);

@@ -18,7 +18,16 @@ export const DEFAULTS = {
   virtualDevice: "computed",
 } as const;
 export const INTEGRAL_MS = { hours: 3_600_000, minutes: 60_000, seconds: 1000 } as const;
-export const STEP_KINDS = ["set", "command", "publish", "notify", "waitSeconds", "waitUntil"] as const;
+export const STEP_KINDS = [
+  "set",
+  "command",
+  "publish",
+  "notify",
+  "withdraw",
+  "stop",
+  "waitSeconds",
+  "waitUntil",
+] as const;
 export const TRIGGER_KINDS = ["when", "event", "change", "goes", "at", "everyMinutes", "gateway"] as const;
 export const STEP_STATES = ["pending", "begun", "withdrawing", "done", "failed", "skipped"] as const;
 export const OUTCOMES = ["running", "done", "failed", "skipped", "cancelled"] as const;
@@ -65,8 +74,14 @@ export interface Step {
   readonly payload?: unknown;
   readonly retain?: boolean;
   readonly notify?: string;
+  readonly title?: string;
+  readonly link?: string;
+  readonly picture?: string;
+  readonly key?: string;
   readonly receiver?: string;
   readonly severity?: Severity;
+  readonly withdraw?: string;
+  readonly stop?: string;
   readonly waitSeconds?: Seconds;
   readonly waitUntil?: string;
   readonly timeoutSeconds?: Seconds;

@@ -39,6 +39,8 @@ function actionText(step: Step, ownDevice: string): string {
   if (command !== undefined) return `send ${command} to ${device}`;
   if (publish !== undefined) return `publish on ${publish}`;
   if (notify !== undefined) return step.receiver ? `notify ${step.receiver}` : "notify";
+  if (step.withdraw !== undefined) return `withdraw the notice ${step.withdraw}`;
+  if (step.stop !== undefined) return `stop the automation ${step.stop}${step.device ? ` of ${device}` : ""}`;
   const held = step.forSeconds ? ` for ${secondsText(step.forSeconds)}` : "";
   return waitUntil === undefined
     ? `wait ${secondsText(waitSeconds)}`

@@ -24,6 +24,7 @@ import { keyOfName } from "../expressions/translation.ts";
 import { type Checking, checkExpression } from "./expression-checks.ts";
 import { checkSince } from "./since-checks.ts";
 import { type RuleSettings, SiteModel } from "./site-model.ts";
+import { checkTargets } from "./step-targets.ts";
 import { canBe, modelOf, reportMisfit } from "./value-model.ts";
 
 export interface RuleDoubt {
@@ -156,6 +157,7 @@ function checkAutomation(automation: WrittenAutomation, at: At): void {
     ids: [...new Set(starts.map(({ id = "" }) => id))],
     rows: starts.flatMap(({ device }) => site.rowsOf(device ? { device } : automation)),
   };
+  checkTargets(automation, at);
   for (const use of usesOf(automation, site.settings.variables)) {
     const checking = at(use.path, use.device);
     const advise: Checking["advise"] = (input) =>

@@ -9,6 +9,7 @@
 
 import type { Severity } from "../../../../../protocols/table.ts";
 import { below, entriesOf, type Store } from "../../../../cluster/records/store.ts";
+import type { NoticeDetails } from "../../alerts/types.ts";
 import type { CommandTicket } from "../../commands/types.ts";
 import type { GatewayHost } from "../../feature.ts";
 import type { TriggerScope } from "../triggers/settings.ts";
@@ -59,6 +60,9 @@ export interface RunAlert {
   readonly count: number;
   /** It ends as soon as the receivers have had time to get it. */
   readonly isOver: boolean;
+  /** The only receiver that gets a notice. */
+  readonly receiver?: string | undefined;
+  readonly notice?: NoticeDetails | undefined;
 }
 
 /** A firing with the device that its trigger watches. */

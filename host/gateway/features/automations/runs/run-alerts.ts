@@ -5,7 +5,7 @@
 import { isIgnored } from "../../alerts/match.ts";
 import { isNotice, isOpen } from "../../alerts/records.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
-import { type Notice, stepOf } from "./notices.ts";
+import { isWithdrawn, stepOf } from "./notices.ts";
 import type { RunAlert, StateRecord } from "./records.ts";
 import { PROBLEM, type Runner } from "./runner.ts";
 
@@ -18,7 +18,7 @@ const CROWDED = 8;
 interface Shown {
   readonly runner: Runner;
   readonly key: string;
-  readonly alert: RunAlert & Notice;
+  readonly alert: RunAlert;
   /** Monotonic. */
   readonly shownMs: number;
 }
@@ -28,6 +28,8 @@ export class RunAlerts {
   /** By the key of the condition. */
   readonly #shown = new Map<string, Shown>();
   #isReleasing = false;
+  /** A notice may have been withdrawn while others were being released. */
+  #isReleaseDue = false;
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
@@ -44,7 +46,8 @@ export class RunAlerts {
       this.#shown.set(id, shown);
       this.#raise(id, shown);
     }
-    if (Object.keys(alerts).length > CROWDED) void this.#releaseNotices();
+    const all = Object.values(alerts);
+    if (all.length > CROWDED || all.some(isWithdrawn)) void this.#releaseNotices();
   }
 
   look(): void {
@@ -67,14 +70,17 @@ export class RunAlerts {
 
   /** Removes the notices that are over, but only when their alerts are durable. Never rejects. */
   async #releaseNotices(): Promise<void> {
+    this.#isReleaseDue = this.#isReleasing;
     if (this.#isReleasing) return;
     const { host, alerting, findings, settings } = this.#parts;
     const { records } = alerting.site;
     const stored = new Map(
       [...records.all("alerts").values()].filter(isNotice).map((one) => [one.group, one]),
     );
-    const over = [...this.#shown].filter(([id, { key, shownMs }]) => {
+    const over = [...this.#shown].filter(([id, { key, alert: own, shownMs }]) => {
       const alert = stored.get(id);
+      if (alert && own.notice?.key !== undefined)
+        return !isOpen(alert) || own.isOver || alert.state === "acknowledged";
       if (alert) return !isOpen(alert) || host.clock.monotonicMs() - shownMs >= OPEN_MS.least;
       const condition = key !== PROBLEM && findings.conditions.get(id);
       return condition && isIgnored(settings(), condition);
@@ -87,6 +93,7 @@ export class RunAlerts {
     );
     this.#isReleasing = false;
     if (isDurable) for (const [id, shown] of over) this.#remove(id, shown);
+    if (isDurable && this.#isReleaseDue) await this.#releaseNotices();
   }
 
   #remove(id: string, { runner, key }: Shown): void {
@@ -100,7 +107,7 @@ export class RunAlerts {
     const { alerting, findings } = this.#parts;
     if (!alerting.site.records.isLoaded) return;
     const { name, device } = runner;
-    const { summary, cause, severity, count, timeMs, receiver } = alert;
+    const { summary, cause, severity, count, timeMs, receiver, notice: details } = alert;
     const common = {
       summary,
       cause: cause ?? `The automation ${name} has sent this${device && ` for ${device}`}.`,
@@ -123,8 +130,14 @@ export class RunAlerts {
         group: id,
         sinceMs: timeMs,
         ...(receiver && { receiver }),
+        ...(details && { notice: details }),
       } as const;
-      findings.conditions.set(id, findings.conditionOf(idOf(runner, stepOf(key)), notice, undefined));
+      // A notice replaces the one with the same id. Those for different receivers stand side by side.
+      const keyed = details?.key && `notice ${details.key}${receiver ? ` to ${receiver}` : ""}`;
+      findings.conditions.set(
+        id,
+        findings.conditionOf(keyed ?? idOf(runner, stepOf(key)), notice, undefined),
+      );
     }
   }
 }

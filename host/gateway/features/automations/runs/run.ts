@@ -16,6 +16,7 @@ import type { Formula } from "../../expressions/formula.ts";
 import { type ActionResult, DEFAULTS, type RunView, type Step } from "../types.ts";
 import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
+import { isAboutRunners } from "./other-runners.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
 import { ALWAYS_MS, NOTE_CHARS_MAX, type RunParts, StepActions } from "./step-actions.ts";
 import { endsOf, isWait, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
@@ -28,6 +29,8 @@ const STUCK_MS = 30_000;
 const CONTINUE_MS = 3000;
 const RETRY_MS = { least: 1000, most: 30_000 };
 const LOOK_MS = 10_000;
+/** A step that waits for other runners looks at them this often. */
+const RUNNERS_MS = 50;
 /** Another attempt would end in the same way. */
 const FINAL = /^(REQUEST_INVALID|SHADOW_INVALID|IDEMPOTENCY_KEY_REUSED|PAYLOAD_OVERSIZE)$/;
 
@@ -53,7 +56,9 @@ function isLeftOut({ verdict = true, isOwed }: StepRecord): boolean {
 
 /** Returns whether a step may run before an earlier "off" is confirmed. */
 function isSafe(run: Steps, step: Step): boolean {
-  return switchesOff(run, step) || step.notify !== undefined || step.publish !== undefined;
+  return (
+    switchesOff(run, step) || step.notify !== undefined || step.publish !== undefined || isAboutRunners(step)
+  );
 }
 
 export class Run {
@@ -109,7 +114,7 @@ export class Run {
     this.#parts.changed();
   }
 
-  /** Whoever cancels a run may not know that it leaves something switched on. */
+  /** A cancelled run may leave something on, so a step that is lost from `from` on raises an alert. */
   cancel(reason: string, from = 0): void {
     const { outcome, hasActed, steps } = this.record;
     const lost = steps
@@ -197,6 +202,7 @@ export class Run {
       );
       return this.#giveUp(one);
     }
+    if (isAboutRunners(step)) return this.#advanceAsking(one);
     if (tries !== undefined && this.ageMs < tries.nextMs) return tries.nextMs - this.ageMs;
     try {
       const { overruled, interruptedBy } = (await this.#actions.perform(one)) ?? {};
@@ -209,6 +215,14 @@ export class Run {
       if (error === REPLACED) throw error;
       return this.#retryLater(one, error as Error);
     }
+  }
+
+  #advanceAsking(one: StepRecord): number {
+    const { outcome } = this.record;
+    // A run that has stopped itself must not wait for its own end.
+    return this.#actions.askRunners(one) || this.record.outcome !== outcome
+      ? this.#end(one, "done")
+      : RUNNERS_MS;
   }
 
   /** In "off, wait until it is safe, on", the last step must not follow a timeout. */

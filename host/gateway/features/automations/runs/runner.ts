@@ -33,6 +33,8 @@ export interface RunnerParts {
   readonly records: Records;
   readonly audit: Pick<Audit, "add"> | undefined;
   readonly isBrokerUp: () => boolean;
+  /** Returns the runners of all automations. */
+  readonly runners: () => Iterable<Runner>;
   /** Takes the alerts that have just been stored. */
   readonly onAlerts: (runner: Runner, alerts: StateRecord["alerts"]) => void;
 }
@@ -82,6 +84,7 @@ export class Runner {
   #isDirty = false;
   #isWorking = false;
   #isWoken = false;
+  readonly #saves = { begun: 0, done: 0 };
   #stopAlarm: Dispose | undefined;
 
   constructor(name: string, device: string, record: StateRecord, parts: RunnerParts) {
@@ -97,6 +100,10 @@ export class Runner {
 
   get key(): string {
     return `${STATE_PREFIX}${this.name}/${this.device}`;
+  }
+
+  get run(): Run | undefined {
+    return this.#run;
   }
 
   get isIdle(): boolean {
@@ -145,16 +152,19 @@ export class Runner {
     this.wake();
   }
 
-  cancel(reason: string): void {
+  /** If it `isMeant` to leave steps out, they raise no alert. */
+  cancel(reason: string, isMeant = false): void {
     if (this.record.queued?.splice(0).length) this.#isDirty = true;
-    this.#run?.cancel(reason);
+    this.#run?.cancel(reason, isMeant ? Number.POSITIVE_INFINITY : 0);
     this.wake();
   }
 
-  /** Has the record stored again. */
-  touch(): void {
+  /** Has the record stored again. Returns a function that says whether that has happened. */
+  touch(): () => boolean {
+    const { begun } = this.#saves;
     this.#isDirty = true;
     this.wake();
+    return () => this.#saves.done > begun;
   }
 
   wake(): void {
@@ -213,7 +223,9 @@ export class Runner {
       Object.assign(this.#run.record, { ageMs: this.#run.ageMs, savedMs: sources.host.clock.wallMs() });
     this.record.lastStartMs = this.#cooldown?.startMs();
     const alerts = { ...this.record.alerts };
+    this.#saves.begun += 1;
     await records.write(this.key, this.record);
+    this.#saves.done = this.#saves.begun;
     onAlerts(this, alerts);
   }
 

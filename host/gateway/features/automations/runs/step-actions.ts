@@ -26,7 +26,14 @@ import {
 } from "../types.ts";
 import { setsOnlyVariables } from "../variables/steps.ts";
 import { writerText } from "../wording.ts";
-import type { Notice } from "./notices.ts";
+import { type Notice, noticeKeyOf, noticeOf } from "./notices.ts";
+import {
+  type IsSettled,
+  isAboutRunners,
+  type OtherRunner,
+  stopRuns,
+  withdrawEverywhere,
+} from "./other-runners.ts";
 import type { RunRecord, StepRecord } from "./records.ts";
 import { endsOf, isWait, LEFT_OUT, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
 
@@ -34,6 +41,7 @@ export interface RunParts {
   readonly sources: Sources;
   readonly device: string;
   readonly isBrokerUp: () => boolean;
+  readonly runners: () => Iterable<OtherRunner>;
   /** Resolves when the run is stored. Rejects with REPLACED. */
   readonly save: () => Promise<void>;
   /** The run is stored before it waits. */
@@ -55,6 +63,7 @@ export class StepActions {
   readonly #ageMs: () => number;
   /** The wait at whose start the ends of the earlier steps were last stated. */
   #timedAt: StepRecord | undefined;
+  readonly #asked = new Map<StepRecord, IsSettled>();
 
   constructor(record: RunRecord, parts: RunParts, ageMs: () => number) {
     this.#record = record;
@@ -63,26 +72,13 @@ export class StepActions {
   }
 
   async perform(one: StepRecord): Promise<ActionResult | undefined> {
-    const {
-      set,
-      command,
-      args,
-      publish,
-      notify,
-      severity = "warning",
-      always = false,
-      device = this.#parts.device,
-    } = one.step;
+    const { set, command, args, publish, notify, always = false, device = this.#parts.device } = one.step;
     if (publish !== undefined) return void (await this.#publish(one, publish));
     if (notify !== undefined) {
-      const summary = String(filled(notify, (text) => this.#valueOf(text, "unknown")))
-        .slice(0, 2 * NOTE_CHARS_MAX)
-        .toWellFormed();
-      return void this.#parts.notify(this.#record.steps.indexOf(one) + 1, {
-        summary,
-        severity,
-        receiver: one.step.receiver,
-      });
+      // A notice with a key stands, so a step with `always` must get to withdraw it.
+      this.#record.hasActed ||= one.step.key !== undefined;
+      const notice = noticeOf(one.step, (text) => this.#valueIfKnown(text));
+      return void this.#parts.notify(this.#record.steps.indexOf(one) + 1, notice);
     }
     const isRepeated = one.state !== "pending";
     const { variables, others } = splitVariables(
@@ -119,6 +115,24 @@ export class StepActions {
       // A node of version 0.4.0 refuses the field.
       codeOf(error) === "REQUEST_INVALID" ? this.#act(action) : Promise.reject(error),
     );
+  }
+
+  /** Takes a step `withdraw` or `stop` at the first call. Returns whether it has had its whole effect. */
+  askRunners(one: StepRecord): boolean {
+    const { runners, device, sources } = this.#parts;
+    const { withdraw } = one.step;
+    const isSettled =
+      this.#asked.get(one) ??
+      (withdraw === undefined
+        ? stopRuns(runners(), one.step, { limits: this.#record.limits, device }, () =>
+            sources.host.clock.monotonicMs(),
+          )
+        : withdrawEverywhere(
+            runners(),
+            noticeKeyOf(withdraw, (text) => this.#valueIfKnown(text)),
+          ));
+    this.#asked.set(one, isSettled);
+    return isSettled();
   }
 
   /** Returns the length of a wait, which is computed only once. Throws REQUEST_INVALID. */
@@ -287,11 +301,16 @@ export class StepActions {
     );
   }
 
-  #valueOf(text: string, fallback?: string): Value {
-    using formula = this.formulaOf(text, "any");
-    const value = formula.live() ?? fallback;
+  #valueOf(text: string): Value {
+    const value = this.#valueIfKnown(text);
     if (value === undefined)
       throw new TardigradeError("NOT_FOUND", `The value of ${text.trim()} is unknown.`);
+    return value;
+  }
+
+  #valueIfKnown(text: string): Value | undefined {
+    using formula = this.formulaOf(text, "any");
+    const value = formula.live();
     return typeof value === "number" ? Number(value.toPrecision(12)) : value;
   }
 
@@ -310,6 +329,8 @@ export class StepActions {
 
 /** Returns the step without its condition and with its computed duration, as far as those are decided. */
 function decidedStep({ step, verdict, isOwed, seconds }: StepRecord): Step {
+  // It sets no state and takes next to no time, so it must not put off the end of a timed decision.
+  if (isAboutRunners(step)) return LEFT_OUT;
   if ((verdict ?? isOwed ?? seconds) === undefined) return step;
   const { if: _if, else: _else, ...taken } = step;
   const isTaken = isOwed || verdict === true;
