@@ -84,7 +84,7 @@ test("a node that lacks the last change does not take the older value for a chan
     await site.settle(site.request("shadow/set", { device: "computed", desired: { count } }));
   }
   trigger.look();
-  expect(fired).toEqual([{ from: 1, to: 2 }]);
+  expect(fired).toEqual([{ from: 1, to: 2, seconds: 1 }]);
 });
 
 test.each([
