@@ -6,13 +6,13 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { ANY_ENVIRONMENT, type Config, loadConfig } from "../config/load.ts";
 import { timeOfLocal, zoneOffsetMs } from "../core/time-zone.ts";
-import { isOpen } from "../gateway/features/alerts/records.ts";
 import { shownInputs } from "../gateway/features/alerts/rules/checks.ts";
 import { DEFAULTS } from "../gateway/features/automations/types.ts";
 import { compile, expressionProblem } from "../gateway/features/expressions/expression.ts";
 import { keyOfName } from "../gateway/features/expressions/translation.ts";
 import { FAR } from "../io/yaml/schema-parts.ts";
 import { doubtsOf } from "../server/settings/rule-warnings.ts";
+import { AlertExpectations } from "./alert-expectations.ts";
 import type { ScenarioResult } from "./junit.ts";
 import { durationIn } from "./scenario.ts";
 import { type ScriptedDevice, ScriptedSite } from "./scripted-site.ts";
@@ -20,7 +20,7 @@ import type { YamlEntry } from "./yaml-entry.ts";
 
 /** It resolves with a string if it has failed. */
 type Step = (site: ScriptedSite) => unknown;
-type Verb = (entry: YamlEntry, devices: readonly ScriptedDevice[]) => Step;
+type Verb = (entry: YamlEntry, devices: readonly ScriptedDevice[], alerts: AlertExpectations) => Step;
 
 /** After each input, the gateway gets this long to react. */
 const REACTION_MS = 1000;
@@ -72,17 +72,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
         return seen === payload ? [] : `expected ${payload} to be retained on ${topic}, but saw ${seen}`;
       })[0];
   },
-  "expect-alert": (entry) => {
-    const wanted = entry.text();
-    return (site) => {
-      const open = site.gateway
-        .alerts()
-        .filter((one) => isOpen(one) && !(wanted === "none" && site.hasTaken(one)))
-        .map(({ code, summary }) => `${code} ${summary}`);
-      const isMet = wanted === "none" ? open.length === 0 : open.some((text) => text.includes(wanted));
-      return isMet ? undefined : `expected the alert ${wanted}, but saw ${open.join("; ") || "none"}`;
-    };
-  },
+  "expect-alert": (entry, _devices, alerts) => alerts.expect(entry),
+  "expect-no-alert": (entry, _devices, alerts) => alerts.forbid(entry),
 };
 
 /** Runs up to the first step that fails. Throws CONFIG_INVALID before the first step if the file is wrong. */
@@ -96,9 +87,10 @@ export async function runSiteScenario(
   );
   const [name, config] = [get("name")?.text() ?? file, configIn(need("site"), file)];
   const devices = get("devices")?.entries(DEVICE).map(deviceOf) ?? [];
+  const alerts = new AlertExpectations();
   const steps = need("steps")
     .items('"- delay: 1s"')
-    .map((item) => ({ place: item.place, run: stepOf(item, devices) }));
+    .map((item) => ({ place: item.place, run: stepOf(item, devices, alerts) }));
   const settings = { ...config, ...locationIn(get("location")) };
   const lines: string[] = [];
   await using site = new ScriptedSite(
@@ -119,14 +111,19 @@ export async function runSiteScenario(
         name,
         failure: `${place}: ${failure}.`,
         output: lines.join("\n"),
-        ...warningsOf(settings, site),
+        ...warningsOf(settings, site, alerts),
       };
   }
-  return { name, output: lines.join("\n"), ...warningsOf(settings, site) };
+  return { name, output: lines.join("\n"), ...warningsOf(settings, site, alerts) };
 }
 
-function warningsOf(config: Config, { rows }: ScriptedSite): Pick<ScenarioResult, "warnings"> {
-  const warnings = doubtsOf(config, rows, { isPartial: true }).map((doubt) => doubt.message);
+function warningsOf(
+  config: Config,
+  { rows }: ScriptedSite,
+  alerts: AlertExpectations,
+): Pick<ScenarioResult, "warnings"> {
+  const doubts = doubtsOf(config, rows, { isPartial: true }).map((doubt) => doubt.message);
+  const warnings = [...doubts, ...alerts.warnings];
   return warnings.length > 0 ? { warnings } : {};
 }
 
@@ -190,11 +187,11 @@ function deviceIn(entry: YamlEntry, devices: readonly ScriptedDevice[], id = ent
   return devices.find((one) => one.id === id) ?? entry.refuse(`${id} is not listed under devices`);
 }
 
-function stepOf(item: YamlEntry, devices: readonly ScriptedDevice[]): Step {
+function stepOf(item: YamlEntry, devices: readonly ScriptedDevice[], alerts: AlertExpectations): Step {
   item.fields(Object.keys(VERBS), '"- delay: 1s"');
   const [entry, second] = item.entries('"- delay: 1s"');
   second?.refuse(`a step can have only one verb; put "- " before ${second.name}`);
-  return (entry && VERBS[entry.name]?.(entry, devices)) ?? item.refuse("this step has no verb");
+  return (entry && VERBS[entry.name]?.(entry, devices, alerts)) ?? item.refuse("this step has no verb");
 }
 
 function input(give: (site: ScriptedSite) => void): Step {

@@ -47,6 +47,7 @@ async function play(lines: readonly string[], steps: readonly string[]): Promise
   writeFileSync(join(folder, "site.yaml"), SITE + text);
   writeFileSync(file, [DEVICES, ...steps].join("\n  - "));
   const [result] = await runScenarioFiles([file], { timeout: 1 });
+  expect(result?.warnings?.join() ?? "").not.toContain("expected no alert");
   return result?.failure ? `${result.failure}\n${result.output}` : result?.error;
 }
 

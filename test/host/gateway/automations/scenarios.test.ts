@@ -24,6 +24,7 @@ const PRESS = "event: { device: door, name: press, value: long }";
 test("the manual's scenarios pass", async () => {
   const results = await runScenarioFiles([join(ROOT, "docs/examples/automations")], { timeout: 1 });
   expect(results.map(({ failure, error }) => failure ?? error)).toEqual([undefined, undefined]);
+  expect(results.flatMap(({ warnings = [] }) => warnings).join()).not.toContain("expected no alert");
   expect(results[1]?.output).toContain("2026-03-29 06:40:00 pump set running=false");
 });
 

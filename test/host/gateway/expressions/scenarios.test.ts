@@ -17,6 +17,7 @@ async function passes(site: string, devices: string, steps: string): Promise<rea
   writeFileSync(file, `site: t.yaml\ndevices: { ${devices} }\nsteps:${steps}`);
   const { failure, warnings } = await runSiteScenario(file, readYaml(file));
   expect(failure).toBeUndefined();
+  expect(warnings?.join() ?? "").not.toContain("expected no alert");
   return warnings;
 }
 
