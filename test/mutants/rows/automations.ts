@@ -366,4 +366,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "0",
     test: "test/host/gateway/automations/former-value.test.ts",
   },
+  {
+    name: "variables: an offline lamp holds up a variable",
+    file: "host/gateway/features/automations/runs/run.ts",
+    find: "setsOnlyVariables(sources.host, step, device)",
+    replace: "false",
+    test: "test/host/gateway/automations/variables.test.ts",
+  },
+  {
+    name: "scenarios: a doubt about a rule fails a released scenario",
+    file: "host/testing/alert-expectations.ts",
+    find: "new Set(DOUBT_CODES)",
+    replace: "new Set<string>()",
+    test: "test/host/testing/site-scenario.test.ts",
+  },
 ];

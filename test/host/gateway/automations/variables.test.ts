@@ -3,6 +3,9 @@
 import { expect, test } from "vitest";
 import type { WatchParts } from "../../../../host/gateway/features/alerts/watches/watch.ts";
 import { ChangeTrigger } from "../../../../host/gateway/features/automations/triggers/change.ts";
+import { found } from "../../../../host/simulation/membership.ts";
+import type { SimulatedNode } from "../../../../host/simulation/node.ts";
+import { playScenario } from "../../../support/automations/scenario.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
 
 const TARGET = { name: "target", device: "tank", initial: 18, min: 0, max: 30, unit: "Cel" };
@@ -148,3 +151,53 @@ test("a device that is out of service starts no run, and its followed output goe
   expect([tank.reported.on, site.openAlerts()]).toEqual([false, []]);
   expect(await site.request("automation/runs", { name: "a" })).toEqual({ runs: [] });
 });
+
+test.each([
+  ["{ set: { site.away: true } }", "site.away"],
+  ["{ device: b, set: { lamp: true } }, { set: { site.away: true } }", "not site.away"],
+])("after an offline lamp's off and the steps %s, %s holds", async (steps, expected) => {
+  const site = `variables: [{ name: away, initial: false }]
+automations: [{ name: x, device: b, event: press, steps: [{ device: a, set: { lamp: false } }, ${steps}] }]`;
+  const played = await playScenario(
+    site,
+    "{ a: { states: { lamp: true } }, b: { states: { lamp: false } } }",
+    [
+      ...["offline: a", "event: { device: b, name: press }", "delay: 3s", `expect: ${expected}`],
+      ...["online: a", "delay: 1m", 'expect: site.away and not device("a").lamp'],
+    ],
+  );
+  expect(played.failure).toBeUndefined();
+});
+
+test.each([1, 3])(
+  "a restore of %i nodes brings back the backup's variables, which count on",
+  async (nodes) => {
+    const steps = [{ set: { "site.count": "{{ site.count + 1 }}" } }];
+    const automations = [{ name: "count", device: "tank", change: "target", steps }];
+    const site = new AutomatedSite({ variables: [TARGET, COUNT], automations }, nodes);
+    const tank = site.board("tank");
+    await site.open();
+    const set = async (target: number): Promise<void> => {
+      await site.settle(site.request("shadow/set", { device: "tank", desired: { target } }));
+      await site.pass(30);
+    };
+    const shown = () => [
+      site.gateway.device("tank")?.reported.target,
+      site.gateway.device("computed")?.reported.count,
+    ];
+    await site.pass(30);
+    await set(21);
+    const first = site.nodes[0] as SimulatedNode;
+    const archive = await first.backUp();
+    await set(25);
+    expect(shown()).toEqual([25, 2]);
+    for (const node of site.nodes) await node.wipe();
+    await first.restore(archive);
+    if (nodes > 1) await found(site, first);
+    await site.open();
+    await site.pass(60);
+    expect(shown()).toEqual([21, 1]);
+    await set(22);
+    expect([shown(), tank.reported]).toEqual([[22, 2], {}]);
+  },
+);

@@ -14,6 +14,7 @@ import { isSetTime, passedMs } from "../../../time/wall-clock.ts";
 import { duration } from "../../alerts/wording.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import { type ActionResult, DEFAULTS, type RunView, type Step } from "../types.ts";
+import { setsOnlyVariables } from "../variables/steps.ts";
 import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
 import { isAboutRunners } from "./other-runners.ts";
@@ -52,13 +53,6 @@ function isOpen({ endedMs }: StepRecord): boolean {
 
 function isLeftOut({ verdict = true, isOwed }: StepRecord): boolean {
   return verdict !== true && !isOwed;
-}
-
-/** Returns whether a step may run before an earlier "off" is confirmed. */
-function isSafe(run: Steps, step: Step): boolean {
-  return (
-    switchesOff(run, step) || step.notify !== undefined || step.publish !== undefined || isAboutRunners(step)
-  );
 }
 
 export class Run {
@@ -136,7 +130,7 @@ export class Run {
     let list: number | undefined;
     for (const one of this.record.steps.filter(isOpen)) {
       if (list !== undefined && one.step.list !== list) break;
-      const isUnsafe = (): boolean => !isLeftOut(one) && !isSafe(this.#actions.steps, one.step);
+      const isUnsafe = (): boolean => !isLeftOut(one) && !this.#isSafe(one.step);
       if (isOvertaking && isUnsafe()) break;
       const { onlySafeBecause } = this.record;
       if (onlySafeBecause !== undefined && isUnsafe()) this.cancel(onlySafeBecause);
@@ -153,6 +147,17 @@ export class Run {
       else list = one.step.list;
     }
     return pauseMs;
+  }
+
+  /** Returns whether a step may run before an earlier "off" is confirmed. */
+  #isSafe(step: Step): boolean {
+    const { sources, device } = this.#parts;
+    return (
+      switchesOff(this.#actions.steps, step) ||
+      (step.notify ?? step.publish) !== undefined ||
+      isAboutRunners(step) ||
+      setsOnlyVariables(sources.host, step, device)
+    );
   }
 
   /** If only steps with `always` are left, it is safer to take them too early than far too late. */
