@@ -262,9 +262,9 @@ export class Copies implements Cover {
     }, 0);
   }
 
-  appended(offset: number, record: Uint8Array, body: RecordBody): void {
+  appended(offset: number, record: Uint8Array, body: RecordBody, continues = false): void {
     this.#held.set(this.#run, offset);
-    this.#fanout.add(offset, record);
+    this.#fanout.add(offset, record, continues);
     if (isWaitedFor({ body })) this.#fanout.sendToAll();
   }
 

@@ -29,8 +29,8 @@ export class Fanout {
     this.#peers = peers;
   }
 
-  add(place: number, record: Uint8Array): void {
-    this.#staged.push({ place, record: copyOf(record, { run: this.#run, place }) });
+  add(place: number, record: Uint8Array, continues: boolean): void {
+    this.#staged.push({ place, record: copyOf(record, { run: this.#run, place }), continues });
   }
 
   send(): void {

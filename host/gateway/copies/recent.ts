@@ -4,6 +4,8 @@ export interface Written {
   readonly place: number;
   /** As copyOf() has it. */
   readonly record: Uint8Array;
+  /** The record before it comes from the same payload. */
+  readonly continues?: boolean;
 }
 
 export class RecentRecords {
@@ -39,13 +41,16 @@ export class RecentRecords {
     }
   }
 
-  /** In their order, so many bytes at most but one record at least. Undefined where some are gone. */
+  /**
+   * Returns the next records, up to the end of the payload that reaches `bytesMax`, because the other node's
+   * rules must see each payload whole. Returns undefined if some of them are gone.
+   */
   behind(place: number, bytesMax: number): readonly Written[] | undefined {
     if (place < this.after) return undefined;
     const from = this.#indexBehind(place);
     let bytes = 0;
     let to = from;
-    while (to < this.#records.length && (to === from || bytes < bytesMax)) {
+    while (to < this.#records.length && (to === from || bytes < bytesMax || this.#records[to]?.continues)) {
       bytes += (this.#records[to] as Written).record.length;
       to += 1;
     }

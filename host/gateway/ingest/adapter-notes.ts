@@ -4,6 +4,8 @@ import type { Session } from "./session.ts";
 
 /** A report that is further ahead than this was made before the clock was set back. */
 const AHEAD_MS = 1000;
+/** A device whose time is within this of the gateway's may have the same clock. */
+const SAME_CLOCK_MS = 120_000;
 
 export interface AdapterTime {
   readonly uptimeUs: number;
@@ -35,4 +37,13 @@ export function timeOfReport(session: Session, { uptimeUs, statedMs }: AdapterTi
   const { reportedMs = 0 } = session;
   if (reportedMs > nowMs + AHEAD_MS || timeMs > nowMs + AHEAD_MS) return Math.min(timeMs, nowMs);
   return timeMs >= reportedMs ? timeMs : Math.max(reportedMs, Math.min(reportedMs + 1, nowMs));
+}
+
+/**
+ * Returns whether a report's time is the device's own, which a correction of the gateway's clock must not
+ * move. A time near the gateway's may come from the same wrong clock. It moves, because a state that was left
+ * in the future would hide all changes before then.
+ */
+export function hasOwnTime({ statedMs }: AdapterTime, timeMs: number, nowMs: number): boolean {
+  return statedMs !== undefined && Math.abs(timeMs - statedMs) <= 1 && nowMs - timeMs > SAME_CLOCK_MS;
 }

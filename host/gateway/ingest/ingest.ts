@@ -12,7 +12,7 @@ import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import type { DeviceModel } from "../device-model.ts";
 import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
-import { type AdapterNotes, type AdapterReport, timeOfReport } from "./adapter-notes.ts";
+import { type AdapterNotes, type AdapterReport, hasOwnTime, timeOfReport } from "./adapter-notes.ts";
 import { Backlogs } from "./backlog.ts";
 import { BootOrigins } from "./boot-origins.ts";
 import { DeviceBoots } from "./device-boots.ts";
@@ -22,7 +22,7 @@ import { Hellos } from "./hellos.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
 import type { AppendOptions, Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
-import type { RecordContext } from "./record-context.ts";
+import { OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 import { mayWaitForSync } from "./sync-urgency.ts";
 import { UnheardBoots } from "./unheard-boots.ts";
@@ -395,11 +395,17 @@ export class Ingest {
     }
     if (!takeUnsequenced(this.#options, device, message) && !isChange) return;
     try {
+      const nowMs = this.#options.clock.wallMs();
+      const wallMs = report && timeOfReport(session, report, nowMs);
+      const isFixed = report && hasOwnTime(report, wallMs ?? nowMs, nowMs);
       const context =
         message.kind === "shadow"
-          ? (clock: number): RecordContext => ({ life: session.life, clock, isBacklog })
+          ? (clock: number): RecordContext => ({
+              life: session.life,
+              clock: isFixed ? OTHER_CLOCK : clock,
+              isBacklog,
+            })
           : undefined;
-      const wallMs = report && timeOfReport(session, report, this.#options.clock.wallMs());
       appender.append(
         { type: "message", message },
         { device, raw, context, mayWait: message.kind === "resources", wallMs, continues: report?.continues },

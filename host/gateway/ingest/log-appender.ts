@@ -64,8 +64,8 @@ export interface Floors {
 export interface Cover {
   /** Own records below this offset may be called durable as soon as they are on this disk. */
   readonly end: number;
-  /** This gateway has written a record. */
-  appended(offset: number, record: Uint8Array, body: RecordBody): void;
+  /** This gateway has written a record. If it `continues`, the one before comes from the same payload. */
+  appended(offset: number, record: Uint8Array, body: RecordBody, continues?: boolean): void;
   /** The records so far are being synced, and the other disks should get them now. */
   committed(): void;
   /** Reports entries that are on this disk, before any listener gets them. */
@@ -282,7 +282,7 @@ export class LogAppender {
     };
     const bytes = encodeRecord(record, context && options.isFullyDecoded ? undefined : options.raw);
     const offset = this.#write(bytes, record.device, raised !== undefined);
-    this.#cover?.appended(offset, bytes, body);
+    this.#cover?.appended(offset, bytes, body, options.continues);
     if (options.continues) this.#continue(record.device);
     this.#tail.push({
       device: record.device,

@@ -279,7 +279,8 @@ export class DerivedState {
       row.isRemoved = false;
     }
     keepPast(transaction, record, this.#options.history.retentionMs.raw);
-    recordStates(transaction, row, record, effects.readings);
+    const isFixed = record.context?.clock === OTHER_CLOCK;
+    recordStates(transaction, row, record, isFixed ? effects.fixedReadings : effects.readings);
     applyRecord(row, record, effects);
   }
 

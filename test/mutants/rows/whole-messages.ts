@@ -37,4 +37,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/gateway/alerts/hazards.test.ts",
   },
+  {
+    name: "messages: a correction moves a state that its device has timed",
+    file: "host/gateway/state/derived-state.ts",
+    find: "isFixed ? effects.fixedReadings : effects.readings",
+    replace: "effects.readings",
+    test: "test/host/gateway/automations/whole-messages.test.ts",
+  },
+  {
+    name: "messages: a correction leaves a state in the future",
+    file: "host/gateway/ingest/adapter-notes.ts",
+    find: " && nowMs - timeMs > SAME_CLOCK_MS",
+    replace: "",
+    test: "test/host/gateway/automations/whole-messages.test.ts",
+  },
+  {
+    name: "messages: a resend by time omits a timed state",
+    file: "host/gateway/features/forwarding/resend.ts",
+    find: "Math.max(wallMs, stampMs(stamp))",
+    replace: "wallMs",
+    test: "test/host/gateway/automations/whole-messages.test.ts",
+  },
+  {
+    name: "messages: a frame ends inside a payload",
+    file: "host/gateway/copies/recent.ts",
+    find: " || this.#records[to]?.continues",
+    replace: "",
+    test: "test/host/gateway/recent-records.test.ts",
+  },
 ];

@@ -1,7 +1,8 @@
 /** Reads the log again, page by page, for a receiver that has lost what it was sent. */
 
+import { stampMs } from "../../../core/hybrid-clock.ts";
 import type { Serving } from "../../declaration.ts";
-import { decodeRecord, type Origin } from "../../ingest/record.ts";
+import { decodeRecord, type LogRecord, type Origin } from "../../ingest/record.ts";
 import { newId } from "../../operations/neighbours.ts";
 import type { GatewayHost } from "../feature.ts";
 import { forwardedMessage, type UplinkMessage } from "./forwarder-message.ts";
@@ -59,12 +60,18 @@ export async function readAgain(
     for (const { offset, payload: bytes } of read.records) {
       if (offset > last || !isWanted(offset, runs.originAt(offset, bytes))) continue;
       const record = decodeRecord(bytes);
-      const storedMs = record.wallMs + (interpreter.correctionOf(record)?.correctionMs ?? 0);
-      if (Math.max(storedMs, record.wallMs) < fromMs) continue;
+      const correctionMs = interpreter.correctionOf(record)?.correctionMs ?? 0;
+      if (storedMsOf(record) + Math.max(correctionMs, 0) < fromMs) continue;
       const source = runs.sourceAt(offset, record.origin);
       const message = forwardedMessage(parts, { offset, record, bytes, source });
       if (message !== undefined) messages.push(message);
     }
   }
   return { messages, next };
+}
+
+/** A report of states has the time of its payload, so only its stamp says when it was stored. */
+function storedMsOf({ body, wallMs, stamp }: LogRecord): number {
+  const isReport = body.type === "message" && body.message.kind === "shadow";
+  return isReport ? Math.max(wallMs, stampMs(stamp)) : wallMs;
 }

@@ -1,6 +1,8 @@
 // @module-tag slow
 /** Rules see all values of a payload or none, whatever its QoS and the order of its keys. */
 import { expect, test } from "vitest";
+import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
+import { readAgain } from "../../../../host/gateway/features/forwarding/resend.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 
@@ -120,4 +122,52 @@ test("a slow clock does not shorten the time for which a state must hold", async
   await alertsAfter(true, 30);
   expect(await alertsAfter(false, 100)).toEqual([]);
   expect(await alertsAfter(true, 60)).toEqual(["combined", "plain", "run"]);
+});
+
+async function timedSensor() {
+  const site = await new AutomatedSite({ "plain.rules": SETTINGS["plain.rules"] }).open();
+  const sensor = site.addMqttDevice("sensor");
+  await site.pass(2);
+  const span = { device: "hall-a", fromMs: 0, toMs: 2e12, limit: 9 };
+  return {
+    site,
+    send: async (at: number, motion: boolean) => {
+      sensor.publish("hall/a", { at, light: 1, motion });
+      await site.pass(20);
+    },
+    states: () => site.gateway.stateHistory({ ...span, state: "motion" }).changes,
+    readings: () => site.gateway.history({ ...span, metric: "light", resolution: "raw" }),
+  };
+}
+
+test("correcting a clock that was ahead moves neither the readings nor the states of a timed payload", async () => {
+  const { site, send, states, readings } = await timedSensor();
+  const trueMs = site.world.clock.wallMs() - 3_600_000;
+  await send(trueMs, true);
+  site.stepClocks(-3_600_000);
+  await site.pass(20);
+  expect([states()[0]?.timeMs, readings()[0]?.timeMs]).toEqual([trueMs, trueMs]);
+});
+
+test("states keep their order if the device has shared the gateway's wrong clock", async () => {
+  const { site, send, states } = await timedSensor();
+  await send(site.world.clock.wallMs(), true);
+  site.stepClocks(-3_600_000);
+  await site.pass(20);
+  await send(site.world.clock.wallMs() - 3_600_000, false);
+  await site.pass(3700);
+  expect(states().map(({ value }) => value)).toEqual([true, false]);
+});
+
+test("a resend by time has the states of each payload whose readings it has", async () => {
+  const { site, send } = await timedSensor();
+  const fromMs = site.world.clock.wallMs();
+  await send(fromMs - 45_000, true);
+  const host = site.node.host as GatewayHost;
+  const typesSince = async (sinceMs: number) => {
+    const { messages } = await readAgain(host, { offset: 0, last: host.projection.applied, fromMs: sinceMs });
+    return messages.map(({ type }) => type);
+  };
+  expect(await typesSince(fromMs)).toEqual(["telemetry", "state"]);
+  expect(await typesSince(fromMs + 10_000)).toEqual([]);
 });
