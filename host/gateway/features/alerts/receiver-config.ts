@@ -52,11 +52,13 @@ export function noticeEndsOf(receiver: {
   const { type, template, headers, noticeEnds } = receiver;
   if (noticeEnds !== undefined) return noticeEnds;
   if (type === "alertmanager") return "all";
-  const code =
-    JSON.stringify([template, headers])
-      .match(/\{\{.*?\}\}|\{%.*?%\}/g)
-      ?.join()
-      .replaceAll(/\\./g, " ") ?? "";
+  // Only what stands between Jinja's braces counts. JSON's escapes, such as that of a newline, become spaces.
+  const code = JSON.stringify([template, headers])
+    .replaceAll(/\\./g, " ")
+    .split(/\{[{%]/)
+    .slice(1)
+    .map((part) => part.split(/[}%]\}/)[0])
+    .join();
   if (/\bchatText\b/.test(code)) return "none";
   if (/\b(status|state|clearedMs)\b/.test(code)) return "all";
   return template === undefined && ["webhook", "mqtt", "ntfy"].includes(type) ? "keyed" : "none";
