@@ -5,7 +5,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "messages: states get their time of arrival",
     file: "host/gateway/ingest/ingest.ts",
-    find: "report && timeOfReport(session, report, this.#options.clock.wallMs())",
+    find: "report && timeOfReport(session, report, nowMs)",
     replace: "undefined",
     test: "test/host/gateway/automations/whole-messages.test.ts",
   },
