@@ -27,6 +27,15 @@ test("a stopped run takes its steps with always before the next step, and loses 
   expect(played).toEqual(PASSED);
 });
 
+test("the step after a stop waits for steps with always that take a moment", async () => {
+  const run = SAFE.replace("{ notify: Done }", "{ waitSeconds: 2, always: true }");
+  const played = await playScenario(siteOf(run, `{ stop: run }, ${ON}`), DEVICES, [
+    ...[GO, HALT, "delay: 1m"],
+    "expect-actions: [a set lamp=true, a set lamp=false, a set lamp=true]",
+  ]);
+  expect(played).toEqual(PASSED);
+});
+
 test("a stop raises no alert, and a timed decision still ends at its time", async () => {
   const run = `${ON}, { waitSeconds: 10m }, { withdraw: k }, { set: { lamp: false } }, { notify: Done, key: k }`;
   const { failure } = await playScenario(siteOf(run, "{ stop: run }"), DEVICES, [

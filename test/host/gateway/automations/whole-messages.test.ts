@@ -151,10 +151,10 @@ test("correcting a clock that was ahead moves neither the readings nor the state
 
 test("states keep their order if the device has shared the gateway's wrong clock", async () => {
   const { site, send, states } = await timedSensor();
-  await send(site.world.clock.wallMs(), true);
+  await send(site.world.clock.wallMs() - 5000, true);
   site.stepClocks(-3_600_000);
   await site.pass(20);
-  await send(site.world.clock.wallMs() - 3_600_000, false);
+  await send(site.world.clock.wallMs() - 3_605_000, false);
   await site.pass(3700);
   expect(states().map(({ value }) => value)).toEqual([true, false]);
 });
