@@ -9,7 +9,18 @@
  *
  * The loops over all objects repeat the code of `visit`, because calls would make a pause half as long again.
  */
-import { bottom, end, isWide, limit, OBJECT_BYTES_MAX, rootsStart, setTop, strideOf, top } from "./heap";
+import {
+  bottom,
+  end,
+  isWide,
+  limit,
+  linkShift,
+  OBJECT_BYTES_MAX,
+  rootsStart,
+  setTop,
+  strideOf,
+  top,
+} from "./heap";
 import { rootBytesInUse } from "./roots";
 import { ARRAY_ID, HEADER_BYTES, LINK, REFERENCE_TAG, SIZE, STORAGE_ID } from "./values";
 
@@ -115,12 +126,11 @@ export function visitSdkField(id: u32, offset: usize): void {
     if (load<u32>(header) == id) visitAt(header + HEADER_BYTES + u32(offset));
 }
 
-/** In a heap that reaches beyond 64 KB, a link counts in steps of 8 bytes. */
 function linkOf(header: u32): u32 {
-  return u32(load<u16>(header, LINK)) << (isWide() ? 3 : 0);
+  return u32(load<u16>(header, LINK)) << linkShift();
 }
 function setLink(header: u32, address: u32): void {
-  store<u16>(header, address >> (isWide() ? 3 : 0), LINK);
+  store<u16>(header, address >> linkShift(), LINK);
 }
 
 function visitAllRoots(): void {

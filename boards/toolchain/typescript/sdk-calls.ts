@@ -201,9 +201,8 @@ function replacementKey(
   const name = nameOf(declaration) ?? "";
   if (receiver === undefined) return name === "onShadow" ? "1" : "0";
   if (ADDING_METHODS.has(name)) return "0";
-  // Addresses have 16 bits, so the method's number fits above them.
   const index = (declaration.parent as ts.ClassDeclaration).members.indexOf(declaration as ts.ClassElement);
-  return body.isReachable ? `(${codeAs(receiver, "reference")} | ${(index + 1) << 16})` : "0";
+  return body.isReachable ? `$.pairOf(${codeAs(receiver, "reference")}, ${index + 1})` : "0";
 }
 
 function receiverCode(body: Body, member: ts.Node, receiver: Value): string {

@@ -149,4 +149,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/boards/typescript/language.test.ts",
   },
+  {
+    name: "a callback's key has room for only 16 bits of its object's address",
+    file: "firmware/runtime/heap.ts",
+    find: "(number << ADDRESS_BITS)",
+    replace: "(number << 16)",
+    test: "test/boards/typescript/wide-heaps.test.ts",
+  },
 ];
