@@ -18,11 +18,11 @@ import { Refusal } from "./problems.ts";
 import type { Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
 import type { Unit, Variable } from "./unit.ts";
-import { codeAs, NO_VALUE, simplified, typedValue, type Value } from "./values.ts";
+import { codeAs, type Identity, NO_VALUE, simplified, typedValue, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
-/** What is known about a variable beyond the type of its slot. */
-export type Fact = Pick<Value, "type" | "below" | "lengthOf">;
+/** Which value a variable holds, and what is known about it beyond the type of the variable's slot. */
+export type Fact = Pick<Value, "type" | "below" | "lengthOf"> & { readonly identity: Identity };
 export type Facts = ReadonlyMap<Variable, Fact> | undefined;
 
 /** A test, and the facts on each of its two ways. A way that is never taken has none. */
@@ -370,6 +370,7 @@ export function joinFacts(one: Facts, other: Facts): Facts {
     const second = other.get(variable);
     if (second === undefined) continue;
     joined.set(variable, {
+      identity: fact.identity === second.identity ? fact.identity : Symbol(),
       type: join(fact.type, second.type),
       below: fact.below === second.below ? fact.below : undefined,
       lengthOf: fact.lengthOf === second.lengthOf ? fact.lengthOf : undefined,
@@ -378,7 +379,10 @@ export function joinFacts(one: Facts, other: Facts): Facts {
   return joined;
 }
 
-/** Returns the facts on a way where the value is known to be of a narrower type. */
+/**
+ * Returns the facts on a way where the value is known to be of a narrower type. That says something about the
+ * variable that it was read from only if the variable still holds this value.
+ */
 export function narrowed(
   facts: Facts,
   value: Value,
@@ -387,8 +391,10 @@ export function narrowed(
 ): Facts {
   if (facts === undefined || isNever(type)) return undefined;
   const { origin, lengthOf } = value;
-  if (origin === undefined || origin.version !== origin.variable.version) return facts;
-  return new Map(facts).set(origin.variable, { type, below, lengthOf });
+  if (origin === undefined) return facts;
+  const { variable, identity } = origin;
+  if (!variable.isConstant && facts.get(variable)?.identity !== identity) return facts;
+  return new Map(facts).set(variable, { identity, type, below, lengthOf });
 }
 
 function isSimple(code: string): boolean {

@@ -285,7 +285,6 @@ function newCell(world: World, shape: Shape, initial: Inferred): Cell {
     cell: undefined,
     isChecked: false,
     isConstant: false,
-    version: 0,
   });
   return {
     load: (body) => body.load(body.read(slot), name),

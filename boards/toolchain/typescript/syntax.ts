@@ -52,9 +52,13 @@ export function parametersOf(node: ts.Node): readonly ts.ParameterDeclaration[] 
 
 /** Removes parentheses, `!` and `satisfies`, which do nothing when the program runs. */
 export function unwrapped(node: ts.Expression): ts.Expression {
-  const isWrapper =
-    ts.isParenthesizedExpression(node) || ts.isNonNullExpression(node) || ts.isSatisfiesExpression(node);
-  return isWrapper ? unwrapped(node.expression) : node;
+  return isWrapper(node) ? unwrapped(node.expression) : node;
+}
+
+function isWrapper(
+  node: ts.Node,
+): node is ts.ParenthesizedExpression | ts.NonNullExpression | ts.SatisfiesExpression {
+  return ts.isParenthesizedExpression(node) || ts.isNonNullExpression(node) || ts.isSatisfiesExpression(node);
 }
 
 /**
@@ -163,8 +167,7 @@ export function isAssigned(node: ts.Node): boolean {
   if (ts.isShorthandPropertyAssignment(parent)) return parent.name === node && isAssigned(parent.parent);
   if (ts.isSpreadAssignment(parent)) return isAssigned(parent.parent);
   const isTransparent =
-    ts.isParenthesizedExpression(parent) ||
-    ts.isNonNullExpression(parent) ||
+    isWrapper(parent) ||
     ts.isAssertionExpression(parent) ||
     ts.isArrayLiteralExpression(parent) ||
     ts.isSpreadElement(parent);

@@ -21,7 +21,6 @@ export interface Variable {
   readonly cell: Shape | undefined;
   /** Whether it may be used before its declaration has run. It then holds a box, which at first is a hole. */
   readonly isChecked: boolean;
-  version: number;
 }
 
 /** A function of the generated code. One function of the source can have several, for different callers. */

@@ -32,6 +32,12 @@ import {
 } from "./inferred.ts";
 import type { Variable } from "./unit.ts";
 
+/**
+ * Stands for one value of a variable, as a name does in SSA form. A variable gets a new one at each
+ * assignment, where ways with different ones meet, and at the start of a loop that assigns to it.
+ */
+export type Identity = symbol;
+
 export interface Value {
   readonly type: Inferred;
   /** This can be wider than `type` needs, after a test has narrowed the type. */
@@ -44,8 +50,8 @@ export interface Value {
   readonly operand?: string | undefined;
   /** The value is the quotient of these two boxes, which probably hold integers. */
   readonly quotientOf?: readonly [string, string] | undefined;
-  /** The variable that was read, and how many assignments to it had been lowered by then. */
-  readonly origin?: { readonly variable: Variable; readonly version: number } | undefined;
+  /** The variable that was read, and which value it held. */
+  readonly origin?: { readonly variable: Variable; readonly identity: Identity } | undefined;
   /** The value is the length of the string or typed array in this variable. */
   readonly lengthOf?: Variable | undefined;
   /** The value is less than the length of the string or typed array in this variable. */

@@ -1,6 +1,6 @@
 /** Reading and writing variables, wherever scopes.ts has decided that they live. */
 import ts from "typescript";
-import type { Body } from "./body.ts";
+import type { Body, Fact } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
 import { throwError } from "./exceptions.ts";
 import { type Representation, representationOf } from "./inferred.ts";
@@ -81,7 +81,6 @@ function newVariable(world: World, declaration: ts.Node, name: string, owner: Un
     cell,
     isChecked,
     isConstant: scopes.isConstant(declaration),
-    version: 0,
   };
 }
 
@@ -120,11 +119,11 @@ export function readVariable(body: Body, declaration: ts.Node): Value {
     variable.isConstant && !variable.isChecked && variable.cell === undefined && isNear(body, variable);
   const content = variable.address ?? contentCode(body, variable);
   if (variable.isChecked) requireSet(body, variable, content);
-  const fact = body.facts?.get(variable) ?? { type: variable.slot.type };
+  const fact = factOf(body, variable);
   const value = isDirect
     ? simplified({ type: fact.type, representation, code: content })
     : body.load(fact.type, content, representation);
-  const origin = isTracked(body, variable) ? { variable, version: variable.version } : undefined;
+  const origin = isTracked(body, variable) ? { variable, identity: fact.identity } : undefined;
   return body.checked({ ...value, below: fact.below, lengthOf: fact.lengthOf, origin });
 }
 
@@ -138,9 +137,9 @@ export function initializeVariable(body: Body, declaration: ts.Node, given: Valu
   const variable = variableOf(body, declaration);
   body.write(variable.slot, value.type);
   storeVariable(body, variable, codeAs(value, storageOf(body, variable)));
-  variable.version += 1;
   const { type, below, lengthOf } = value;
-  if (isTracked(body, variable)) body.facts = new Map(body.facts).set(variable, { type, below, lengthOf });
+  if (isTracked(body, variable))
+    body.facts = new Map(body.facts).set(variable, { identity: Symbol(), type, below, lengthOf });
 }
 
 export function assignVariable(body: Body, declaration: ts.Node, value: Value): void {
@@ -171,6 +170,16 @@ export function capturedPart(
     };
   if (variable.owner !== undefined) body.unit.output.locals.set(variable.name, representation);
   return { representation, code: variable.name };
+}
+
+/** A variable without a fact can hold anything that its slot allows. Its value gets an identity here. */
+function factOf(body: Body, variable: Variable): Fact {
+  const known = body.facts?.get(variable);
+  if (known !== undefined) return known;
+  const fact = { identity: Symbol(), type: variable.slot.type };
+  if (body.isReachable && !variable.isConstant && isTracked(body, variable))
+    body.facts = new Map(body.facts).set(variable, fact);
+  return fact;
 }
 
 function requireSet(body: Body, variable: Variable, code: string): void {

@@ -156,4 +156,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "(number << 16)",
     test: "test/boards/typescript/wide-heaps.test.ts",
   },
+  {
+    name: "a test of an old value narrows a variable that has got a new one",
+    file: "boards/toolchain/typescript/body.ts",
+    find: "facts.get(variable)?.identity !== identity",
+    replace: "false",
+    test: "test/boards/typescript/language.test.ts",
+  },
 ];
