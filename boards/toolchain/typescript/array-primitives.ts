@@ -1,13 +1,14 @@
 /** The primitives with which the library changes arrays. Each notes what it does to the arrays' families. */
 import ts from "typescript";
 import { addElements, addTrait, elementsOf, hasTrait } from "./array-families.ts";
-import { ARRAY_LENGTH_MAX, readPresentElement, storeInside } from "./arrays.ts";
+import { readPresentElement, storeInside } from "./arrays.ts";
 import type { Body } from "./body.ts";
 import { dispatch } from "./dispatch.ts";
 import { newArray, readElement, writeElement } from "./elements.ts";
 import { throwUnsupported } from "./exceptions.ts";
-import { isIntegerIn, LENGTH_MAX, ofRange } from "./inferred.ts";
+import { isIntegerIn, LENGTH_MAX, ofRange, STRING, U32_MAX } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
+import { checkLength } from "./sizes.ts";
 import { codeAs, low32Of, UNDEFINED_VALUE, type Value } from "./values.ts";
 
 type Primitive = (body: Body, ...values: Value[]) => Value;
@@ -71,8 +72,17 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
     addTrait(body, array, "shrinking");
     return call(body, "truncate", array, low32Of(length));
   },
+  checkLength: (body, model, length) =>
+    dispatch(body, model, (variant) => ({
+      key: variant,
+      run: () => {
+        checkLength(body, typeof variant === "number" ? STRING : variant, length);
+        return UNDEFINED_VALUE;
+      },
+    })),
   lengthen,
   resize: (body, array, length) => {
+    checkLength(body, body.world.shapes.array, length);
     addTrait(body, array, "shrinking");
     addTrait(body, array, "holes");
     return lengthen(body, array, length);
@@ -81,9 +91,10 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
 
 /** Lowers `new Array(length)` for a number. If `.fill(value)` follows at once, nobody sees its holes. */
 export function sizedArray(body: Body, given: Value): Value {
-  const isValid = isIntegerIn(given.type, 0, ARRAY_LENGTH_MAX);
-  const length = isValid ? given : body.library("checkedLength", given);
-  const array = newArray(body, low32Of(length), isValid ? given.type.low : 0);
+  const isWhole = isIntegerIn(given.type, 0, U32_MAX);
+  const length = body.hold(isWhole ? given : body.library("wholeLength", given));
+  checkLength(body, body.world.shapes.array, length);
+  const array = newArray(body, low32Of(length), isWhole ? given.type.low : 0);
   if (!isFilledAtOnce(body.node)) addTrait(body, array, "holes");
   return array;
 }

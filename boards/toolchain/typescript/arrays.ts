@@ -13,11 +13,10 @@ import {
   UNDEFINED,
   without,
 } from "./inferred.ts";
+import { ARRAY_LENGTH_MAX } from "./sizes.ts";
 import { codeAs, MACHINE_TYPES, UNDEFINED_VALUE, type Value } from "./values.ts";
 
-/** An array with more elements would not fit into any heap. */
-export const INDEX_MAX: number = LENGTH_MAX >> 3;
-export const ARRAY_LENGTH_MAX: number = INDEX_MAX + 1;
+export const INDEX_MAX: number = ARRAY_LENGTH_MAX - 1;
 
 /** `at` is the code of an integer. `isInside` says that it is an index below the array's length. */
 export function readArrayElement(body: Body, array: Value, at: string, isInside: boolean): Value {

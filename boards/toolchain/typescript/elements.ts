@@ -2,10 +2,11 @@
 import { addElements, hasTrait, newArrayType } from "./array-families.ts";
 import { INDEX_MAX, readArrayElement, refuseIndex, storeAnywhere, storeInside } from "./arrays.ts";
 import type { Body } from "./body.ts";
-import { ANY_NUMBER, ANY_STRING, INTEGER_RANGES, toNumber, toSized } from "./conversions.ts";
+import { ANY_NUMBER, ANY_STRING, INTEGER_RANGES, toNumber, toSized, truncatedRange } from "./conversions.ts";
 import { dispatch, split } from "./dispatch.ts";
 import { propagateIfThrown, throwError } from "./exceptions.ts";
 import {
+  constantOf,
   I32_MAX,
   I32_MIN,
   type Inferred,
@@ -21,6 +22,7 @@ import {
   UNDEFINED,
 } from "./inferred.ts";
 import type { ElementType, Shape } from "./shapes.ts";
+import { checkLength, type Sequence } from "./sizes.ts";
 import {
   booleanValue,
   codeAs,
@@ -32,9 +34,6 @@ import {
   UNDEFINED_VALUE,
   type Value,
 } from "./values.ts";
-
-/** A string, or the shape of an array or typed array. */
-export type Sequence = typeof STRING | Shape;
 
 /** The caller must set every element before the app sees the array, or else note that it has holes. */
 export function newArray(body: Body, length: string, shortest = 0): Value {
@@ -53,26 +52,27 @@ export function initializeElement(body: Body, array: Value, index: number, value
   body.emit(`$.initializeElement(${codeAs(array, "reference")}, ${index}, ${codeAs(value, "box")});`);
 }
 
-/** `length` must be a number. */
-export function newTypedArray(body: Body, shape: Shape, given: Value): Value {
+/** Lowers `new Uint8Array(length)` for any number. */
+export function sizedTypedArray(body: Body, shape: Shape, given: Value): Value {
   const length = body.hold(given);
-  const { low, high } = length.type;
-  const isValid = isIntegerIn(length.type, 0, U32_MAX);
-  if (low <= -1)
+  if (length.type.low <= -1)
     body.branch(body.test(`(${floatOf(length)} <= -1)`), () =>
       throwError(body, "RangeError", "Invalid typed array length"),
     );
-  const count = body.once("i32", isValid ? low32Of(length) : `$.toWhole(${floatOf(length)})`);
-  // The build reports a constant length that is too large.
-  if (high > LENGTH_MAX && low < high)
-    body.branch(body.test(`(u32(${count}) > ${LENGTH_MAX >> (shape.element?.shift ?? 0)})`), () =>
-      throwError(body, "RangeError", "Invalid typed array length"),
-    );
-  const type = {
-    ...ofShapes(shape.bit),
-    ...(isValid && { shortest: low, longest: Math.min(high, LENGTH_MAX) }),
-  };
-  return body.allocate(type, `$.newTypedArray(${count}, ${shape.element?.shift}, ${shape.id})`);
+  const high = Math.min(Math.max(truncatedRange(length.type).high, 0), I32_MAX);
+  const count = isIntegerIn(length.type, 0, U32_MAX)
+    ? length
+    : body.compute(ofRange(0, high), `$.toWhole(${floatOf(length)})`);
+  // Where nothing could catch the error, the build reports how much memory a constant length needs.
+  if (constantOf(count.type) === undefined || body.isSet(body.world.catches)) checkLength(body, shape, count);
+  return newTypedArray(body, shape, count);
+}
+
+/** The length must be a whole number that is not negative. If it is too large, the app stops. */
+export function newTypedArray(body: Body, shape: Shape, length: Value): Value {
+  const { low, high } = length.type;
+  const type = { ...ofShapes(shape.bit), shortest: Math.max(low, 0), longest: Math.min(high, LENGTH_MAX) };
+  return body.allocate(type, `$.newTypedArray(${low32Of(length)}, ${shape.element?.shift}, ${shape.id})`);
 }
 
 export function lengthOf(body: Body, sequence: Sequence, value: Value): Value {

@@ -4,10 +4,10 @@ import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { classShape, findMembers, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
 import type { Variant } from "./dispatch.ts";
-import type { Sequence } from "./elements.ts";
 import { isError, mayBeAdded } from "./extensions.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
+import type { Sequence } from "./sizes.ts";
 import type { Value } from "./values.ts";
 import type { World } from "./world.ts";
 

@@ -10,7 +10,7 @@ import { argumentAt, callDeclared, functionValue, unitOf } from "./calls.ts";
 import { baseNameOf, findMembers, instantiate, LIBRARY_SUFFIX } from "./classes.ts";
 import { toNumber, toSized } from "./conversions.ts";
 import { split } from "./dispatch.ts";
-import { newTypedArray } from "./elements.ts";
+import { newTypedArray, sizedTypedArray } from "./elements.ts";
 import { enumEntriesOf } from "./enums.ts";
 import { throwError, throwUnsupported } from "./exceptions.ts";
 import { ALL_KINDS, isOnly, NUMBER } from "./inferred.ts";
@@ -121,7 +121,7 @@ export function constructNamed(body: Body, target: Named, given: Arguments): Val
 }
 
 function constructTypedArray(body: Body, shape: Shape, given: Arguments): Value {
-  const create = (length: Value): Value => newTypedArray(body, shape, length);
+  const create = (length: Value): Value => sizedTypedArray(body, shape, length);
   const copy = (source: Value): Value => body.method(create(numberValue(0)), "from", source);
   const view = (buffer: Value): Value =>
     body.library(

@@ -11,6 +11,7 @@ import {
   bufferOf,
   byteOffsetOf,
   bytesPerElement,
+  checkLength,
   copyElements,
   createLike,
   createView,
@@ -31,8 +32,8 @@ import { sortList } from "./sort.ts";
 
 type Comparer<T> = (one: T, other: T) => unknown;
 
-/** An array with more elements would not fit into any heap. */
-const LENGTH_MAX = 8192;
+/** No heap can hold arrays that are nested more deeply. */
+const DEPTH_MAX = 8192;
 
 /** What arrays and typed arrays have in common. */
 class Sequence<T> extends SequenceSearch<T> {
@@ -199,7 +200,7 @@ export class ArrayObject<T> extends Sequence<T> {
     return this;
   }
   flat(this: T[], depth = 1): unknown[] {
-    return flatten(this, Math.min(whole(depth), LENGTH_MAX));
+    return flatten(this, Math.min(whole(depth), DEPTH_MAX));
   }
   /** @specialize */
   flatMap(this: T[], convert: Visitor<T, unknown>): unknown[] {
@@ -211,6 +212,8 @@ export class TypedArrayObject<T> extends Sequence<T> {
   /** `Uint8Array.from(…)` and `new Uint8Array(…)` call this on an empty array of that kind. @specialize */
   from(this: T[], source: unknown, convert?: (value: unknown, index: number) => T): T[] {
     const list = (isArray(source) || isTypedArray(source) ? source : elementsOf(source)) as T[];
+    // The elements of a plain array are as large as those of any typed array.
+    if (isTypedArray(list)) checkLength(this, list.length);
     const created = createLike<T>(this, list.length);
     for (let index = 0; index < list.length; index++)
       created[index] = convert ? convert(list[index], index) : list[index];
@@ -262,13 +265,13 @@ export class TypedArrayObject<T> extends Sequence<T> {
 
 /** Implements `array.length = length`. */
 export function setLength(array: unknown[], given: number): void {
-  resize(array, checkedLength(given));
+  resize(array, wholeLength(given));
 }
 
-export function checkedLength(given: number): number {
+export function wholeLength(given: number): number {
   const length = +given;
-  if (length !== length >>> 0 || length > LENGTH_MAX) throw new RangeError("Invalid array length");
-  return length & 0xffff;
+  if (length !== length >>> 0) throw new RangeError("Invalid array length");
+  return length >>> 0;
 }
 
 /** Returns a new array with the elements of an iterable, or of an object that has a length. */

@@ -5,6 +5,8 @@ export type KeyIndex = Uint16Array | undefined;
 
 /** So many keys are searched one by one, which saves the memory of an index. */
 const UNINDEXED_MAX = 8;
+/** This suffices for the longest array of keys. With a limit, the length needs no check that could throw. */
+const INDEX_LENGTH_MAX = 16_384;
 
 /** Call this after a key was inserted at a position. The index is at most three quarters full. */
 export function indexAfterInsertion(keys: unknown[], index: KeyIndex, at: number): KeyIndex {
@@ -16,7 +18,7 @@ export function indexAfterInsertion(keys: unknown[], index: KeyIndex, at: number
 }
 
 function newIndex(keys: unknown[], length: number): Uint16Array {
-  const index = new Uint16Array(length & 0x7fff);
+  const index = new Uint16Array(Math.min(length & 0x7fff, INDEX_LENGTH_MAX));
   indexKeys(keys, index, 0);
   return index;
 }

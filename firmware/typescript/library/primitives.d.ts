@@ -23,6 +23,9 @@ export declare function copyElements(
   from: number,
   count: number,
 ): void;
+/** Throws a RangeError if a string, an array or a typed array, whichever `model` is, cannot be so long. */
+export declare function checkLength(model: unknown, length: number): void;
+/** Throws a RangeError if an array cannot be so long. */
 export declare function resize(array: unknown[], length: number): void;
 /** The length must not be above the array's. */
 export declare function truncate(array: unknown[], length: number): void;

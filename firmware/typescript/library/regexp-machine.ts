@@ -89,7 +89,7 @@ class Machine {
     private readonly code: string,
     private readonly text: string,
   ) {
-    this.registers = new Uint16Array(codeUnitAt(code, 0));
+    this.registers = new Uint16Array(codeUnitAt(code, 0) & 0x3fff);
     this.isUnicode = codeUnitAt(code, 2) === 1;
   }
 
@@ -225,7 +225,7 @@ class Machine {
     const { height, stack } = this;
     if (height === stack.length) {
       if (height >= 3 * ENTRIES_MAX) giveUp();
-      this.stack = new Uint16Array((2 * height) & 0xffff);
+      this.stack = new Uint16Array((2 * height) & 0x3fff);
       for (let at = 0; at < stack.length; at++) this.stack[at] = stack[at];
     }
     this.stack[this.height++] = address;

@@ -1,6 +1,7 @@
 /** The methods of strings, and the static members of `String`. */
 import { clampedIndex, relativeIndex } from "./indexes.ts";
 import {
+  checkLength,
   codeUnitAt,
   copyString,
   findString,
@@ -12,9 +13,6 @@ import {
 } from "./primitives";
 import { RegExpObject, StringPatterns } from "./regexp.ts";
 import { changeCase } from "./string-case.ts";
-
-/** A longer string would not fit into any heap. */
-const LENGTH_MAX = 32_767;
 
 export class StringObject extends StringPatterns {
   static call(...values: unknown[]): string {
@@ -141,13 +139,13 @@ export class StringObject extends StringPatterns {
   }
   repeat(this: string, count: number): string {
     if (count <= -1 || count >= Infinity) throw new RangeError(`Invalid count value: ${count}`);
-    return cycle(this, Math.min(this.length * whole(count), 0x100_0000));
+    return cycle(this, Math.min(this.length * whole(count), 0x100_0000), 0);
   }
   padStart(this: string, length: number, padding: unknown = " "): string {
-    return cycle(`${padding}`, whole(length) - this.length) + this;
+    return cycle(`${padding}`, whole(length) - this.length, this.length) + this;
   }
   padEnd(this: string, length: number, padding: unknown = " "): string {
-    return this + cycle(`${padding}`, whole(length) - this.length);
+    return this + cycle(`${padding}`, whole(length) - this.length, this.length);
   }
   toUpperCase(this: string): string {
     return changeCase(this, true);
@@ -215,11 +213,11 @@ function isSpace(unit: number): boolean {
   );
 }
 
-/** Repeats a string until the result has this length. */
-function cycle(piece: string, length: number): string {
+/** Repeats a string until the result has this length. The caller joins it to `keptLength` more characters. */
+function cycle(piece: string, length: number, keptLength: number): string {
   const count = piece.length;
   if (length <= 0 || count < 1) return "";
-  if (length > LENGTH_MAX) throw new RangeError("Invalid string length");
+  checkLength(piece, keptLength + length);
   const text = newString(length);
   for (let index = 0; index < length; index++) setCodeUnit(text, index, codeUnitAt(piece, index % count));
   return text;

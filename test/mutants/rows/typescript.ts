@@ -163,4 +163,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/boards/typescript/language.test.ts",
   },
+  {
+    name: "the limit on a length counts elements instead of bytes",
+    file: "boards/toolchain/typescript/sizes.ts",
+    find: "numberValue(OBJECT_BYTES_MAX / elementBytes)",
+    replace: "numberValue(OBJECT_BYTES_MAX)",
+    test: "test/boards/typescript/built-in-limits.test.ts",
+  },
 ];
