@@ -115,6 +115,8 @@ export class Body {
     if (!this.isReachable) return NO_VALUE;
     this.#deadEnd = undefined;
     const value = this.at(node, () => this.checked(this.#lowering.expression(this, node)));
+    const { objects } = this.unit.output;
+    if (value.type.shapes !== 0n) objects.set(node, value.type.shapes | (objects.get(node) ?? 0n));
     const cause = this.#deadEnd;
     if (cause !== undefined && !this.isReachable) this.unit.output.deadEnds.push({ node, cause });
     this.#deadEnd = undefined;

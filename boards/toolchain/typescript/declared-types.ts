@@ -3,8 +3,9 @@
  * value could be anything that any map holds. If its declared type says that it is a number, only code
  * for numbers is needed.
  *
- * A declared type can be wrong, after a cast for example. The narrowing is therefore checked when the app
- * runs, and a value that contradicts its type throws a TypeError. null and undefined are always let through.
+ * A declared type can be wrong. If strict TypeScript allows that somewhere in the app (unsound-types.ts), the
+ * app's types are not used. A cast can still make one wrong, so the narrowing is checked when the app runs,
+ * and a value that contradicts its type throws a TypeError. null and undefined are always let through.
  */
 import ts from "typescript";
 import type { Body } from "./body.ts";
@@ -25,6 +26,7 @@ import {
 } from "./inferred.ts";
 import { declaredMemberOf, dictionaryShape } from "./member-lookup.ts";
 import { isJavaScript } from "./module-syntax.ts";
+import { matchProperty } from "./regexp.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import { MACHINE_TYPES, stringValue, type Value, withType } from "./values.ts";
 
@@ -34,15 +36,14 @@ const NO_CLAIM = ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.Void | t
 export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
   const { world } = body;
   if (!body.isReachable || variantsOf(body, without(value.type, NULLISH)).length < 2) return value;
-  // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
-  const { hasUntypedCode, originOf } = world.program;
-  if (isJavaScript(node) || (hasUntypedCode && (originOf(node) === "app" || isLoose(body)))) return value;
+  const isApp = world.program.originOf(node) === "app";
+  const isAppsValue = isApp || isLoose(body);
+  if (isJavaScript(node) || (isAppsValue && !world.trustsTypes)) return value;
   const parts = world.memo(node, "declared", () =>
     partsOf(body, declaredTypeOf(world.program.checker, node)),
   );
   if (parts === undefined) return value;
-  const isApp = world.program.originOf(node) === "app";
-  const isJson = (isApp || isLoose(body)) && body.isSet(world.parsesJson);
+  const isJson = isAppsValue && body.isSet(world.parsesJson);
   const declared = parts.reduce((all, part) => all | kindsOf(body, part), isJson ? ALL_KINDS : NULLISH);
   const kinds =
     isApp && declared & STRING && body.isSet(world.hasNumbersAsText) ? declared | NUMBER : declared;
@@ -53,8 +54,10 @@ export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
       parts.some(({ flags }) => flags & ts.TypeFlags.Object)
     )
       return true;
+    if (shape === world.shapes.array && parts.some((part) => admitsMatch(body, part))) return true;
     return parts.some((part) => world.memo(part, shape, () => admits(body, part, shape)));
   });
+  if (isAppsValue && !isNever(without(value.type, kinds, shapes))) body.unit.output.reliesOnTypes = true;
   return checkedAs(body, value, kinds, shapes);
 }
 
@@ -152,6 +155,7 @@ function admits(body: Body, type: ts.Type, shape: Shape): boolean {
   if (type.flags & ts.TypeFlags.BigIntLike) return shape === world.shapes.bigint;
   if (type.isIntersection() || type.flags & ts.TypeFlags.NonPrimitive) return true;
   if (!(type.flags & ts.TypeFlags.Object)) return false;
+  if (imitates(body, shape, type)) return true;
   if (checker.isArrayType(type) || checker.isTupleType(type)) {
     // The library declares the methods of typed arrays as those of arrays.
     const element = checker.getTypeArguments(type as ts.TypeReference)[0];
@@ -182,4 +186,24 @@ function admits(body: Body, type: ts.Type, shape: Shape): boolean {
       declaredMemberOf(world, shape, property.name).kind !== "missing"
     );
   });
+}
+
+/** Types are structural, so an object of the app with all the members of a built-in counts as one. */
+function imitates({ world }: Body, shape: Shape, type: ts.Type): boolean {
+  const { originOf } = world.program;
+  const declaration = type.symbol?.declarations?.[0];
+  const isOwn = shape.kind === "literal" || (shape.declaration && originOf(shape.declaration) === "app");
+  if (!isOwn || declaration === undefined || originOf(declaration) === "library") return false;
+  const names = type.getProperties().flatMap(({ name }) => (name.startsWith("__@") ? [] : name));
+  return names.length > 0 && names.every((name) => declaredMemberOf(world, shape, name).kind !== "missing");
+}
+
+/** The result of a match is an array with further properties. */
+function admitsMatch(body: Body, type: ts.Type): boolean {
+  const { world } = body;
+  const required = type.getProperties().filter(({ flags }) => !(flags & ts.SymbolFlags.Optional));
+  const lacking = required.filter(
+    ({ name }) => declaredMemberOf(world, world.shapes.array, name).kind === "missing",
+  );
+  return lacking.length > 0 && lacking.every(({ name }) => matchProperty(body, name) !== undefined);
 }

@@ -14,6 +14,7 @@ import { outermost } from "./sdk-callbacks.ts";
 import { standardProperty } from "./standard-properties.ts";
 import { lowerDeclaration, lowerStatement } from "./statements.ts";
 import { emptyOutput, type Unit } from "./unit.ts";
+import { findUnsoundType } from "./unsound-types.ts";
 import { readVariable } from "./variables.ts";
 import { World } from "./world.ts";
 
@@ -32,6 +33,10 @@ export interface Lowered {
   readonly warnings: readonly Problem[];
 }
 
+const UNSOUND_TYPE =
+  "This value may not be of the type that TypeScript gives it, and using it then throws a TypeError. " +
+  "Test it again after a call that changes it, or declare all that it can hold.";
+
 const LOWERING: Lowering = {
   expression: lowerExpression,
   statement: lowerStatement,
@@ -46,8 +51,20 @@ const LOWERING: Lowering = {
 };
 
 /** `setup` is the declaration of what the app exports under that name. */
-export function lowerProgram(program: Program, setupDeclaration: ts.Declaration): Lowered {
-  const world = new World(program);
+export function lowerProgram(program: Program, setup: ts.Declaration): Lowered {
+  // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
+  const first = lowerInto(new World(program, !program.hasUntypedCode), setup);
+  if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
+  const unsound = findUnsoundType(first.world, first.units);
+  if (unsound === undefined) return first;
+  const exact = lowerInto(new World(program, false), setup);
+  if (exact.problems.length === 0) return exact;
+  // Without its types, an app can seem to reach code that is not supported. That is no reason to refuse it.
+  return { ...first, warnings: [...first.warnings, problemAt(unsound, UNSOUND_TYPE)] };
+}
+
+function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
+  const { program } = world;
   world.setup = ts.isVariableDeclaration(setupDeclaration) ? setupDeclaration.initializer : setupDeclaration;
   const entry = (title: string, lower: (body: Body) => void): Unit => {
     const unit = world.newUnit(`~lib/${title}`, program.library[0] as ts.Node);

@@ -77,6 +77,10 @@ export interface Output {
   readonly warnings: Problem[];
   /** The expressions that never give a value. A cause is a message, or a function that never returns. */
   readonly deadEnds: { readonly node: ts.Node; readonly cause: string | Unit }[];
+  /** The shapes that each expression can have, if it can be an object. */
+  readonly objects: Map<ts.Node, bigint>;
+  /** Whether a type that the app declares has narrowed a value. */
+  reliesOnTypes: boolean;
   allocates: boolean;
   /** A call of the SDK that works only until setup() has returned. */
   setupOnlyCall: ts.Node | undefined;
@@ -94,6 +98,8 @@ export function emptyOutput(): Output {
     problems: [],
     warnings: [],
     deadEnds: [],
+    objects: new Map(),
+    reliesOnTypes: false,
     allocates: false,
     setupOnlyCall: undefined,
   };

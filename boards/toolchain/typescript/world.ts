@@ -19,6 +19,8 @@ const EXACT_GROWTHS = 3;
 
 export class World {
   readonly program: Program;
+  /** Whether the types that the app declares may narrow its values (declared-types.ts). */
+  readonly trustsTypes: boolean;
   readonly scopes: Scopes;
   readonly shapes: Shapes = new Shapes();
   readonly units: Unit[] = [];
@@ -49,8 +51,9 @@ export class World {
   readonly #pending = new Set<Unit>();
   #names = 0;
 
-  constructor(program: Program) {
+  constructor(program: Program, trustsTypes: boolean) {
     this.program = program;
+    this.trustsTypes = trustsTypes;
     this.scopes = new Scopes(program);
     let lines = 0;
     // The main file comes first, because small numbers take the least code.

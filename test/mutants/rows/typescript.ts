@@ -170,4 +170,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "numberValue(OBJECT_BYTES_MAX)",
     test: "test/boards/typescript/built-in-limits.test.ts",
   },
+  {
+    name: "an app is compiled with its types although TypeScript gets one wrong",
+    file: "boards/toolchain/typescript/lower.ts",
+    find: "if (unsound === undefined) return first;",
+    replace: "return first;",
+    test: "test/boards/typescript/declared-types.test.ts",
+  },
 ];
