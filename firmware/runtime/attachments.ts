@@ -1,12 +1,18 @@
-/** The result of a match is an array with a reference to further properties at +8. */
+/**
+ * An array can have a further reference at +8. The result of a match has its other properties there, and an
+ * array of keys has its index (keys.ts).
+ */
+import { strideOf } from "./heap";
 import { allocate, reserve } from "./memory";
-import { ARRAY_ID, HEADER_BYTES, sizeOf, UNDEFINED } from "./values";
+import { ARRAY_ID, sizeOf, UNDEFINED } from "./values";
 
-/** Returns such an array, which takes over the storage of an empty one. */
-export function withAttachment(empty: u32): u32 {
-  empty = reserve(HEADER_BYTES + 16, empty);
-  const array = allocate(12, ARRAY_ID);
-  store<u32>(array, load<u32>(empty));
+export const ATTACHED_BYTES: u32 = 12;
+
+/** Returns such an array, which takes over the storage of the given one. That one must not be used again. */
+export function withAttachment(plain: u32): u32 {
+  plain = reserve(strideOf(ATTACHED_BYTES), plain);
+  const array = allocate(ATTACHED_BYTES, ARRAY_ID);
+  store<u64>(array, load<u64>(plain));
   return array;
 }
 

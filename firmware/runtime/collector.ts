@@ -22,7 +22,17 @@ import {
   top,
 } from "./heap";
 import { rootBytesInUse } from "./roots";
-import { ARRAY_ID, HEADER_BYTES, LINK, REFERENCE_TAG, SIZE, STORAGE_ID } from "./values";
+import {
+  ARRAY_ID,
+  HEADER_BYTES,
+  INDEX_ID,
+  idOf,
+  LINK,
+  REFERENCE_TAG,
+  SIZE,
+  STORAGE_ID,
+  UNDEFINED,
+} from "./values";
 
 const END_OF_CHAIN: u32 = 8;
 
@@ -99,6 +109,18 @@ export function compact(gapAt: u32, gapBytes: u32): void {
     memory.copy(from + gapBytes, from, bytes);
   }
   setTop(newTop);
+}
+
+/** Makes each array of keys a plain array again, so that the next collection frees its index (keys.ts). */
+export function dropIndexes(): void {
+  for (let header = bottom(); header < top; header += strideOf(load<u32>(header, SIZE))) {
+    if (load<u16>(header) != ARRAY_ID || load<u32>(header, SIZE) == 8) continue;
+    const at = header + HEADER_BYTES + 8;
+    if (load<u32>(at) != UNDEFINED && idOf(load<u32>(at)) != INDEX_ID) continue;
+    store<u32>(header, 8, SIZE);
+    // The place of the attachment becomes the header of an empty object that nothing refers to.
+    store<u64>(at, 0);
+  }
 }
 
 /** Marks an object in the first phase, and returns its new address in the second. */

@@ -4,7 +4,7 @@
  * passes it through `reserve`.
  */
 import { announce } from "../sdk/announce";
-import { compact, mark, roomyBytes, visit, visitBox } from "./collector";
+import { compact, dropIndexes, mark, roomyBytes, visit, visitBox } from "./collector";
 import { fail, failOutOfMemory, site } from "./failure";
 import { bottom, isWide, limit, lowerLimit, OBJECT_BYTES_MAX, openHeap, setTop, strideOf, top } from "./heap";
 import { allowanceBytes, noteLiveData, reportHeapSize } from "./usage";
@@ -13,6 +13,11 @@ import { HEADER_BYTES, idOf, rarely, SIZE, STORAGE_ID, STRING_ID, sizeOf } from 
 const PAGE_BYTES: u32 = 65_536;
 /** As in boards/toolchain/rehearsal/form.ts. */
 const HEAP_GROWS: u32 = 0;
+
+/** A collection that frees too little is repeated with the next of these efforts. */
+const USUAL: u32 = 0;
+const TRIMS_ARRAYS: u32 = 1;
+const DROPS_INDEXES: u32 = 2;
 
 export let isSetupOver: bool = false;
 /** An allocation that would end above this address collects first. */
@@ -74,6 +79,14 @@ export function reserve(bytes: u32, reference: u32): u32 {
   return release();
 }
 
+/** Works like `reserve` for something that the app can do without. `bytesUntilDue` says whether it fits. */
+export function reserveIfFree(bytes: u32, reference: u32): u32 {
+  if (HEAP_BYTES == 0 || top + bytes <= dueTop) return reference;
+  held = reference;
+  finishCollection(collectFor(bytes, TRIMS_ARRAYS) ? bytes : 0);
+  return release();
+}
+
 /** Returns how many bytes can be allocated before the next collection. */
 export function bytesUntilDue(): u32 {
   return HEAP_BYTES == 0 ? PAGE_BYTES : fitting(max(dueTop, top) - top);
@@ -123,7 +136,7 @@ export function collectIfAllocated(): void {
 
 /** Leaves nothing but live data in the heap, and returns its end. Tests call this between callbacks. */
 export function heap_collect(): u32 {
-  collect(true);
+  collect(TRIMS_ARRAYS);
   finishCollection(0);
   return top;
 }
@@ -183,19 +196,36 @@ function claim(end: u32): void {
 }
 
 function makeRoom(bytes: u32): void {
-  openHeap();
-  collect(false);
-  if (top + bytes > limit()) collect(true);
+  collectFor(bytes, greatestEffort());
   requireRoom(bytes);
   finishCollection(bytes);
 }
 
-function collect(isTight: bool): void {
-  const liveBytes = mark(isTight);
+/** Returns whether so many bytes are free afterwards. */
+function collectFor(bytes: u32, effortMax: u32): bool {
+  openHeap();
+  for (let effort = USUAL; effort <= effortMax; effort += 1) {
+    collect(effort);
+    if (top + bytes <= limit()) return true;
+  }
+  return false;
+}
+
+function greatestEffort(): u32 {
+  return isDefined(HAS_ATTACHMENTS) ? DROPS_INDEXES : TRIMS_ARRAYS;
+}
+
+function markWith(effort: u32): u32 {
+  if (isDefined(HAS_ATTACHMENTS) && effort == DROPS_INDEXES) dropIndexes();
+  return mark(effort != USUAL);
+}
+
+function collect(effort: u32): void {
+  const liveBytes = markWith(effort);
   if (COLLECTS_ALWAYS) {
     // Every object moves, so a reference that the collector was not shown goes wrong at once.
     paddingBytes = 256 + ((paddingBytes + 8) & 255);
-    if (isTight || bottom() + paddingBytes + liveBytes > limit()) paddingBytes = 0;
+    if (effort != USUAL || bottom() + paddingBytes + liveBytes > limit()) paddingBytes = 0;
   }
   compact(bottom(), paddingBytes);
   if (paddingBytes == 0) return;
@@ -211,8 +241,8 @@ export function growInCollection(object: u32, needed: u32, wanted: u32): u32 {
   checkSize(needed);
   wanted = fitting(wanted);
   held = object;
-  for (let isTight = false; ; isTight = true) {
-    const freeBytes = limit() - bottom() - mark(isTight);
+  for (let effort = USUAL; ; effort += 1) {
+    const freeBytes = limit() - bottom() - markWith(effort);
     const storage = heldContents();
     const size = (u32(load<u16>(storage - HEADER_BYTES, SIZE)) + 7) & ~7;
     const missing = needed - size;
@@ -221,7 +251,7 @@ export function growInCollection(object: u32, needed: u32, wanted: u32): u32 {
     compact(storage + size, added);
     store<u32>(heldContents() - HEADER_BYTES, size + added, SIZE);
     if (added != 0) break;
-    if (isTight) failOutOfMemory(missing, freeBytes);
+    if (effort == greatestEffort()) failOutOfMemory(missing, freeBytes);
   }
   noteSite(heldContents());
   finishCollection(0);

@@ -25,6 +25,8 @@ export const TRUE: u32 = 32;
 
 /** Ids below 256 belong to AssemblyScript's classes. boards/toolchain/typescript/shapes.ts has the rest. */
 export const STRING_ID: u32 = 2;
+/** The index of an array of keys (keys.ts). AssemblyScript has far fewer classes. */
+export const INDEX_ID: u32 = 255;
 export const BIGINT_ID: u32 = 256;
 export const ARRAY_ID: u32 = 257;
 export const STORAGE_ID: u32 = 258;

@@ -1,7 +1,7 @@
 /** The primitives with which the library changes arrays. Each notes what it does to the arrays' families. */
 import ts from "typescript";
 import { addElements, addTrait, elementsOf, hasTrait } from "./array-families.ts";
-import { readPresentElement, storeInside } from "./arrays.ts";
+import { readPresentElement, storeInside, useAttachments } from "./arrays.ts";
 import type { Body } from "./body.ts";
 import { dispatch } from "./dispatch.ts";
 import { newArray, readElement, writeElement } from "./elements.ts";
@@ -63,11 +63,12 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
     addTrait(body, array, "holes");
     return call(body, "initializeElement", array, low32Of(index), "0");
   },
-  findKey: (body, keys, index, key) =>
-    body.compute(
-      ofRange(-1, LENGTH_MAX),
-      `$.findKey(${codeAs(keys, "reference")}, ${codeAs(index, "reference")}, ${codeAs(key, "box")})`,
-    ),
+  findKey: (body, keys, key) =>
+    body.compute(ofRange(-1, LENGTH_MAX), `$.findKey(${codeAs(keys, "reference")}, ${codeAs(key, "box")})`),
+  indexAfterInsertion: (body, keys, at) => {
+    useAttachments(body);
+    return body.allocate(keys.type, `$.indexAfterInsertion(${codeAs(keys, "reference")}, ${low32Of(at)})`);
+  },
   truncate: (body, array, length) => {
     addTrait(body, array, "shrinking");
     return call(body, "truncate", array, low32Of(length));

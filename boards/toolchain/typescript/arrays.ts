@@ -76,6 +76,11 @@ export function pushElement(body: Body, array: Value, value: Value = UNDEFINED_V
   return body.allocate(ofRange(1, LENGTH_MAX), code);
 }
 
+/** Tells the collector that arrays can have attachments (firmware/runtime/attachments.ts). */
+export function useAttachments({ world }: Body): void {
+  world.declarations.set("HAS_ATTACHMENTS", "@global @lazy @inline const HAS_ATTACHMENTS: bool = true;");
+}
+
 function addressOf(array: Value, at: string): string {
   return `$.elementAddress(${codeAs(array, "reference")}, ${at})`;
 }

@@ -1,6 +1,7 @@
 /** Regular expressions. Their patterns are compiled with the app, so a board needs no parser for them. */
 
 import ts from "typescript";
+import { useAttachments } from "./arrays.ts";
 import type { Arguments, Body } from "./body.ts";
 import { classShape, instantiate, libraryClass } from "./classes.ts";
 import { split } from "./dispatch.ts";
@@ -37,7 +38,7 @@ export function constructRegExp(body: Body, given: Arguments): Value {
 /** Creates an empty array that also refers to the details of a match. */
 export function createMatch(body: Body, details: Value): Value {
   body.write(body.world.flag("matches", "details"), details.type);
-  body.world.declarations.set("HAS_ATTACHMENTS", "@global @lazy @inline const HAS_ATTACHMENTS: bool = true;");
+  useAttachments(body);
   const array = newArray(body, "0");
   const match = body.allocate(array.type, `$.withAttachment(${codeAs(array, "reference")})`);
   body.emit(`$.attach(${match.code}, ${codeAs(details, "reference")});`);

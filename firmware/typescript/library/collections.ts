@@ -6,8 +6,16 @@
  * before it. Serials are stored only for entries that have moved, and only once the collection was iterated.
  */
 import { Cursor, ENTRIES, KEYS, VALUES } from "./iterator.ts";
-import { indexAfterInsertion, indexAfterRemoval, type KeyIndex } from "./key-index.ts";
-import { findKey, hasElement, makeHole, presentElement, setElement, truncate } from "./primitives";
+import {
+  findKey,
+  hasElement,
+  indexAfterInsertion,
+  indexAfterRemoval,
+  makeHole,
+  presentElement,
+  setElement,
+  truncate,
+} from "./primitives";
 
 export function isSameValueZero(one: unknown, other: unknown): boolean {
   return one === other || (Number.isNaN(one) && Number.isNaN(other));
@@ -47,8 +55,7 @@ export class EntryIterator extends Cursor {
 }
 
 export class Collection {
-  readonly keyList: unknown[] = [];
-  protected index: KeyIndex = undefined;
+  keyList: unknown[] = [];
   private holes: u16 = 0;
   /** The number of entries that have left the arrays. */
   private removed = 0;
@@ -60,11 +67,11 @@ export class Collection {
   }
 
   has(key: unknown): boolean {
-    return findKey(this.keyList, this.index, key) >= 0;
+    return findKey(this.keyList, key) >= 0;
   }
 
   delete(key: unknown): boolean {
-    const at = findKey(this.keyList, this.index, key);
+    const at = findKey(this.keyList, key);
     if (at < 0) return false;
     makeHole(this.keyList, at);
     if (this instanceof MapObject) makeHole(this.valueList, at);
@@ -118,7 +125,7 @@ export class Collection {
 
   protected append(key: unknown): void {
     const count = this.keyList.push(key === 0 ? 0 : key);
-    this.index = indexAfterInsertion(this.keyList, this.index, count - 1);
+    this.keyList = indexAfterInsertion(this.keyList, count - 1);
   }
 
   private closeHoles(): void {
@@ -141,7 +148,7 @@ export class Collection {
     this.serials = serials;
     truncate(this.keyList, count);
     if (this instanceof MapObject) truncate(this.valueList, count);
-    this.index = indexAfterRemoval(this.keyList, this.index);
+    indexAfterRemoval(this.keyList);
   }
 }
 
@@ -154,11 +161,11 @@ export class MapObject extends Collection {
       for (const entry of entries) this.set(checkedEntry(entry)[0], entry[1]);
   }
   get(key: unknown): unknown {
-    const at = findKey(this.keyList, this.index, key);
+    const at = findKey(this.keyList, key);
     return at < 0 ? undefined : presentElement(this.valueList, at);
   }
   set(key: unknown, value: unknown): this {
-    const at = findKey(this.keyList, this.index, key);
+    const at = findKey(this.keyList, key);
     if (at >= 0) setElement(this.valueList, at, value);
     else {
       this.valueList.push(value);

@@ -2,12 +2,13 @@
 
 import { checkedEntry } from "./collections.ts";
 import { ErrorObject, hasCause } from "./errors.ts";
-import { indexAfterInsertion, indexAfterRemoval, type KeyIndex } from "./key-index.ts";
 import {
   addedStateOf,
   codeUnitAt,
   findKey,
   fixedKeys,
+  indexAfterInsertion,
+  indexAfterRemoval,
   isArray,
   isFrozen,
   isTypedArray,
@@ -24,9 +25,8 @@ type Entries = Record<string, unknown>;
 
 /** An object whose keys are not known when the app is built. The front end turns its accesses into calls. */
 export class DictionaryObject {
-  readonly $keys: string[] = [];
+  $keys: string[] = [];
   readonly $values: unknown[] = [];
-  $index: KeyIndex = undefined;
 }
 
 export function readEntry(dictionary: DictionaryObject, key: string): unknown {
@@ -56,7 +56,7 @@ function addEntry(dictionary: DictionaryObject, key: string, value: unknown): vo
     setElement(keys, at, key);
     setElement(values, at, value);
   }
-  dictionary.$index = indexAfterInsertion(keys, dictionary.$index, at);
+  dictionary.$keys = indexAfterInsertion(keys, at);
 }
 
 /** Sets a property in a dictionary, and creates that if there is none. */
@@ -75,7 +75,7 @@ export function deleteEntry(dictionary: DictionaryObject, key: string): boolean 
   if (at >= 0) {
     dictionary.$keys.splice(at, 1);
     dictionary.$values.splice(at, 1);
-    dictionary.$index = indexAfterRemoval(dictionary.$keys, dictionary.$index);
+    indexAfterRemoval(dictionary.$keys);
   }
   return true;
 }
@@ -201,5 +201,5 @@ export class BooleanObject {
 }
 
 function indexOfKey(dictionary: DictionaryObject, key: string): number {
-  return findKey(dictionary.$keys, dictionary.$index, key);
+  return findKey(dictionary.$keys, key);
 }

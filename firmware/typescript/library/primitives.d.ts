@@ -33,7 +33,9 @@ export declare function truncate(array: unknown[], length: number): void;
 export declare function lengthen(array: unknown[], length: number): void;
 /** The index must be below the length. */
 export declare function makeHole(array: unknown[], index: number): void;
-export declare function findKey(keys: unknown[], index: Uint16Array | undefined, key: unknown): Position;
+export declare function findKey(keys: unknown[], key: unknown): Position;
+/** Returns the array that has the keys from now on. The given one must not be used again. */
+export declare function indexAfterInsertion<T>(keys: T[], at: number): T[];
 /** Tells the front end that an array may have holes. */
 export declare function noteHoles(array: unknown[]): void;
 /** Creates an array of holes. */
@@ -98,7 +100,7 @@ type Position = number;
 type Natural = number;
 
 export declare function reverseElements(array: unknown[]): void;
-export declare function indexKeys(keys: unknown[], index: Uint16Array, from: u32): void;
+export declare function indexAfterRemoval(keys: unknown[]): void;
 
 /** @allocates */
 export declare function newString(length: u32): string;
