@@ -17,7 +17,15 @@ import { locator, type SourceFrame } from "../source-map.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
 import { loaderParts } from "./loader.ts";
 import { abiEntries, type BaseKind, baseKindOf, baseKindsOf, isUpdatable } from "./module.ts";
-import { baseAddresses, type FlashPart, freeRamBytes, type NativeImage, placeOf, sealApp } from "./slot.ts";
+import {
+  baseAddresses,
+  type FlashPart,
+  freeRamBytes,
+  type NativeImage,
+  placeOf,
+  sealApp,
+  spareStackOf,
+} from "./slot.ts";
 import type { SymbolSize } from "./stats.ts";
 
 export interface AppImage extends NativeImage {
@@ -89,6 +97,7 @@ export async function compilerOptions(
     hasDivider: board.chip === "rp2040",
     arenaBytes: app.arenaBytes,
     stackLimit: symbols.app_stack_limit,
+    spareStack: spareStackOf(board),
     base: baseAddresses(board, kind),
     entries: ENTRIES,
     names: app.names.map((name) => name.replace("~lib/tardigrade/", "")),

@@ -3,6 +3,7 @@
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { dataRegions, type FlashRegion, type NativeDefinition } from "../../definitions/definition.ts";
+import type { SpareStack } from "../compiler/thumb/compile.ts";
 import { CHIPS, jumpTableAt } from "./chip.ts";
 import { abiEntries, type BaseKind, isExtended, isUpdatable } from "./module.ts";
 import type { SymbolSize } from "./stats.ts";
@@ -28,6 +29,12 @@ const ENTRY_CODE = Buffer.from("03b40148019001bd", "hex");
 const HEADER_LENGTH_AT = 8;
 const HEADER_CRC_AT = 12;
 const HEADER_CHECKED_FROM = 16;
+/**
+ * This offset from the app's RAM lies beyond any window, which has 64 KB and begins inside the app's 64 KB.
+ * These two numbers are a part of signed images, so they must not change (compiler/tuning/hints.ts).
+ */
+const SPARE_STACK_AT = 0x21000;
+const SPARE_STACK_BYTES = 4096;
 
 /** Slot and RAM of an app, and what its linker script wants to know. */
 export function placeOf({ name, flash, ram, stackReserveBytes }: NativeDefinition) {
@@ -110,4 +117,11 @@ export function sealApp(image: Uint8Array): void {
 /** Returns the RAM from the app's first byte on that nothing else uses. */
 export function freeRamBytes({ ram }: NativeDefinition): number {
   return ram.base.offset < ram.app.offset ? ram.bytes - ram.app.offset : ram.app.bytes;
+}
+
+/** Returns the stack for an app with recursion. The large layout has a larger one, and no RAM to spare. */
+export function spareStackOf(board: NativeDefinition): SpareStack | undefined {
+  if (board.port !== "rp2" || board.isLarge) return undefined;
+  const limit = placeOf(board).symbols.RAM_ADDRESS + SPARE_STACK_AT + board.stackReserveBytes;
+  return { limit, top: limit + SPARE_STACK_BYTES };
 }

@@ -19,7 +19,7 @@ import {
   requireCompiler,
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
-import { MAY_GROW, TUNING_SECTION } from "../compiler/tuning/hints.ts";
+import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
 import type { Manifest } from "../manifest.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
@@ -64,7 +64,7 @@ export async function compileTypeScript(
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [...FLAGS, "--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
     hasDeviceMath: true,
-    sectionOf: (names) => tuningSection(names, translation),
+    sectionOf: (names) => hintSections(names, translation),
     neverInlined: NEVER_INLINED,
   });
   const error = compiled.diagnostics.find(({ isError }) => isError);
@@ -97,9 +97,10 @@ export async function compileTypeScript(
   };
 }
 
-function tuningSection(names: readonly string[], { growing }: Translation): Uint8Array {
+function hintSections(names: readonly string[], { growing, wantsSpareStack }: Translation): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
-  return customSection(TUNING_SECTION, Uint8Array.from(hints));
+  const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
+  return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack]);
 }
 
 function translated({

@@ -131,6 +131,10 @@ function warningsOf({ output }: Unit): readonly Problem[] {
   return [...output.warnings, ...unsupported];
 }
 
+export function isRecursive(unit: Unit): boolean {
+  return reachedFrom([...unit.output.callees]).includes(unit);
+}
+
 function reachedFrom(roots: readonly Unit[], follows: (unit: Unit) => boolean = () => true): readonly Unit[] {
   const reached = new Set(roots);
   for (const unit of reached)

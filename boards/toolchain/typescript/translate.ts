@@ -8,7 +8,7 @@ import type ts from "typescript";
 import type { Diagnostic } from "../compile.ts";
 import type { Declared } from "../source-map.ts";
 import { dropUnusedValues, mayGrow } from "./economy.ts";
-import { lowerProgram } from "./lower.ts";
+import { isRecursive, lowerProgram } from "./lower.ts";
 import { isCommonJs } from "./module-syntax.ts";
 import { type PrintOptions, printProgram } from "./print.ts";
 import type { Problem } from "./problems.ts";
@@ -38,6 +38,8 @@ export interface Translation {
   readonly functions: Readonly<Record<string, Declared>>;
   /** The functions that may grow for the sake of speed, by their names in `text`. */
   readonly growing: readonly string[];
+  /** Whether a function of the app can call itself, and the layout's own stack is the small one. */
+  readonly wantsSpareStack: boolean;
   /** The size of the heap, or 0 if the app does not allocate after setup(). */
   readonly heapBytes: number;
   /** The app's files with their numbers of lines, in the order in which sites count them (world.ts). */
@@ -65,6 +67,7 @@ export function translate(options: TranslateOptions): Translation {
       origins: [],
       functions: {},
       growing: [],
+      wantsSpareStack: false,
       heapBytes: 0,
       siteFiles: [],
     };
@@ -106,6 +109,9 @@ export function translate(options: TranslateOptions): Translation {
       lowered.units.map((unit) => [unit.name, declaredOf(program, unit, pathOf)]),
     ),
     growing: units.filter((unit) => mayGrow(program, unit)).map(({ name }) => name),
+    wantsSpareStack:
+      !options.hasLargeStack &&
+      units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,
     siteFiles: [...world.linesBefore.keys()].map((file) => [pathOf(file), file.getLineStarts().length]),
   };

@@ -5,12 +5,15 @@ import type { NativeDefinition } from "../../definitions/definition.ts";
 import { appMemoryBytes, type LayoutName, picoIn } from "../../definitions/layouts.ts";
 import { decode } from "../compiler/decode.ts";
 import { compileThumb } from "../compiler/thumb/compile.ts";
+import { SPARE_STACK_SECTION } from "../compiler/tuning/hints.ts";
 import { WINDOW_ARENA_BYTES_MAX } from "../compiler/tuning/window.ts";
-import { baseAddresses, freeRamBytes, placeOf } from "../native/slot.ts";
+import { baseAddresses, freeRamBytes, placeOf, spareStackOf } from "../native/slot.ts";
 import type { StackUse } from "./form.ts";
 
 /** What the Pico's base holds while it calls into the app: about 240 bytes were measured, plus a margin. */
 const BASE_STACK_BYTES = 336;
+/** The entry into a spare stack keeps the base's stack pointer there. */
+const SWITCH_BYTES = 8;
 
 /** Returns the bytes of stack that every callback of an app can count on. */
 export function appStackBytes({ stackBytes, stackReserveBytes }: NativeDefinition): number {
@@ -46,7 +49,9 @@ export function picoStackUse(
       const routine = routines.get(one);
       return routine === undefined ? [] : [[one.index, routine] as const];
     });
-    return { freeBytes: appStackBytes(pico), functions: new Map(functions) };
+    const spare = module.customSections.has(SPARE_STACK_SECTION) ? spareStackOf(pico) : undefined;
+    const freeBytes = spare ? spare.top - spare.limit - SWITCH_BYTES : appStackBytes(pico);
+    return { freeBytes, functions: new Map(functions) };
   } catch (error) {
     if (isTardigradeError(error)) return undefined;
     throw error;

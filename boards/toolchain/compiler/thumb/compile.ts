@@ -14,6 +14,7 @@ import type { Arena } from "../memory.ts";
 import { sinkIntoArms } from "../relocatable/improve.ts";
 import type { Pinned } from "../select.ts";
 import { isLargeSlot } from "../trap-word.ts";
+import { SPARE_STACK_SECTION } from "../tuning/hints.ts";
 import { planOf } from "../tuning/plan.ts";
 import { fitsWindow } from "../tuning/window.ts";
 import {
@@ -50,12 +51,20 @@ export interface ThumbOptions {
   readonly arenaBytes: number;
   /** The lowest address of the stack that the app may use. */
   readonly stackLimit: number;
+  /** RAM that nothing else uses. A module that asks for it has its stack there, and not on the base's. */
+  readonly spareStack?: SpareStack | undefined;
   /** Addresses of the base's functions. */
   readonly base: ReadonlyMap<string, number>;
   /** Exports that C calls. */
   readonly entries: readonly string[];
   readonly names: readonly string[];
   readonly locate: Program["locate"];
+}
+
+export interface SpareStack {
+  readonly top: number;
+  /** Below this lies the reserve for calls into the base and for interrupts. */
+  readonly limit: number;
 }
 
 export interface MachineCode {
@@ -119,12 +128,13 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
     },
   };
   const entries = options.entries.map((name) => ({ label: {}, target: exports.get(name) as Label }));
-  const routines = units.map((unit) => routineOf(unit, around, options.stackLimit));
+  const stack = module.customSections.has(SPARE_STACK_SECTION) ? options.spareStack : undefined;
+  const routines = units.map((unit) => routineOf(unit, around, stack?.limit ?? options.stackLimit));
   const { constants, arena, ram } = layout;
   const appTrap = importOf(options.base, "app_trap");
   const stubs = [
     ...trapStubs(handlers.values(), appTrap, isLargeSlot(options.bytesMax)),
-    ...entryStubs(entries, pinned),
+    ...entryStubs(entries, pinned, stack?.top),
   ];
   for (const routine of quick.values()) stubs.push({ is: "label", label: routine }, ...routine);
   const linked = (items: readonly Item[]): Linked =>

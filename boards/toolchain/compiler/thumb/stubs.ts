@@ -8,14 +8,28 @@ import * as thumb from "./instructions.ts";
 import type { Item } from "./link.ts";
 
 const R0 = 0b0000_0001;
+const R2_AND_R3 = 0b0000_1100;
 const R3_TO_R7 = 0b1111_1000;
 
 /**
  * Entries for C, of two arguments at most. They fill r8 to r11 (select.ts); C's own wait in r4 to r7, which
- * every function preserves. After a trap the base's longjmp restores them.
+ * every function preserves. After a trap the base's longjmp restores them, and the stack pointer too.
+ * With `stackTop`, the app runs on a stack that begins there. The base never enters an app twice at a time.
  */
-export function entryStubs(entries: readonly { label: Label; target: Label }[], pinned: Pinned): Item[] {
+export function entryStubs(
+  entries: readonly { label: Label; target: Label }[],
+  pinned: Pinned,
+  stackTop?: number,
+): Item[] {
   const enter = {};
+  const switchStack: Item[] = [
+    thumb.anyRegisters("mov", 2, thumb.SP),
+    { is: "literal", register: 4, value: stackTop ?? 0 },
+    thumb.anyRegisters("mov", thumb.SP, 4),
+    // C wants the stack at a multiple of eight.
+    thumb.push(R2_AND_R3),
+  ];
+  const switchBack = [thumb.pop(R2_AND_R3), thumb.anyRegisters("mov", thumb.SP, 2)];
   return [
     ...entries.flatMap(({ label, target }): Item[] => [
       { is: "label", label },
@@ -24,6 +38,7 @@ export function entryStubs(entries: readonly { label: Label; target: Label }[], 
     ]),
     { is: "label", label: enter },
     thumb.pushWithLr(R3_TO_R7),
+    ...(stackTop === undefined ? [] : switchStack),
     ...[...pinned].flatMap(([value, { id }]): Item[] => [
       thumb.anyRegisters("mov", id - 4, id),
       { is: "literal", register: 2, value },
@@ -31,6 +46,7 @@ export function entryStubs(entries: readonly { label: Label; target: Label }[], 
     ]),
     thumb.blx(3),
     ...[...pinned.values()].map(({ id }) => thumb.anyRegisters("mov", id, id - 4)),
+    ...(stackTop === undefined ? [] : switchBack),
     thumb.popWithPc(R3_TO_R7),
     { is: "gap" },
   ];
