@@ -177,4 +177,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "return first;",
     test: "test/boards/typescript/declared-types.test.ts",
   },
+  {
+    name: "a full heap keeps the indexes of its maps",
+    file: "firmware/runtime/memory.ts",
+    find: "effort == DROPS_INDEXES) dropIndexes();",
+    replace: "false) dropIndexes();",
+    test: "test/released/capacities.test.ts",
+  },
+  {
+    name: "an app with recursion stays on the base's small stack",
+    file: "boards/toolchain/typescript/compile.ts",
+    find: "const stack = wantsSpareStack ?",
+    replace: "const stack = false ?",
+    test: "test/released/capacities.test.ts",
+  },
 ];

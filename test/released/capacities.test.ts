@@ -1,0 +1,104 @@
+// @module-tag long
+/** An app gets at least as far before it runs out of stack or heap as it did with each released compiler. */
+import { expect, test } from "vitest";
+import { buildFirmware } from "../../host/exports/testing.ts";
+import { appWriter } from "../support/boards/written-app.ts";
+import { IS_DEEP } from "../support/tier.ts";
+import { CAPACITY_APPS, capacityApp } from "./capacity-apps.ts";
+
+type Name = keyof typeof CAPACITY_APPS;
+
+/** Each version's compiler ran these on its virtual board, in the classic layout with the default heap. */
+const CAPACITIES: Readonly<Record<Name, { "0.3.0"?: number; "0.4.0": number }>> = {
+  "nested calls of a sum": { "0.3.0": 71, "0.4.0": 68 },
+  "brackets in a recursive parser": { "0.3.0": 15, "0.4.0": 8 },
+  "sorted numbers in a recursive quicksort": { "0.3.0": 18, "0.4.0": 14 },
+  "sorted numbers in a quicksort that filters": { "0.3.0": 18, "0.4.0": 16 },
+  "links in a recursive copy of a list": { "0.3.0": 69, "0.4.0": 42 },
+  "levels of a search tree": { "0.3.0": 47, "0.4.0": 65 },
+  "cells of a flood fill": { "0.3.0": 34, "0.4.0": 33 },
+  "parsed records with 4 fields": { "0.3.0": 147, "0.4.0": 156 },
+  "parsed records with 9 fields": { "0.3.0": 89, "0.4.0": 73 },
+  "parsed records with 30 fields": { "0.3.0": 26, "0.4.0": 27 },
+  "object literals": { "0.3.0": 1004, "0.4.0": 1018 },
+  strings: { "0.3.0": 707, "0.4.0": 814 },
+  closures: { "0.3.0": 1062, "0.4.0": 1358 },
+  "small maps": { "0.3.0": 267, "0.4.0": 253 },
+  // Version 0.3.0 held 673, which is not reached again: an empty Set now has an array for its keys.
+  "empty sets": { "0.4.0": 509 },
+  "entries of a Map": { "0.3.0": 1018, "0.4.0": 1536 },
+  "keys of a record": { "0.3.0": 707, "0.4.0": 889 },
+  "waiting promises": { "0.3.0": 707, "0.4.0": 813 },
+};
+const SHORT_TIER: readonly Name[] = [
+  "brackets in a recursive parser",
+  "links in a recursive copy of a list",
+  "parsed records with 9 fields",
+  "small maps",
+  "entries of a Map",
+];
+
+const write = appWriter();
+const LONG = { timeout: 240_000 };
+
+async function start(code: string, board: "virtual" | "pico" | "pico2", more = {}) {
+  const path = write([capacityApp(code)], {
+    language: "typescript",
+    capabilities: ["commands", "log"],
+    ...more,
+  });
+  return (await buildFirmware(path, { board })).start({ allowTraps: true });
+}
+
+async function expectCapacity(name: Name, board: "virtual" | "pico" | "pico2"): Promise<void> {
+  const { gateway } = await start(CAPACITY_APPS[name], board);
+  const pinned = Math.max(...Object.values(CAPACITIES[name]));
+  let steps = 0;
+  while (steps < pinned && (await gateway.command("step").catch(() => 0)) === steps + 1) steps += 1;
+  expect(steps).toBe(pinned);
+}
+
+test.each(IS_DEEP ? (Object.keys(CAPACITIES) as Name[]) : SHORT_TIER)(
+  "the virtual board holds as many %s as before",
+  LONG,
+  (name) => expectCapacity(name, "virtual"),
+);
+
+test.each(["pico", "pico2"] as const)("a %s holds as many brackets as before", LONG, (board) =>
+  expectCapacity("brackets in a recursive parser", board),
+);
+
+test("a Pico reports a recursion that outgrows its spare stack, and starts the app again", LONG, async () => {
+  const { gateway, clock } = await start(
+    `const sum = (n: number): number => (n > 0 ? n + sum(n - 1) : (console.log("bottom"), 0));
+    function step(n: number) { return sum(150 * n * n); }`,
+    "pico",
+  );
+  expect(await gateway.command("step")).toBe(1);
+  await expect(gateway.command("step")).rejects.toThrow();
+  await clock.advance("61s");
+  expect(await gateway.command("step")).toBe(1);
+  await clock.advance(200);
+  expect([gateway.errors(), gateway.logs()]).toEqual([["APP_TRAP"], ["bottom", "bottom"]]);
+});
+
+test("maps find their keys while a full heap takes their indexes, and after that", LONG, async () => {
+  // With their indexes, the maps and the array would not fit together.
+  const { gateway } = await start(
+    `const maps = Array.from({ length: 10 }, () => new Map<number, number>());
+    const match = /b/.exec("ab");
+    let ballast: unknown;
+    function step(n: number) {
+      ballast = undefined;
+      for (const map of maps) {
+        for (let key = 0; key < 25; key++) map.set(key + n, key);
+        map.delete(n - 1);
+      }
+      if (n % 2 === 0) ballast = new Uint8Array(5600);
+      for (const map of maps) if (map.get(n + 7) !== 7 || map.has(n - 1) || match?.index !== 1) count = -9;
+    }`,
+    "virtual",
+    { heapBytes: 12_000 },
+  );
+  for (let step = 1; step <= 6; step += 1) expect(await gateway.command("step")).toBe(step);
+});
