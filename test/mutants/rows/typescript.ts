@@ -191,4 +191,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "const stack = false ?",
     test: "test/released/capacities.test.ts",
   },
+  {
+    name: "a for…of narrows its variable by the array that it began with",
+    file: "boards/toolchain/typescript/body.ts",
+    find: "facts.get(variable)?.identity !== identity",
+    replace: "(facts.get(variable)?.identity ?? identity) !== identity",
+    test: "test/boards/typescript/random-flow.test.ts",
+  },
 ];
