@@ -3,6 +3,13 @@ import type { Mutant } from "../table.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
+    name: "notices: every alert calls a receiver that only steps should call",
+    file: "host/gateway/features/alerts/match.ts",
+    find: "!onlyNamed",
+    replace: "true",
+    test: "test/host/gateway/automations/standing-notices.test.ts",
+  },
+  {
     name: "a mail is repeated for the addresses that have it",
     file: "host/gateway/features/alerts/notifier.ts",
     find: "Object(error).byAddress ?? ",

@@ -15,6 +15,7 @@ import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
 import { FileRecords } from "./file-records.ts";
+import { generalReceivers } from "./match.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { occurrences } from "./recurring.ts";
 import { previewRule } from "./rules/preview.ts";
@@ -136,7 +137,7 @@ export function alerts(
         unsilence: (id, remark) => silences.end(id, remark),
         previewRule: (rule) => previewRule(rule, sources),
         undelivered: () => alerting.undelivered(),
-        testReceivers: () => Promise.all(settings().receivers.map((one) => testReceiver(one, host))),
+        testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
       },
       close: () => {
         for (const watch of watches) watch.close?.();

@@ -6,7 +6,7 @@
 
 import type { Facts } from "./facts.ts";
 import { beganWith, GROUP_ALERTS_MAX, isNamedIn } from "./grouping.ts";
-import { isIgnored, matches, rankOf } from "./match.ts";
+import { generalReceivers, isIgnored, matches, rankOf } from "./match.ts";
 import { type ClosedBreach, isOpen, type KeptAlert, keyOf, type Records, type Tables } from "./records.ts";
 import type { Breach } from "./rules/track.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
@@ -102,7 +102,7 @@ function completed(before: KeptAlert, members: ClosedBreach[], facts: Facts): Ke
   const isJustResolved = facts.alerts.get(keyOf(alert))?.clearedMs === undefined;
   const isKnown = alert.history.some(({ step, to }) => to !== undefined || step === "acknowledged");
   if (isKnown && (!isLonger || isJustResolved)) return alert;
-  const to = facts.settings.receivers
+  const to = generalReceivers(facts.settings)
     .filter(({ severity = "warning" }) => rankOf(alert.severity) >= rankOf(severity))
     .filter((receiver) =>
       news.some((one) => matches(receiver, one) && firingMsOf(one) >= (receiver.afterMinutes ?? 0) * 60_000),

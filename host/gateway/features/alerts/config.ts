@@ -211,6 +211,11 @@ const Receiver = Type.Object(
         default: 0,
       },
     ),
+    onlyNamed: Type.Optional(
+      Type.Boolean({
+        description: "The receiver gets only the notices of steps that name it, and no alert or test",
+      }),
+    ),
     noticeEnds: Type.Optional(
       oneOf(NOTICE_ENDS, {
         description:

@@ -12,7 +12,7 @@
 import { settleBreaches } from "./closed-breaches.ts";
 import type { Facts } from "./facts.ts";
 import { type Incident, incidentsOf, lingering } from "./grouping.ts";
-import { isIgnored, matches, rankOf } from "./match.ts";
+import { generalReceivers, isIgnored, matches, rankOf } from "./match.ts";
 import {
   type Condition,
   hasEnded,
@@ -281,7 +281,7 @@ function notifyingSteps(
   const named = settings.receivers.find(({ name }) => name === members[0]?.receiver)?.name;
   if (named !== undefined)
     return notified.has(named) ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
-  const due = settings.receivers
+  const due = generalReceivers(settings)
     .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
     .filter((one) => rank >= rankOf(one.severity ?? "warning") && all.some((member) => matches(one, member)));
   const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));

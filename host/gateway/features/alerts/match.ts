@@ -1,6 +1,7 @@
 /** Whether a silence, a rule or a receiver means a device or a condition. */
 import { SEVERITIES, type Severity } from "../../../../protocols/table.ts";
 import type { Condition } from "./records.ts";
+import type { Receiver } from "./settings.ts";
 import type { AlertMatch, DeviceMatch } from "./types.ts";
 
 type Subject = Partial<Pick<Condition, "code" | "device" | "tags" | "place" | "gateway" | "site">>;
@@ -29,6 +30,11 @@ export function isIgnored(
 ): boolean {
   const isIdle = condition.isOutOfService === true && !SAFETY_CODES.test(condition.code);
   return isIdle || ignore.some((one) => matches(one, condition));
+}
+
+/** Returns the receivers that get more than the notices of steps that name them. */
+export function generalReceivers({ receivers }: { readonly receivers: readonly Receiver[] }): Receiver[] {
+  return receivers.filter(({ onlyNamed }) => !onlyNamed);
 }
 
 export function hasSelector({ device, tag, place }: DeviceMatch): boolean {

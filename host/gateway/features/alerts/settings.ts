@@ -53,6 +53,8 @@ export interface Receiver extends DeviceMatch {
   readonly severity?: Severity;
   /** If set, the receiver gets only alerts that nobody has acknowledged for this many minutes. */
   readonly afterMinutes?: number;
+  /** It gets only the notices of steps that name it, because a call to it may switch something. */
+  readonly onlyNamed?: boolean;
   /** The notices whose end the receiver is notified of. The default is all. */
   readonly noticeEnds?: NoticeEnds;
   /** The recipients, if each of them can fail by itself, as with mail. */

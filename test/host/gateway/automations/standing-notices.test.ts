@@ -44,6 +44,28 @@ async function rig(
   };
 }
 
+test("a receiver with onlyNamed gets neither other notices, nor alerts, nor a test", async () => {
+  const steps = [
+    { notify: "For all" },
+    { notify: "Open", receiver: "gate" },
+    { device: "nobody", command: "x" },
+  ];
+  const { site, run, sent } = await rig([steps], 1, [
+    ...RECEIVERS,
+    { name: "gate", ...HOOK, onlyNamed: true },
+  ]);
+  await run(1);
+  await site.pass(400);
+  await site.settle(site.gateway.testReceivers());
+  expect(sent("chat").slice(0, 2)).toEqual([
+    "firing For all",
+    expect.stringContaining("In the automation a1"),
+  ]);
+  expect(
+    site.notifications.filter(({ receiver }) => receiver === "gate").map(({ alert }) => alert.summary),
+  ).toEqual(["Open"]);
+});
+
 test("a pager gets the end of each notice without a key, and a chat or a plain webhook none", async () => {
   const { site, run, sent } = await rig([[{ notify: "Open" }]]);
   await run(1, 1);
