@@ -33,7 +33,7 @@ export function isWanted(
   );
 }
 
-export function eventKey(device: string, { boot, seq }: Pick<Sent, "boot" | "seq">): string {
+export function eventKey(device: string, { boot, seq }: Sent): string {
   return `${device}/${boot}/${seq}`;
 }
 
