@@ -182,8 +182,8 @@ test.each([1, 3])(
       await site.pass(30);
     };
     const shown = () => [
-      site.gateway.device("tank")?.reported.target,
-      site.gateway.device("computed")?.reported.count,
+      site.gateway.device("tank")?.reported?.target,
+      site.gateway.device("computed")?.reported?.count,
     ];
     await site.pass(30);
     await set(21);
