@@ -234,9 +234,7 @@ class Reading {
   /** Returns when a run may have been cut short. Its end then counts from that time. */
   #findCut(fromMs: number, toMs: number): number {
     const restart = this.#site.changing.find(fromMs, toMs);
-    const isTold = [...this.#output.device.alerts].some(
-      ([alert, spans]) => alert.startsWith("OUTPUT_UNCERTAIN") && spans.find(fromMs, toMs),
-    );
+    const isTold = this.#isToldUncertain(fromMs, toMs);
     // A new decision ends the alert, perhaps before anybody has seen it.
     const backMs = this.#output.device.unpowered.find(fromMs, toMs)?.toMs ?? NEVER;
     const isDecidedAgain = this.#output.entries.some(
@@ -323,6 +321,7 @@ class Reading {
       !isHidden &&
       !device.unpowered.find(...during) &&
       !before.some((claim) => this.#mayBeEnforced(claim)) &&
+      !this.#isEnforcedByBackup(before, atMs) &&
       !holds.some((hold) => mayHold(hold, ...during));
     this.#endOverrides(atMs, isCertain ? heardMs : NEVER, earliestMs);
     this.#add(kind, value, atMs, { earliestMs, latestMs, mustFromMs: isCertain ? atMs : NEVER });
@@ -332,6 +331,25 @@ class Reading {
     if (isEnforced || !isAutomatic || timerMs !== undefined) return isEnforced === true;
     return this.#findOrdinary(earliestMs, latestMs - 2 * CLOSE_MS).some(
       (one) => one.value === value && one.latestMs < latestMs && this.#mayBeEnforced(one),
+    );
+  }
+
+  /** A restore brings back a value that was enforced at the backup. It needs an open alert. */
+  #isEnforcedByBackup(before: readonly Claim[], atMs: number): boolean {
+    return (
+      this.#isToldUncertain(atMs, atMs) &&
+      this.#site.losses.some(
+        ({ fromMs, toMs }) =>
+          toMs <= atMs &&
+          before.some(({ earliestMs }) => fromMs < earliestMs && earliestMs < toMs) &&
+          this.#findOrdinary(fromMs, fromMs).some((claim) => this.#mayBeEnforced(claim)),
+      )
+    );
+  }
+
+  #isToldUncertain(fromMs: number, toMs: number): boolean {
+    return [...this.#output.device.alerts].some(
+      ([alert, spans]) => alert.startsWith("OUTPUT_UNCERTAIN") && spans.find(fromMs, toMs),
     );
   }
 
