@@ -63,15 +63,15 @@ const LOCALS: Grammar = {
   block: ["«use»", "«use» «statement»", "«statement» «use»", "«use» «assignment»;"],
   turn: ["if (++turn > 30) break; «use» «block» «assignment»;"],
   header: ["if (list as List) for (const value of (list as List)!)"],
+  kind: ["note((list as List) === null); note(Array.isArray(list as List));"],
   iteration: [
-    "«header» { note(kindOf(list)); «turn» list = «newList»; }",
-    "«header» { «use» note(kindOf(list)); if («test») list = «newList»; }",
+    "«header» { «kind» «use» list = turn++ % 2 ? «newList» : null; }",
+    "«header» { «kind» «turn» if («test») list = «newList»; }",
   ],
   statement: [
     "«assignment»;",
     "[list, other] = [«list», «newList»];",
     "if («test») { «block» } else { «block» }",
-    "«iteration»",
     "«iteration»",
     "for (const value of «list» ?? short) { note(value); «turn» }",
     "for (at = 0; at < short.length; at++) { «turn» }",
@@ -113,7 +113,7 @@ const SUBJECTS = {
   locals: `let list: List = listFor(SEED), other: List = listFor(SEED + 1), mixed: Mixed = mixedFor(SEED);
     let at = 0, turn = 0;
     const short = Uint8Array.of(1, 2, 3), neighbour = Uint8Array.of(4, 5, 6, 7);
-    «statement» «use» «statement» «use»
+    «iteration» «use» «statement» «use»
     show(short.join(), neighbour.join());`,
   narrowings: `let turn = SEED; changeAll(turn);
     for (let round = 0; round < 3; round++) { «narrowing» changeAll(++turn); }`,
@@ -132,7 +132,6 @@ function note(value: unknown): void {
 }
 function listFor(n: number): List { return [Uint8Array.of(8, 0, 9), new Int8Array(18), [5, 6], null][n % 4]; }
 function mixedFor(n: number): Mixed { return [1, "one", null, 0.5, true, undefined, 0][n % 7]; }
-function kindOf(list: List): string { return list ? Array.isArray(list) + " " + list.length : "null"; }
 function failIf(isFailing: unknown): void { if (isFailing) throw new Error("planned"); }
 
 function eitherFor(n: number): number | string { return n % 3 === 0 ? "t" + n : n; }
