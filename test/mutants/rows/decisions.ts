@@ -69,6 +69,13 @@ export const ROWS: readonly Mutant[] = [
     test: UNSEEN,
   },
   {
+    name: "decisions: an override that is over lets a knob replace an enforced value",
+    file: "host/gateway/features/outputs/device-reconciler.ts",
+    find: 'one.rank === "override" && !copies?.isCatchingUp',
+    replace: "false",
+    test: UNSEEN,
+  },
+  {
     name: "states: one that arrives between two owners is lost",
     file: "host/gateway/links/plain/unattended-states.ts",
     find: "for (const one of this.#missing(device, kept)) store(one);",

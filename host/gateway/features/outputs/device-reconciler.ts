@@ -379,18 +379,21 @@ export class DeviceReconciler {
 
   /**
    * A node ends only the decisions that it has seen made while it is catching up, because it passes through
-   * old ones, and just after its start, so that the runs can take their overdue steps in order.
+   * old ones, and just after its start, so that the runs can take their overdue steps in order. An override
+   * belongs to no run, and must be over before the first report is read.
    */
   #aged(state: string, output: Output, nowMs: number): Output {
     const { copies, clock } = this.#parts.host;
     if (!copies?.isCatchingUp && clock.monotonicMs() >= this.#parts.runsResumedMs)
       return expire(withoutUntimable(output, nowMs), nowMs);
+    const isWitnessed: IsWitnessed = (decision) => this.#witnessed.has(nameOf(state, decision));
     const due = output.decisions.find(
-      (one) => deadlineOf(one) <= nowMs && this.#witnessed.has(nameOf(state, one)),
+      (one) =>
+        deadlineOf(one) <= nowMs && (isWitnessed(one) || (one.rank === "override" && !copies?.isCatchingUp)),
     );
     if (due === undefined) return output;
     const next = finish(output, due, deadlineOf(due), nowMs);
-    if (presentValue(winnerOf(next)) !== true) this.witness(state, winnerOf(next));
+    if (isWitnessed(due) && presentValue(winnerOf(next)) !== true) this.witness(state, winnerOf(next));
     return this.#aged(state, next, nowMs);
   }
 

@@ -123,3 +123,21 @@ test("a desired off is sent once although the last report says off", async () =>
   await site.pass(60);
   expect([writes, site.gateway.outputs("z-valve")[0]?.status]).toEqual([["0"], "confirmed"]);
 });
+
+test("an enforced value undoes a knob after an override has ended without the gateway", async () => {
+  const site = await new AutomatedSite({}).open();
+  type Parts = { knob: { isPressed: boolean } };
+  const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+  await site.pass(5);
+  await site.settle(site.request("shadow/set", { device: "pump", desired: { target: 1 }, enforce: true }));
+  await site.settle(
+    site.request("output/override", { device: "pump", values: { target: 3 }, forSeconds: 20 }),
+  );
+  site.inject("shutdown", { at: site.node, for: "60s" });
+  await site.pass(40);
+  knob.isPressed = true;
+  await site.pass(0.1);
+  knob.isPressed = false;
+  await site.pass(90);
+  expect(site.gateway.outputs("pump")).toMatchObject([{ reported: 1, decision: { isEnforced: true } }]);
+});
