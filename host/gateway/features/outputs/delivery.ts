@@ -90,7 +90,7 @@ export function timerOf(output: Output, nowMs: number): Timer | undefined {
   return { ...next, yields: isOverrideAlone && next.decision.rank === "ordinary" };
 }
 
-/** An answer from before an interlock or an override does not count, because the device may have obeyed it. */
+/** An answer from before an interlock or an override does not count, as the device may have obeyed it. */
 export function isAnswered(output: Output, boot: number | undefined): boolean {
   const { seen, decisions } = output;
   const winner = winnerOf(output);

@@ -58,7 +58,7 @@ export interface TriggerParts {
    * restart or a failover, and the memory's times may not fit them either.
    */
   readonly clockStep: "watched" | "unwatched" | undefined;
-  /** The only stored events that nobody has looked at, by eventKey(). It is undefined if that is not known. */
+  /** The only stored events that nobody has looked at, by eventKey(). It is absent if that is unknown. */
   readonly newEvents?: ReadonlySet<string> | undefined;
   readonly emit: (memory: Memory, firing?: Firing) => void;
   /** Asks for a call of look(). */
