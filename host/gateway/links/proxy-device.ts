@@ -12,8 +12,8 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
-import type { Hello, Message, Shadow, Telemetry, Value } from "../../../protocols/messages.generated.ts";
-import { CAPABILITIES, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import type { Hello, Message, Shadow, Value } from "../../../protocols/messages.generated.ts";
+import { CAPABILITIES, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock, Meter, Random } from "../../io/seams.ts";
 import type { DeviceModel } from "../device-model.ts";
 import type { AdapterTime } from "../ingest/adapter-notes.ts";
@@ -22,6 +22,7 @@ import { interned } from "../interned.ts";
 import { passedMs } from "../time/wall-clock.ts";
 import type { DeviceLink } from "./device-links.ts";
 import { NamedAlarms } from "./named-alarms.ts";
+import { ProxyBatch } from "./proxy-batch.ts";
 import { ProxyCommands } from "./proxy-commands.ts";
 import { checkedDescription, helloMetrics, modelIn, placesOf } from "./proxy-description.ts";
 import { type OutboxTarget, ProxyOutbox } from "./proxy-outbox.ts";
@@ -48,11 +49,6 @@ const SET_MS = 5000;
 const REASON_POWER_ON = 0;
 /** A boot begins this long before its adapter, so that older readings have a time within it. */
 const REACH_MS = BACKFILL_DAYS * 86_400_000;
-/** A reading's time behind its message's, in 32 bits. */
-const OFFSET_US_MAX = 0xffff_ffff;
-
-/** Readings this close together get one time, which is the shortest to store. */
-const SAME_TIME_US = 500;
 
 const CAPABILITY_BITS =
   (1 << CAPABILITIES.telemetry) |
@@ -90,8 +86,6 @@ interface OpenMessage extends Omit<MessageOutline, "readings"> {
   hasReport: boolean;
 }
 
-type Reading = Telemetry["readings"][number];
-
 export class ProxyDevice implements DeviceLink, ProxyPort {
   readonly device: string;
   readOnly: readonly string[] = [];
@@ -116,7 +110,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #trace: { readonly traceparent: string } | undefined;
   /** The gateway has no room for another device. */
   #isRefused = false;
-  #batch: (AdapterTime & { readonly readings: Reading[] }) | undefined;
+  #batch: ProxyBatch | undefined;
   #dropped = 0;
   /** Readings that nobody knows the time of, since the last event that told of them. */
   #late = 0;
@@ -230,23 +224,17 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (timeMs === undefined && this.#batch === undefined) this.heard();
     const time = this.#timeAt(timeMs, isDeviceTime);
     const offsetUs = this.#makeRoom(time, 1);
-    this.#batch ??= { uptimeUs: time.uptimeUs, statedMs: time.statedMs, readings: [] };
+    this.#batch ??= new ProxyBatch(time);
     this.#batch.readings.push({ metric: index, offsetUs, value });
-    if (this.#batch.readings.length >= LIMITS.READINGS_MAX) this.#flushBatch();
+    if (this.#batch.isFull) this.#flushBatch();
     else if (!this.#isAwaited) this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
   }
 
   /** Sends the open batch unless so many readings of that time fit into it. Returns their offset. */
-  #makeRoom({ uptimeUs, statedMs }: AdapterTime, count: number): number {
-    const batch = this.#batch;
-    if (batch === undefined) return 0;
-    // One batch never has times of two clocks.
-    let offsetUs = statedMs === batch.statedMs ? uptimeUs - batch.uptimeUs : Number.POSITIVE_INFINITY;
-    if (statedMs !== undefined && batch.statedMs !== undefined)
-      offsetUs = Math.round((statedMs - batch.statedMs) * 1000);
-    const isNear = offsetUs > -SAME_TIME_US && offsetUs <= OFFSET_US_MAX;
-    if (!isNear || batch.readings.length + count > LIMITS.READINGS_MAX) this.#flushBatch();
-    return this.#batch === undefined || offsetUs < SAME_TIME_US ? 0 : offsetUs;
+  #makeRoom(time: AdapterTime, count: number): number {
+    const offsetUs = this.#batch === undefined ? 0 : this.#batch.offsetOf(time, count);
+    if (offsetUs === undefined) this.#flushBatch();
+    return offsetUs ?? 0;
   }
 
   event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime = false): void {
