@@ -11,7 +11,12 @@ import { guarded } from "../io/boundary.ts";
 import { History } from "../store/history/history.ts";
 import { RecentReadings } from "../store/history/recent.ts";
 import { Copies } from "./copies/copies.ts";
-import { COMPACT_RECORDS_VERSION, DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
+import {
+  COMPACT_RECORDS_VERSION,
+  DIGESTS_VERSION,
+  FIRST_VERSION,
+  STATES_AT_ENTRY_VERSION,
+} from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
 import { Ingest } from "./ingest/ingest.ts";
 import type { CopiedDevice } from "./ingest/ingest-options.ts";
@@ -131,6 +136,7 @@ export function layersOf(
     hearsAllNodes: () => copies?.hearsAll ?? true,
     hasCopies: options.copies !== undefined,
     mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
+    canStoreStatesAtEntry: () => (copies?.siteVersion ?? FIRST_VERSION) >= STATES_AT_ENTRY_VERSION,
     onStandInEnded: (device) => {
       if (!ownership.serves(device)) presence.leave(device);
       // A board greets again, and its owner answers.
@@ -140,6 +146,7 @@ export function layersOf(
   });
   /** The owner of a third-party device acts on its readings, whichever node has stored them. */
   const dispatch = (all: readonly Applied[], isOwn: boolean): void => {
+    features.stored(all);
     if (!ownership.isShared) return isOwn ? features.applied(all) : features.copied(all);
     const oldestMs = clock.wallMs() - CURRENT_MS;
     const isActedOn = (one: Applied): boolean =>

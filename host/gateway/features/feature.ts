@@ -127,6 +127,8 @@ type Subscriptions = {
 export interface OpenFeature extends Subscriptions {
   /** For messages about its faults. */
   readonly name: string;
+  /** Gets a whole batch of records before applied() and copied() share it, which may split a payload. */
+  stored?(applied: readonly Applied[]): void;
   /**
    * Records that are on the disk and in the state, and that this node acts on: those that it wrote. Readings
    * of a third-party device are the exception. They come here at the device's owner, whoever stored them.

@@ -43,7 +43,7 @@ interface StoredDevice {
   readonly numbers: readonly { readonly boot: number }[];
   readonly boots: readonly { readonly boot: number }[];
   readonly values: NonNullable<KnownDevice["values"]>;
-  readonly reported: { readonly entries: NonNullable<KnownDevice["reported"]> };
+  readonly reported: { readonly version: number; readonly entries: NonNullable<KnownDevice["reported"]> };
 }
 
 export interface ProxiesOptions {
@@ -245,6 +245,7 @@ export class Proxies {
           isRemoved,
           values,
           reported: reported.entries,
+          reportedVersion: reported.version,
           reportedMs: this.#options.reportedMs(id),
         };
       },
@@ -259,6 +260,7 @@ export class Proxies {
         const device = new ProxyDevice({
           ...{ device: id, handlers, clock, random, meter },
           boot: this.#nextBoot(id),
+          ownersVersion: () => (ownership.serves(id) ? undefined : this.#options.row(id)?.reported.version),
           onDropped: () =>
             discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
           receive: (payload) => guarded(() => ingest.receive(id, payload)),

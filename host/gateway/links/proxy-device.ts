@@ -72,6 +72,8 @@ export interface ProxyDeviceOptions extends OutboxTarget {
   readonly offline: () => void;
   readonly bridged?: (isUp: boolean) => void;
   readonly hasLastWill: () => void;
+  /** Returns the stored version of the report, unless this node owns the device. */
+  readonly ownersVersion: () => number | undefined;
   /** A reading was dropped because the queue is full. */
   readonly onDropped: () => void;
 }
@@ -297,7 +299,12 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     else this.#message.hasReport = true;
   }
 
-  forgetReport(): void {
+  get reportedVersion(): number {
+    return this.#options.ownersVersion() ?? this.#reportedVersion;
+  }
+
+  forgetReport(readOnly = this.readOnly): void {
+    this.readOnly = readOnly;
     this.#reported = undefined;
   }
 
@@ -460,9 +467,9 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   /** `together` is the time of the readings and events that came with the states. */
   #sendReported(together?: AdapterTime): void {
-    if (this.#reported === undefined) return;
+    if (this.#reported === undefined) return this.#options.handlers.onReportWanted?.();
     const entries = Object.entries(this.#reported).map(([key, value]) => ({ key, value }));
-    const shadow: Shadow = { kind: "shadow", role: 1, version: this.#reportedVersion, entries };
+    const shadow: Shadow = { kind: "shadow", role: 1, version: this.reportedVersion, entries };
     this.#flushBatch();
     const { uptimeUs, statedMs } = together ?? this.#timeAt(undefined, false);
     const report = {

@@ -76,8 +76,13 @@ export interface ProxyPort {
    * must call it before report(). For other adapters, each report() counts.
    */
   observed?(observation: Observation): void;
-  /** Keeps the last report from being repeated, because another node has stored newer states. */
-  forgetReport?(): void;
+  /** The version of the desired values that the next report will state. */
+  readonly reportedVersion?: number;
+  /**
+   * Keeps the last report from being repeated, because another node may have stored newer states. `readOnly`
+   * is as for report().
+   */
+  forgetReport?(readOnly?: readonly string[]): void;
   /** The device itself was heard just now: a retained message is no such word. */
   heard(): void;
   /** The device is gone. */
@@ -121,6 +126,8 @@ export interface ProxyHandlers {
     args: Readonly<Record<string, Value>>,
     withinMs: number,
   ): Promise<Value | undefined>;
+  /** The report is to be repeated, but it was forgotten. */
+  onReportWanted?(): void;
   /** Another gateway speaks for the device from now on; the port is dead. */
   onReleased?(): void;
 }
@@ -142,7 +149,10 @@ export interface ProxyHost {
   device(id: string, handlers: ProxyHandlers, options?: ProxyOptions): ProxyPort;
   /** False for a device that another gateway of the site speaks for. */
   serves(id: string): boolean;
-  readonly storing: Pick<Storing, "attendsTo" | "fateOf" | "hasGainedWithin" | "isShedding">;
+  readonly storing: Pick<
+    Storing,
+    "attendsTo" | "fateOf" | "hasGainedWithin" | "isShedding" | "storesStatesAtEntry"
+  >;
   readonly discards: Pick<Discards, "add">;
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
@@ -171,6 +181,8 @@ export interface KnownDevice {
   /** The newest reading of each metric. */
   readonly values?: Readonly<Record<string, { readonly value: number; readonly timeMs: number }>>;
   readonly reported?: Readonly<Record<string, Value>>;
+  /** The version of the desired values that was stored with them. */
+  readonly reportedVersion?: number;
   /** When the reported states were stored. */
   readonly reportedMs?: number | undefined;
 }

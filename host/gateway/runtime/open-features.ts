@@ -36,6 +36,9 @@ export class OpenFeatures {
     return host.queries as AnswersOf<Features>;
   }
 
+  stored(applied: readonly Applied[]): void {
+    this.#each((feature) => feature.stored?.(applied));
+  }
   applied(applied: readonly Applied[]): void {
     this.#each((feature) => feature.applied?.(applied));
   }

@@ -30,6 +30,8 @@ export interface StoringParts extends SendAwayParts {
   /** The nodes replicate each other's logs. */
   readonly hasCopies: boolean;
   readonly mayHaveOlderNodes: () => boolean;
+  /** The nodes replicate their logs, and none of them runs 0.4.0 or older. */
+  readonly canStoreStatesAtEntry: () => boolean;
   readonly onStandInEnded: (device: string) => void;
   /** Senders that wait for an acknowledgement should be disconnected now. */
   readonly onShedding: () => void;
@@ -113,6 +115,16 @@ export class Storing {
   attendsTo(device: string, delivery: Delivery): boolean {
     if (this.#parts.ownership.serves(device)) return true;
     return !this.#isShedding && this.#standsIn(device, delivery, () => true);
+  }
+
+  /**
+   * Returns whether a third-party device's states are stored by the node that it is connected to, and not by
+   * the node that attends to it. While some disk is full, a leak must not wait for a node that cannot store it.
+   */
+  storesStatesAtEntry({ storeAt, clientId }: Delivery): boolean {
+    if (storeAt === undefined || clientId === undefined || !this.#parts.canStoreStatesAtEntry()) return false;
+    if (this.#isShedding || this.#parts.isFull()) return false;
+    return this.#heartbeats.reachable.every(({ status }) => status !== "full");
   }
 
   /** Returns whether a device that this node serves now may have had another owner `agoMs` ago. */

@@ -100,13 +100,12 @@ export function alerts(
     return {
       name: "alerts",
       service: parts,
+      stored: (applied) => sources.applied(applied),
       applied: (applied) => {
-        sources.applied(applied);
         for (const watch of watches) watch.applied?.(applied);
         deviceErrors.applied(applied);
       },
       copied: (applied) => {
-        sources.applied(applied);
         for (const watch of watches) watch.copied?.(applied);
       },
       presence: (device, state) => {

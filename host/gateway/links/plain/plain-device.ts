@@ -1,6 +1,7 @@
 /** One third-party MQTT device: takes what its messages say, and passes it on to its adapter. */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Delivery } from "../../../io/seams.ts";
 import { MODEL_VALUES_MAX, type StateModel } from "../../device-model.ts";
 import { isOld } from "../../old-values.ts";
 import { BACKFILL_DAYS, type ProxyHost, type ProxyPort } from "../proxy-port.ts";
@@ -11,6 +12,7 @@ import { DeviceValues } from "./device-values.ts";
 import type { KeptMessages } from "./kept-messages.ts";
 import { type Arrival, CLOCK_SLACK_MS, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
 import { labelOf } from "./names.ts";
+import { type CheckedDevice, StoredStates } from "./stored-states.ts";
 import { encoderOf, Switches } from "./switches.ts";
 
 export const TOO_MANY =
@@ -34,7 +36,7 @@ export interface Identity {
   readonly via: string | undefined;
 }
 
-export class PlainDevice implements ControlledDevice {
+export class PlainDevice implements ControlledDevice, CheckedDevice {
   readonly id: string;
   readonly app: string;
   readonly decoder: Decoder;
@@ -58,6 +60,8 @@ export class PlainDevice implements ControlledDevice {
   #clockBehind: ClockBehind | undefined;
   /** It is made at the first write, because most devices never get one. */
   #controller: Controller | undefined;
+  /** It exists only in a site whose nodes store states where they enter. */
+  #stored: StoredStates | undefined;
   #version = "";
   #isReported = false;
   #hasMissedStates = false;
@@ -80,7 +84,13 @@ export class PlainDevice implements ControlledDevice {
       {
         onWrite: (write) => this.#control().write(write),
         onCommand: (command, args, withinMs) => this.#control().command(command, args, withinMs),
+        onReportWanted: () => {
+          if (this.#stored === undefined || !host.serves(id)) return;
+          if (this.#stored.isSettled) this.#takeStoredStates([]);
+          this.#stored.repeat();
+        },
         onReleased: () => {
+          this.#stored?.settle();
           this.#clockBehind?.end();
           messages.clear();
           onReleased();
@@ -99,6 +109,7 @@ export class PlainDevice implements ControlledDevice {
 
   /** Notes that another node has stored some of the device's states, so those of this object are outdated. */
   missedStates(): void {
+    this.#stored?.settle();
     this.#hasMissedStates = true;
     this.#isReported = false;
     this.port.forgetReport?.();
@@ -181,7 +192,7 @@ export class PlainDevice implements ControlledDevice {
       ...(isDiscovered ? { isDiscovered } : {}),
     });
     this.#isReported = false;
-    if (dropped.length > 0 && this.#host.serves(this.id)) this.#sendStates();
+    if (dropped.length > 0 && this.#host.serves(this.id)) this.storeStates();
   }
 
   /**
@@ -291,12 +302,18 @@ export class PlainDevice implements ControlledDevice {
 
   /**
    * `timeMs` is when the message's states were true. An older message does not replace a newer one's.
-   * `live` is absent unless the message was published just now.
+   * `live` is absent unless the message was published just now, and this node attends to the device.
+   * `storeAt` is absent unless the node that the device is connected to stores its states.
    */
-  report({ states, cached, uptimeMs }: Decoded, timeMs: number, live?: Freshness): void {
+  report(
+    { states, cached, uptimeMs }: Decoded,
+    timeMs: number,
+    live?: Freshness,
+    storeAt?: Delivery["storeAt"],
+  ): void {
     let fresh: Record<string, Value> | undefined;
     let hasRestarted = false;
-    const leftOut: string[] = [];
+    const [taken, leftOut] = [[] as string[], [] as string[]];
     const nowMs = this.#host.clock.wallMs();
     if (this.#hasMissedStates) this.#loadStates();
     for (const state of states) {
@@ -319,14 +336,37 @@ export class PlainDevice implements ControlledDevice {
       if (state.isDefault && this.states[name] === !state.value) hasRestarted = true;
       if (this.states[name] !== state.value) this.#isReported = false;
       this.states[name] = state.value;
+      taken.push(name);
     }
-    this.#leftOut(leftOut);
+    if (this.#stored?.isSettled && states.length > 0) this.#takeStoredStates(taken);
+    if (storeAt !== "elsewhere") this.#leftOut(leftOut);
     const isNow = live === "fresh" && !isOld(nowMs - timeMs);
     this.#observe(fresh, isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined);
     if (states.length === 0) return;
     const wasOld = this.#isOld;
     this.#isOld = isOld(nowMs - timeMs);
-    if (!this.#isReported || (wasOld && !this.#isOld)) this.#sendStates();
+    if (this.#isReported && (!wasOld || this.#isOld)) return;
+    if (storeAt !== undefined) this.#stored ??= new StoredStates(this.#host, this);
+    this.#stored?.changed();
+    if (storeAt !== "elsewhere") return this.storeStates();
+    this.port.forgetReport?.(this.#readOnly());
+    this.#isReported = true;
+  }
+
+  storeStates(): void {
+    this.port.report(this.states, this.#readOnly(), this.#isOld);
+    this.#isReported = true;
+  }
+
+  /** Takes what other nodes may have stored meanwhile, except for the states that the device has just sent. */
+  #takeStoredStates(sent: readonly string[]): void {
+    const known = this.#host.known(this.id);
+    for (const { name } of known?.model?.states ?? []) {
+      const value = known?.reported?.[name];
+      if (value === undefined || typeof value === "function" || value === this.states[name]) continue;
+      if (sent.includes(name)) this.#isReported = false;
+      else this.states[name] = value;
+    }
   }
 
   /** A device that has a topic for each state does not repeat them all for a node that begins to serve it. */
@@ -352,10 +392,8 @@ export class PlainDevice implements ControlledDevice {
     return this.#controller;
   }
 
-  #sendStates(): void {
-    const readOnly = this.values.model.states.filter(({ isReadOnly }) => isReadOnly).map(({ name }) => name);
-    this.port.report(this.states, readOnly, this.#isOld);
-    this.#isReported = true;
+  #readOnly(): string[] {
+    return this.values.model.states.filter(({ isReadOnly }) => isReadOnly).map(({ name }) => name);
   }
 
   #leftOut(names: readonly string[]): void {

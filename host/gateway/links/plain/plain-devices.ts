@@ -136,9 +136,11 @@ export class PlainDevices {
     const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
     if (hasValues && !isStoredHere && storeAt === undefined && isOfferedOnce)
       this.#keepInReserve(id, decoded, received);
-    if (isAttended) this.#unattended.store(id);
+    const statesAt = storing.storesStatesAtEntry(delivery) ? storeAt : undefined;
+    const takesStates = isAttended || (statesAt === "here" && decoded.states.length > 0);
+    if (takesStates) this.#unattended.store(id);
     else this.#leaveToOwner(id, decoded, received);
-    if (!isAttended && !isStoredHere) return undefined;
+    if (!takesStates && !isStoredHere) return undefined;
     const isLastWill = decoded.presence === "offline" && !hasValues;
     // The last will of a device that is gone makes no device.
     if (isLastWill && !this.#devices.has(id)) {
@@ -148,18 +150,19 @@ export class PlainDevices {
       return undefined;
     }
     const device = this.#devices.get(id) ?? this.#welcome(id, decoded, received.decoder);
-    return this.#apply(device, decoded, received, { isAttended, isStoredHere });
+    return this.#apply(device, decoded, received, { isAttended, isStoredHere, statesAt });
   }
 
   #apply(
     device: PlainDevice,
     message: Decoded,
     received: Received,
-    { isAttended, isStoredHere, wasUnattended = false }: Duties,
+    { isAttended, isStoredHere, statesAt, wasUnattended = false }: Duties,
   ): Promise<void> | undefined {
     const { delivery, waitedMs } = received;
     const { retain, isLate = false, isRedelivered = false, hold } = delivery;
-    if (!isAttended) device.missedStates();
+    const takesStates = isAttended || statesAt === "here";
+    if (!takesStates) device.missedStates();
     const decoded = device.withNewEvents(this.#describe(device, message));
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
     const freshness = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
@@ -184,7 +187,8 @@ export class PlainDevices {
         device.store(decoded, { time, arrivedMs, isLate, defaultMs });
         device.port.setTrace?.(undefined);
       }
-      if (isAttended && statesMs !== undefined) device.report(decoded, statesMs, live);
+      if (takesStates && statesMs !== undefined)
+        device.report(decoded, statesMs, isAttended ? live : undefined, statesAt);
     });
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });
@@ -380,9 +384,11 @@ interface Outcome {
 }
 
 interface Duties {
-  /** This node keeps the device's states and presence. */
+  /** This node keeps the device's presence, and sees to it that its states are stored. */
   readonly isAttended: boolean;
   readonly isStoredHere: boolean;
+  /** It is absent if the node that attends to the device stores the states. */
+  readonly statesAt?: Delivery["storeAt"];
   /** The message came before this node attended to the device, so it answers none of this node's writes. */
   readonly wasUnattended?: boolean;
 }

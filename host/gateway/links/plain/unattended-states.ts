@@ -106,8 +106,13 @@ export class UnattendedStates {
     const newer = kept.filter(({ arrivedMs }) => clock.monotonicMs() - arrivedMs <= storedAgoMs);
     if (newer.length === 0) return [];
     const values = new DeviceValues(known);
-    const isNew = newer.some(({ decoded }) =>
-      decoded.states.some((state) => known?.reported?.[values.state(state)?.name ?? ""] !== state.value),
+    const sent = newer.flatMap(({ decoded }) =>
+      decoded.states.map((state) => [values.state(state)?.name ?? "", state.value] as const),
+    );
+    // The node that the device is connected to may have stored a whole burst before it arrived here.
+    const mayBeStored = storedAgoMs - (clock.monotonicMs() - (newer[0] as Kept).arrivedMs) < LOOK_MS;
+    const isNew = [...(mayBeStored ? new Map(sent) : sent)].some(
+      ([name, value]) => known?.reported?.[name] !== value,
     );
     return isNew ? newer.map((one) => ({ ...one, isMissing: true })) : [];
   }

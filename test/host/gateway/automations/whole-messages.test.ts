@@ -98,6 +98,43 @@ test.each(CASES)("seed $seed on $nodes nodes gives each payload one verdict", as
   expect(await replay("light == 159 && code == 159")).toMatchObject({ count: 2 });
 });
 
+test.each([0, 1] as const)(
+  "no rule sees half of a payload of QoS %i that enters at another node",
+  async (qos) => {
+    const automations = [automation("torn", { when: TORN }), automation("last", { when: "code == 12" })];
+    const site = await new AutomatedSite({ "plain.rules": SETTINGS["plain.rules"], automations }, 3).open();
+    const sensor = site.addMqttDevice("sensor");
+    const runs: string[] = [];
+    site.onPublished = (topic) => topic.startsWith("out/") && runs.push(topic);
+    // Each node owns some of them.
+    const names = Array.from({ length: 45 }, (_, at) => `s${at}`);
+    const send = (light: number): void => {
+      const payload = Buffer.from(
+        JSON.stringify({ light, copy: light, code: light, motion: "x".repeat(200) }),
+      );
+      for (const name of names) expect(sensor.send(`hall/${name}`, payload, { qos })).toBe(true);
+    };
+    await site.pass(2);
+    send(0);
+    await site.pass(10);
+    const notes = names.map((name) =>
+      site.request("device/note", { device: `hall-${name}`, tags: ["hall"] }),
+    );
+    await site.settle(Promise.all(notes));
+    await site.pass(30);
+    for (const [at, seconds] of [5, 0, 0.002, 0.02, 0.3, 0.99, 1, 1.01, 0.5, 2, 0, 20].entries()) {
+      send(at + 1);
+      await site.pass(seconds);
+    }
+    expect(runs).toEqual(names.map(() => "out/last"));
+    const span = { state: "code", fromMs: 0, toMs: 2e12, limit: 99 };
+    for (const name of names) {
+      const { changes } = site.gateway.stateHistory({ ...span, device: `hall-${name}` });
+      expect(changes.map(({ value }) => value)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+    }
+  },
+);
+
 test("a slow clock does not shorten the time for which a state must hold", async () => {
   const lasting = { device: "hall-slow", forSeconds: 40 };
   const site = await new AutomatedSite({
