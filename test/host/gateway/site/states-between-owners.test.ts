@@ -1,6 +1,7 @@
 // @module-tag slow
 /** A third-party device sends a state only when it changes, so no change of owner may lose or revert one. */
 import { describe, expect, test } from "vitest";
+import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 
@@ -78,16 +79,12 @@ describe.each([
   });
 });
 
-test("the owner stores the states that a node took with it when it died", async () => {
+test("the owner stores the states that a node with a stuck log cannot", async () => {
   const { site, other, entry, client } = await rig();
-  entry.storage.disk.syncMs = 500;
   const names = SENSORS.filter((name) => other.host?.ownership.serves(`s-${name}`));
-  // Nobody waits for readings of QoS 0, so they and their states share a later sync.
-  for (const name of names)
-    client.send(`s/${name}`, Buffer.from('{"state":{"wet":true},"level":2}'), { qos: 0 });
-  await site.pass(0.002);
-  site.cutPower(600, entry);
-  await site.pass(20);
+  (entry.host as GatewayHost).appender.hold = true;
+  for (const name of names) client.publish(`s/${name}`, { state: { wet: true } });
+  await site.pass(1.5);
   expect(names.length).toBeGreaterThan(0);
   expect(names.map((name) => other.gateway.shadow(`s-${name}`).reported.wet)).toEqual(names.map(() => true));
 });
@@ -95,10 +92,12 @@ test("the owner stores the states that a node took with it when it died", async 
 test("a node does not bring back the states that it stored before a partition", async () => {
   const { site, other, entry, sendAll, statesOf } = await rig();
   const moved = site.addMqttDevice("moved", { nodes: [other] });
-  site.inject("partition", { at: entry, for: "40s" });
-  await site.pass(20);
+  await site.pass(2);
+  // The links between the brokers break, but the node keeps its lease and its adapters.
+  site.inject("partition", { at: entry, for: "4s" });
+  await site.pass(3.5);
   for (const name of SENSORS) moved.send(`s/${name}`, Buffer.from('{"state":{"wet":true}}'), { qos: 0 });
-  await site.pass(60);
+  await site.pass(30);
   await sendAll({ state: { open: true } });
   expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
 });
