@@ -22,13 +22,18 @@ export async function openStorage(
     ...{ folder: "log", ...options.log, disk, clock, random, meter, logger },
     ...{ onDamage: "skip", syncedEnd: appliedEnd(state), introduce },
   });
+  let loggedMs = Number.NEGATIVE_INFINITY;
   try {
     const stamps = await openStamps({
       disk,
       clock,
       clockFrom: options.stampClock ?? ((floor) => wallStampClock(clock, floor)),
-      onError: (error) =>
-        logger.error("the logical clock's upper limit could not be saved", { error: String(error) }),
+      onError: (error) => {
+        // On a full disk it fails again for each record.
+        if (clock.monotonicMs() - loggedMs < 60_000) return;
+        loggedMs = clock.monotonicMs();
+        logger.error("the logical clock's upper limit could not be saved", { error: String(error) });
+      },
     });
     return { log, stamps };
   } catch (error) {

@@ -195,7 +195,7 @@ export const KINDS = {
     severity: "warning",
     when: "an interlock keeps a decision from applying, or the site overrules head office",
     cause: "Two writers want different values.",
-    advice: "The device's page shows both. When an interlock ends, the overruled decision applies again.",
+    advice: "The device's page shows both. If one is an interlock, the other applies again when it ends.",
   },
   OUTPUT_UNCERTAIN: {
     severity: "warning",
