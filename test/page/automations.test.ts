@@ -94,6 +94,14 @@ test("a leak switches the plug off once, and the page shows why", async () => {
   await sees("Triggers: 2");
   await press("Edit leak");
   await fill("Id", "away", trigger);
+  const addStep = async (number: number, action: string, fields: Record<string, string>) => {
+    await page.getByRole("button", { name: "Add a step below" }).last().click();
+    const added = page.getByRole("group", { name: `Step ${number}` });
+    await added.getByLabel("Action", { exact: true }).selectOption(action);
+    for (const [label, text] of Object.entries(fields)) await fill(label, text, added);
+  };
+  await addStep(2, "Notify", { Notify: "The floor is wet.", Title: "Leak", Key: "wet" });
+  await addStep(3, "Withdraw a notice", { Withdraw: "wet" });
   await press("Save");
   await trigger.waitFor({ state: "detached" });
   const lists = await (
@@ -102,12 +110,21 @@ test("a leak switches the plug off once, and the page shows why", async () => {
   expect(lists.automations.entries).toMatchObject([
     {
       triggers: [{ id: "away", change: "site.holiday", to: [true] }, { when: "water_leak" }],
-      steps: [{ if: "site.holiday", set: { power: false } }],
+      steps: [
+        { if: "site.holiday", set: { power: false } },
+        { notify: "The floor is wet.", title: "Leak", key: "wet" },
+        { withdraw: "wet" },
+      ],
     },
   ]);
   await open("device/computed");
   await page.getByRole("switch", { name: "holiday" }).click();
   await sees("Confirmed");
+  await open(`device/${FLOOR}`);
+  await press("Take out of service");
+  await sees(/^Out of service$/);
+  await press("Put into service");
+  await page.getByRole("button", { name: "Take out of service" }).waitFor();
   await open("audit");
   await sees("automation end");
   expect(plug.commands).toEqual(["OFF"]);
