@@ -83,14 +83,15 @@ export function standsForAutomation(decision: Decision | undefined): boolean {
   return decision?.source === "automation" || decision?.repeatsAutomation === true;
 }
 
-export function decide(output: Output, proposal: Proposal, nowMs: number): Output {
+/** `later` is a decision that is known to have been made afterwards, whatever the wall clock has said. */
+export function decide(output: Output, proposal: Proposal, nowMs: number, later?: Decision): Output {
   const { rank, source, value, atMs, by } = proposal;
   const before = ordinaryWinnerOf(output);
   const meetsAutomation = rank === "ordinary" && source !== "automation" && standsForAutomation(before);
   const isSame = value === presentValue(before);
   const decision = {
     ...proposal,
-    order: orderAt(output, atMs, nowMs),
+    order: Math.min(orderAt(output, atMs, nowMs), (later?.order ?? Number.POSITIVE_INFINITY) - 1),
     ...(before?.isEnforced &&
       isSame &&
       source === "automation" &&

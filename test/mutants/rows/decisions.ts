@@ -251,6 +251,20 @@ export const ROWS: readonly Mutant[] = [
     test: "test/host/gateway/outputs/guarantees.test.ts",
   },
   {
+    name: "decisions: a state that a full disk has refused stops counting when there is room",
+    file: "host/gateway/features/automations/conditions/live-states.ts",
+    find: "this.#unstored.size === 0 ?",
+    replace: "true ?",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
+  {
+    name: "decisions: a clock step lets an older change at a board win",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "wallMs, change?.later)",
+    replace: "wallMs)",
+    test: UNSEEN,
+  },
+  {
     name: "decisions: an interlock needs the disk",
     file: "host/gateway/features/automations/conditions/live-states.ts",
     find: "if (!this.isNeeded) return",

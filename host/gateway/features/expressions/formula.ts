@@ -54,7 +54,7 @@ export class Formula implements Scope, SourceReader {
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
-  #given: ((source: Source) => Value | undefined) | undefined;
+  #given: ((source: Source) => Result) | undefined;
   #missing: Set<Source> | undefined;
   #isSoFar = false;
 
@@ -127,11 +127,14 @@ export class Formula implements Scope, SourceReader {
     return this.at(this.presentMs(), ({ isLate }) => isLate);
   }
 
-  /** Returns the present value if the sources had these values instead of their stored ones. */
-  given(valueOfSource: (source: Source) => Value | undefined): Value | undefined {
+  /**
+   * Works like live(), but as if the sources had these values instead of their stored ones. A source for which
+   * the function returns null keeps its own.
+   */
+  given(valueOfSource: (source: Source) => Result): Value | undefined {
     this.#given = valueOfSource;
     try {
-      return this.at(this.presentMs());
+      return this.live();
     } finally {
       this.#given = undefined;
     }
@@ -275,7 +278,8 @@ export class Formula implements Scope, SourceReader {
   }
 
   #readSource(source: Source): Result {
-    if (this.#given !== undefined) return this.#given(source);
+    const given = this.#given === undefined ? null : this.#given(source);
+    if (given !== null) return given;
     const value = this.#ignores?.(source) ? undefined : source.valueAt(this.#timeMs, this.maxAgeMs);
     if (value !== undefined) return value;
     const { device, name } = source;

@@ -68,14 +68,21 @@ export interface Timer extends Next {
   readonly yields: boolean;
 }
 
+/** When a board's app last changed a value. */
+export interface Change {
+  readonly uptimeMs: number;
+  readonly atMs: number;
+  /** The first decision that this node has seen made since then. */
+  readonly later: Decision | undefined;
+}
+
 export interface Report {
   /** It is undefined if a board has no such state. */
   readonly value: Value | undefined;
   /** It is newer than the last write. */
   readonly isAnswer: boolean;
   readonly accepts?: Accepted | undefined;
-  /** When a board's app last changed the value. */
-  readonly change?: { readonly uptimeMs: number; readonly atMs: number } | undefined;
+  readonly change?: Change | undefined;
   /** The app may report a measurement in place of the setting, so another value means nothing. */
   readonly mayBeMeasured?: boolean;
 }
@@ -375,7 +382,8 @@ export class Delivery {
     }
     const isUncertain = change === undefined && !this.isWatched;
     const atMs = Math.min(change?.atMs ?? (isUncertain ? (output.seen?.atMs ?? 0) : wallMs), wallMs);
-    const next = decide(output, { ...BY_DEVICE, value, atMs, ...(isUncertain && { isUncertain }) }, wallMs);
+    const proposal = { ...BY_DEVICE, value, atMs, ...(isUncertain && { isUncertain }) };
+    const next = decide(output, proposal, wallMs, change?.later);
     const won = winnerOf(next) as Decision;
     if (won.id !== SLOTS.device) return withSeen(next, seen, wallMs);
     if (boot === undefined) this.#undo = { output, monotonicMs };

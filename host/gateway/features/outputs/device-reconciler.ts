@@ -25,6 +25,7 @@ import { reportError } from "../../ports.ts";
 import { isVersionAmbiguous } from "../../state/desired-replica.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { TakeStep } from "../../time/gateway-time.ts";
+import { passedMs } from "../../time/wall-clock.ts";
 import { isEqualAnswer } from "../../value-answers.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { DesiredStore } from "../shadows/desired-store.ts";
@@ -41,7 +42,7 @@ import {
   withoutUntimable,
 } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
-import { Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
+import { type Change, Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
 
@@ -61,6 +62,8 @@ export interface ReconcilerParts {
 
 /** A stand-in that gets no reports writes only this often, because the device may have an owner after all. */
 const BLIND_SENDS_MAX = 3;
+/** The age of a change at a board is known to within this. */
+const SLACK_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 /** The longest time until the next pass. Node's timers overflow after 24 days. */
 const ALARM_MS_MAX = 86_400_000;
@@ -78,7 +81,8 @@ export class DeviceReconciler {
   readonly #parts: ReconcilerParts;
   readonly #takeStep: TakeStep;
   readonly #deliveries = new Map<string, Delivery>();
-  #witnessed = new Set<string>();
+  /** When each witnessed decision was made, by passedMs(). */
+  readonly #witnessed = new Map<string, number>();
   /** A node that is catching up cannot tell yet what these reports mean. */
   readonly #postponed = new Map<string, Report>();
   #board: BoardChannel;
@@ -141,8 +145,10 @@ export class DeviceReconciler {
 
   /** Notes that this node has seen the decision made or stated again. Returns whether that is new. */
   witness(state: string, decision: Decision | undefined): boolean {
-    const { size } = this.#witnessed;
-    return decision !== undefined && this.#witnessed.add(nameOf(state, decision)).size > size;
+    if (decision === undefined || this.#witnessed.has(nameOf(state, decision))) return false;
+    const { clock } = this.#parts.host;
+    this.#witnessed.set(nameOf(state, decision), passedMs(clock) - Math.abs(clock.wallMs() - decision.atMs));
+    return true;
   }
 
   /** Reports may be missed from now on. */
@@ -194,7 +200,7 @@ export class DeviceReconciler {
       this.#take(state, {
         value: shadow.entries.find(({ key }) => key === state)?.value,
         isAnswer,
-        change: uptimeMs === undefined ? undefined : { uptimeMs, atMs: Math.floor(startMs + uptimeMs) },
+        change: uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs),
         // Under a version that this node lacks, another value is one that another node has sent.
         mayBeMeasured:
           mayBeMeasured(host, row, state) &&
@@ -202,6 +208,17 @@ export class DeviceReconciler {
       });
     }
     this.passSoon();
+  }
+
+  /** The wall clock may have been set since the change, so only ages can show what came after it. */
+  #changeAt(state: string, uptimeMs: number, startMs: number): Change {
+    const { host, book } = this.#parts;
+    const atMs = Math.floor(startMs + uptimeMs);
+    const changedMs = passedMs(host.clock) - (host.clock.wallMs() - atMs);
+    const isLater = (one: Decision): boolean =>
+      (one.rank === "ordinary" || one.rank === "override") &&
+      (this.#witnessed.get(nameOf(state, one)) ?? changedMs) > changedMs + SLACK_MS;
+    return { uptimeMs, atMs, later: book.get(this.id, state).decisions.findLast(isLater) };
   }
 
   takeObservation({ states, uptimeMs }: Observation): void {
@@ -412,7 +429,7 @@ export class DeviceReconciler {
     const present = Object.entries(outputs).flatMap(([state, { decisions }]) =>
       decisions.map((one) => nameOf(state, one)),
     );
-    this.#witnessed = new Set(present.filter((name) => this.#witnessed.has(name)));
+    for (const name of this.#witnessed.keys()) if (!present.includes(name)) this.#witnessed.delete(name);
     for (const state of this.#deliveries.keys())
       if (!Object.hasOwn(outputs, state)) this.#deliveries.delete(state);
   }

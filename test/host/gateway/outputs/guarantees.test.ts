@@ -447,6 +447,17 @@ test("an interlock acts at once on the very message that finds the disk full", a
   expect(plug.isOn).toBe(false);
 });
 
+test("an interlock stays engaged when the disk has room again, and its cause is not stored yet", async () => {
+  const { site, plug, wet, heat, set } = await rig({ interlocks: [LEAK] });
+  await set(true);
+  site.inject("full disk", { for: "200s" });
+  await heat(1, 150);
+  await wet(true);
+  site.inject("network outage", { at: "room", for: "2m" });
+  await site.pass(100);
+  expect(plug.isOn).toBe(false);
+});
+
 test("a coordinator of version 0.4.0 can still switch a plug that this node owns", async () => {
   const { site, plug } = await rig();
   for (const power of [true, false, true]) {

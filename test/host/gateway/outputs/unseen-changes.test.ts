@@ -141,3 +141,37 @@ test("an enforced value undoes a knob after an override has ended without the ga
   await site.pass(90);
   expect(site.gateway.outputs("pump")).toMatchObject([{ reported: 1, decision: { isEnforced: true } }]);
 });
+
+test.each([
+  { stepMinutes: 60, isKnobLast: false },
+  { stepMinutes: -60, isKnobLast: false },
+  { stepMinutes: 60, isKnobLast: true },
+  { stepMinutes: -60, isKnobLast: true },
+])(
+  "a clock step of $stepMinutes min keeps the order of an offline knob (last: $isKnobLast) and a person",
+  async ({ stepMinutes, isKnobLast }) => {
+    const site = await new AutomatedSite({}).open();
+    type Parts = { knob: { isPressed: boolean } };
+    const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+    await site.pass(5);
+    const set = (target: number) =>
+      site.settle(site.request("shadow/set", { device: "pump", desired: { target } }));
+    const turn = async () => {
+      knob.isPressed = true;
+      await site.pass(0.1);
+      knob.isPressed = false;
+    };
+    await set(2);
+    site.inject("network outage", { at: "pump", for: "3m" });
+    for (const act of isKnobLast ? [() => set(1), turn] : [turn, () => set(1)]) {
+      await site.pass(20);
+      await act();
+    }
+    await site.pass(20);
+    site.stepClocks(stepMinutes * 60_000);
+    await site.pass(200);
+    expect(site.gateway.outputs("pump")).toMatchObject([
+      { reported: isKnobLast ? 3 : 1, status: "confirmed" },
+    ]);
+  },
+);

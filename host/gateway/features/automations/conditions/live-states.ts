@@ -1,5 +1,6 @@
 /**
  * Evaluates conditions while the disk is full, from the states that devices report and the log cannot take.
+ * Such a state also counts after that, until it is stored. Otherwise an interlock would release in between.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Formula } from "../../expressions/formula.ts";
@@ -9,6 +10,8 @@ export class LiveStates {
   readonly #host: GatewayHost;
   /** It has only the devices that a condition reads. */
   #byDevice = new Map<string, Map<string, Value>>();
+  /** These devices may have reported states that the full disk has refused. */
+  readonly #unstored = new Set<string>();
 
   constructor(host: GatewayHost) {
     this.#host = host;
@@ -36,12 +39,26 @@ export class LiveStates {
   }
 
   evaluate(formula: Formula): Value | undefined {
-    if (!this.isNeeded) return formula.live();
+    if (!this.isNeeded) return this.#unstored.size === 0 ? formula.live() : this.#afterFullDisk(formula);
+    for (const { device } of formula.sources) this.#unstored.add(device);
     return formula.given(({ device, series, isState, isLate }) =>
       series && isState
         ? (this.#byDevice.get(device)?.get(series.name) ??
           (isLate ? undefined : series.row.reported.entries[series.name]))
         : undefined,
+    );
+  }
+
+  #afterFullDisk(formula: Formula): Value | undefined {
+    for (const device of this.#unstored) {
+      const stored = this.#host.row(device)?.reported.entries;
+      const heard = [...(this.#byDevice.get(device) ?? [])];
+      if (heard.every(([name, value]) => (stored?.[name] ?? value) === value)) this.#unstored.delete(device);
+    }
+    return formula.given(({ device, series, isState }) =>
+      series && isState && this.#unstored.has(device)
+        ? (this.#byDevice.get(device)?.get(series.name) ?? null)
+        : null,
     );
   }
 }
