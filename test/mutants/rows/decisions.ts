@@ -265,6 +265,13 @@ export const ROWS: readonly Mutant[] = [
     test: UNSEEN,
   },
   {
+    name: "decisions: an old report that waited for a full disk switches again",
+    file: "host/gateway/features/automations/conditions/live-states.ts",
+    find: "BACKLOG_MS = 30_000",
+    replace: "BACKLOG_MS = 0",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
+  {
     name: "decisions: an interlock needs the disk",
     file: "host/gateway/features/automations/conditions/live-states.ts",
     find: "if (!this.isNeeded) return",

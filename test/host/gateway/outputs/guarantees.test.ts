@@ -458,6 +458,18 @@ test("an interlock stays engaged when the disk has room again, and its cause is 
   expect(plug.isOn).toBe(false);
 });
 
+test("reports that have waited for a full disk do not switch again when they are stored", async () => {
+  const { site, plug, wet, heat, set } = await rig({ interlocks: [LEAK] });
+  await set(true);
+  site.inject("full disk", { for: "200s" });
+  await heat(1, 2);
+  await wet(true, 150);
+  await wet(false, 10);
+  site.inject("network outage", { at: "room", for: "2m" });
+  await site.pass(100);
+  expect(plug.isOn).toBe(true);
+});
+
 test("a coordinator of version 0.4.0 can still switch a plug that this node owns", async () => {
   const { site, plug } = await rig();
   for (const power of [true, false, true]) {

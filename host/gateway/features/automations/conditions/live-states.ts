@@ -6,12 +6,17 @@ import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import type { GatewayHost } from "../../feature.ts";
 
+/** When there is room again, older reports that have waited in the log are stored within this time. */
+const BACKLOG_MS = 30_000;
+
 export class LiveStates {
   readonly #host: GatewayHost;
   /** It has only the devices that a condition reads. */
   #byDevice = new Map<string, Map<string, Value>>();
   /** These devices may have reported states that the full disk has refused. */
   readonly #unstored = new Set<string>();
+  /** When the disk was last seen full, by the monotonic clock. */
+  #fullMs = 0;
 
   constructor(host: GatewayHost) {
     this.#host = host;
@@ -40,6 +45,7 @@ export class LiveStates {
 
   evaluate(formula: Formula): Value | undefined {
     if (!this.isNeeded) return this.#unstored.size === 0 ? formula.live() : this.#afterFullDisk(formula);
+    this.#fullMs = this.#host.clock.monotonicMs();
     for (const { device } of formula.sources) this.#unstored.add(device);
     return formula.given(({ device, series, isState, isLate }) =>
       series && isState
@@ -50,7 +56,8 @@ export class LiveStates {
   }
 
   #afterFullDisk(formula: Formula): Value | undefined {
-    for (const device of this.#unstored) {
+    const hasDrained = this.#host.clock.monotonicMs() - this.#fullMs >= BACKLOG_MS;
+    for (const device of hasDrained ? this.#unstored : []) {
       const stored = this.#host.row(device)?.reported.entries;
       const heard = [...(this.#byDevice.get(device) ?? [])];
       if (heard.every(([name, value]) => (stored?.[name] ?? value) === value)) this.#unstored.delete(device);
