@@ -4,7 +4,7 @@ import { TRAP_KINDS } from "../../protocols/table.ts";
 import { TRAP_WORDS, trapDetailIn } from "../../protocols/trap-detail.ts";
 import { meterFactsOf, wasmFrames } from "../simulators/virtual/meter.ts";
 import { HungApp } from "../simulators/virtual/running-app.ts";
-import { failureOf, outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
+import { type Failure, failureOf, outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
 import type { BuiltApp } from "./build.ts";
 import { decode } from "./compiler/decode.ts";
 import { isOwn, locator, type SourceFrame, shortName } from "./source-map.ts";
@@ -20,18 +20,20 @@ const SPLIT = "Split long work into steps with after(ms, callback).";
 /** Functions that are named; a recursion has thousands. */
 const FRAMES_MAX = 4;
 
-/** `detail` is that of an APP_TRAP. */
-export function detailedTrapText(places: TrapPlaces, detail: number): string {
-  return trapText(TRAP_WORDS[TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none"], places.framesOf(detail));
+/** `detail` is that of an APP_TRAP, and `failure` is what the app has reported before it. */
+export function detailedTrapText(places: TrapPlaces, detail: number, failure?: Failure): string {
+  const words = failure?.message ?? TRAP_WORDS[TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none"];
+  return trapText(words, places.framesOf(detail), failure?.place);
 }
 
 /** The same from a gateway's record, whose text contains the detail; undefined for any other record. */
 export function recordedTrapText(
   places: TrapPlaces,
   { name, text = "" }: { readonly name: string; readonly text?: string },
+  failure?: Failure,
 ): string | undefined {
   const detail = trapDetailIn(text);
-  return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail) : undefined;
+  return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail, failure) : undefined;
 }
 
 /** A virtual board's detail holds the offset of one instruction in the app's WebAssembly. */

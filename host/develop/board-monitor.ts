@@ -1,8 +1,10 @@
 /** Keeps a link to one board without a gateway, receives its records, and sends it commands. */
+import { ReportedFailure } from "../../boards/toolchain/reported-failure.ts";
 import { detailedTrapText } from "../../boards/toolchain/trap-text.ts";
-import { TardigradeError } from "../../protocols/error.ts";
+import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
+import { textOf } from "../gateway/state/device-error.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import { BoardSession } from "./board-check/session.ts";
@@ -22,6 +24,7 @@ export class BoardMonitor {
   readonly session: BoardSession;
   readonly #board: AttachedBoard;
   readonly #listener: BoardListener;
+  readonly #reported = new ReportedFailure();
 
   constructor(board: AttachedBoard, listener: BoardListener, minor?: number) {
     this.#board = board;
@@ -58,9 +61,11 @@ export class BoardMonitor {
 
   #receive(message: Message): void {
     const { image } = this.#board;
+    if (message.kind === "log") this.#reported.note("log", message.text);
+    if (message.kind === "error") this.#reported.note(errorCodeOf(message.code) ?? "", textOf(message));
     if (message.kind !== "error" || message.code !== ERRORS.APP_TRAP.number) this.#listener.onRecord(message);
     else if (image !== undefined)
-      this.#trapped(message.uptimeUs, detailedTrapText(image, message.detail ?? 0));
+      this.#trapped(message.uptimeUs, detailedTrapText(image, message.detail ?? 0, this.#reported.take()));
   }
 
   #trapped(uptimeUs: number, text: string): void {

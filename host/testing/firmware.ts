@@ -9,6 +9,7 @@ import { isPico } from "../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../boards/definitions/targets.ts";
 import { Circuit, type Part } from "../../boards/parts/circuit.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
+import { ReportedFailure } from "../../boards/toolchain/reported-failure.ts";
 import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../core/policy/options.ts";
@@ -160,10 +161,12 @@ async function start(
   );
   const gateway = await time.settled(opening);
   const records: BoardRecord[] = [];
+  const reported = new ReportedFailure();
   gateway.events((event) => {
     if (event.type !== "event" && event.type !== "log" && event.type !== "error") return;
     records.push(event);
-    if (isCrash(event)) trapped(target.trapText?.(event) ?? event.text ?? event.name);
+    reported.note(event.name, event.text);
+    if (isCrash(event)) trapped(target.trapText?.(event, reported.take()) ?? event.text ?? event.name);
   });
   const greeted = async (): Promise<void> => {
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];

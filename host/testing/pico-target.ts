@@ -43,7 +43,7 @@ export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
     return {
       board,
       catchUp,
-      trapText: (record) => recordedTrapText(build.app, record),
+      trapText: (record, failure) => recordedTrapText(build.app, record, failure),
       gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
       setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
     };

@@ -2,6 +2,7 @@
 
 import type { Circuit } from "../../boards/parts/circuit.ts";
 import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
+import type { Failure } from "../../boards/simulators/virtual/traps.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
 import type { SimulatedBroker } from "../world/broker.ts";
 import type { SimulatedClock } from "../world/clock.ts";
@@ -30,7 +31,7 @@ export interface Target {
   };
   readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
   /** Line and function of a trap, from a board that tells of it by a record only. */
-  trapText?(record: { readonly name: string; readonly text?: string }): string | undefined;
+  trapText?(record: { readonly name: string; readonly text?: string }, failure?: Failure): string | undefined;
   /** Only a virtual board can look into its app. */
   heap?(): HeapCensus | undefined;
   setLink(isUp: boolean): void;
