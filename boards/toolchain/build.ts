@@ -83,18 +83,19 @@ const NEEDS: Readonly<Record<string, Capability>> = {
 
 /** Throws BUILD_* with a message that says what to write instead. */
 export async function buildApp(
-  options: EditOptions & {
-    readonly path: string;
-    readonly board: string;
-    /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
-    readonly wantsHeap?: boolean;
-    /** Takes the place of the size in app.json. */
-    readonly heapBytes?: number;
-    /** Makes every allocation collect and move all objects, to test the collector. */
-    readonly collectsAlways?: boolean;
-    /** The pins that the app's declarations are checked against, in place of the board's. */
-    readonly pins?: RehearsalOptions["board"];
-  },
+  options: EditOptions &
+    Pick<CompileOptions, "keepsFunctions"> & {
+      readonly path: string;
+      readonly board: string;
+      /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
+      readonly wantsHeap?: boolean;
+      /** Takes the place of the size in app.json. */
+      readonly heapBytes?: number;
+      /** Makes every allocation collect and move all objects, to test the collector. */
+      readonly collectsAlways?: boolean;
+      /** The pins that the app's declarations are checked against, in place of the board's. */
+      readonly pins?: RehearsalOptions["board"];
+    },
 ): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
   const path = resolve(options.path);

@@ -11,7 +11,7 @@ import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
-import { type Declared, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
+import { type Declared, isOwn, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
 import type { StackUse } from "./watched/form.ts";
 import { UnsignedWordLoads } from "./word-loads.ts";
 
@@ -175,6 +175,10 @@ export interface CompileOptions extends EditOptions {
   readonly hasDeviceMath?: boolean;
   /** The optimizer does not inline the functions whose names match one of these patterns. */
   readonly neverInlined?: readonly string[];
+  /** The optimizer does not inline the app's own functions, so that a profile can name them. */
+  readonly keepsFunctions?: boolean;
+  /** Says whether the app's author wrote the function of this name. The default judges by its path. */
+  readonly isOwnFunction?: (name: string) => boolean;
   /** Returns a section to append to the module, from the names of its functions. */
   readonly sectionOf?: (names: readonly string[]) => Uint8Array;
   readonly isWatched?: boolean;
@@ -210,6 +214,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       ...flags,
       ...(options.addedFlags ?? []),
       JSON.stringify([isWatched, !!isDraft, !!options.hasDeviceMath, options.neverInlined]),
+      ...(options.keepsFunctions ? ["keeps functions"] : []),
     ],
     root,
     read: (path) => {
@@ -304,7 +309,7 @@ async function compileAnew(
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
             forms?.beforeOptimize(module, this.binaryen, text);
-            for (const pattern of options.isDraft ? [] : (options.neverInlined ?? [])) {
+            for (const pattern of options.isDraft ? [] : neverInlined(options, [...instances.keys()])) {
               this.binaryen.setPassArgument("no-inline", pattern);
               module.runPasses(["no-inline"]);
             }
@@ -347,6 +352,11 @@ async function compileAnew(
     lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };
   return forms?.finish(plain, options.stackUse) ?? plain;
+}
+
+function neverInlined(options: CompileOptions, names: readonly string[]): readonly string[] {
+  const kept = options.keepsFunctions ? names.filter(options.isOwnFunction ?? isOwn) : [];
+  return [...(options.neverInlined ?? []), ...kept];
 }
 
 function declaredFunctions(instances: AscProgram["instancesByName"]): readonly Declared[] {

@@ -57,6 +57,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   wantsHeap: "boolean",
   heapBytes: "number",
   collectsAlways: "boolean",
+  keepsFunctions: "boolean",
   pins: "object",
 };
 
