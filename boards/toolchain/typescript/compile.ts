@@ -21,6 +21,7 @@ import {
 import { fromCache } from "../compile-cache.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
 import type { Manifest } from "../manifest.ts";
+import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
 import { originalLines, originalNames } from "./source-map.ts";
@@ -59,6 +60,7 @@ export async function compileTypeScript(
     throw new TardigradeError("BUILD_TYPE", translation.diagnostics.map(describe).join("\n"), { context });
   }
   const { entry, root } = options;
+  const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
   const compiled = await compile({
     ...options,
     virtual: new Map([[entry, translation.text]]),
@@ -66,6 +68,7 @@ export async function compileTypeScript(
     hasDeviceMath: true,
     sectionOf: (names) => hintSections(names, translation),
     neverInlined: NEVER_INLINED,
+    isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
   });
   const error = compiled.diagnostics.find(({ isError }) => isError);
   if (error !== undefined) {
@@ -76,7 +79,6 @@ export async function compileTypeScript(
       `${message}\n  ${error.file}:${error.line} ${error.message}\n  ${error.excerpt}`,
     );
   }
-  const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
   const { rehearsal } = compiled;
   return {
     ...compiled,
