@@ -114,6 +114,6 @@ export function appFiles(name: string, board = "pico"): Readonly<Record<string, 
 export function surroundings(board: string): Readonly<Record<string, string>> {
   return {
     ".github/workflows/firmware.yml": WORKFLOW + (wifiBoard(board) ? "" : picoSteps(board)),
-    ".gitignore": "node_modules\n/image\n*.key\n",
+    ".gitignore": "node_modules\n/image\n*.key\n*.cpuprofile\n",
   };
 }

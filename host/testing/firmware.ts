@@ -98,7 +98,10 @@ export async function buildFirmware<Wired = Parts>(
 /** Prepares an app that was built from `path` for tests on the board that it was built for. */
 export async function firmwareOf<Wired = Parts>(built: BuiltApp, path: string): Promise<Firmware<Wired>> {
   const targetOf = isPico(built.board) ? (await import("./pico-target.ts")).picoTarget : virtualTarget;
-  const open = await targetOf(built);
+  return firmwareOn(built, path, await targetOf(built));
+}
+
+export function firmwareOn<Wired>(built: BuiltApp, path: string, open: OpenTarget): Firmware<Wired> {
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {
       checkOptionsOrWarn("testing", given, {

@@ -10,6 +10,8 @@ export interface ScenarioResult {
   readonly error?: string;
   /** What may be wrong with the site's rules. It fails nothing. */
   readonly warnings?: readonly string[];
+  /** The path of the profile that was written. */
+  readonly profile?: string;
   readonly output: string;
 }
 

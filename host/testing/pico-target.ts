@@ -1,8 +1,8 @@
 /** An emulated Pico at a serial port of the gateway. */
 import { boardNamed, type NativeDefinition, type PicoName } from "../../boards/definitions/definition.ts";
-import { PicoBoard } from "../../boards/simulators/pico/board.ts";
+import { type OnInstruction, PicoBoard } from "../../boards/simulators/pico/board.ts";
 import type { BuiltApp } from "../../boards/toolchain/build.ts";
-import { buildNative } from "../../boards/toolchain/native/image.ts";
+import { buildNative, type NativeBuild } from "../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
 import { recordedTrapText } from "../../boards/toolchain/trap-text.ts";
 import { SimulatedSerial } from "../world/serial.ts";
@@ -14,15 +14,18 @@ const STEP_MS = 4;
 const REOPEN_MS = 250;
 
 export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
-  const pico = boardNamed(built.board) as NativeDefinition;
-  const build = await buildNative(pico, built);
-  const flash = flashOf(pico, build);
+  return emulatedPico(built, await buildNative(boardNamed(built.board) as NativeDefinition, built));
+}
+
+export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?: OnInstruction): OpenTarget {
+  const flash = flashOf(boardNamed(built.board) as NativeDefinition, build);
   return async ({ clock, random, circuit, analog }) => {
     const serial = new SimulatedSerial({ clock, random });
     const line = serial.line(PORT);
     const board = new PicoBoard({
       board: built.board as PicoName,
       ...{ flash, circuit, analog, seed: random.u32() },
+      onInstruction,
       onUart: (uart, bytes) => uart === 0 && line.send(bytes),
     });
     let ranUntilMs = clock.monotonicMs();

@@ -6,6 +6,7 @@ import { systemClock } from "../io/clock.ts";
 import { SimulationError } from "../simulation/world.ts";
 import { buildFirmware, type Firmware, type FirmwareOptions } from "./firmware.ts";
 import { junitOf, type ScenarioResult } from "./junit.ts";
+import type { ProfiledFirmware } from "./profiled-firmware.ts";
 import { readScenario, runScenario } from "./scenario.ts";
 import type { Parts } from "./wiring.ts";
 import { readYaml } from "./yaml-entry.ts";
@@ -14,7 +15,11 @@ export interface ScenarioOptions extends FirmwareOptions {
   readonly app?: string;
   /** Virtual seconds. */
   readonly timeout: number;
+  /** Runs each scenario on an emulated Pico, and writes its profile next to it. */
+  readonly profile?: boolean;
 }
+
+type Built = Firmware<Parts> | ProfiledFirmware;
 
 /** A scenario that cannot be read keeps no other from running. */
 export async function runScenarioFiles(
@@ -23,7 +28,7 @@ export async function runScenarioFiles(
   onResult?: (result: ScenarioResult) => void,
 ): Promise<readonly ScenarioResult[]> {
   const clock = systemClock();
-  const built = new Map<string, Promise<Firmware<Parts>>>();
+  const built = new Map<string, Promise<Built>>();
   const results: ScenarioResult[] = [];
   for (const file of new Set((paths.length === 0 ? ["."] : paths).flatMap(scenariosAt))) {
     const beganMs = clock.monotonicMs();
@@ -59,7 +64,7 @@ function scenariosAt(path: string): readonly string[] {
 async function run(
   file: string,
   options: ScenarioOptions,
-  built: Map<string, Promise<Firmware<Parts>>>,
+  built: Map<string, Promise<Built>>,
 ): Promise<Omit<ScenarioResult, "file" | "seconds">> {
   let name = file;
   try {
@@ -68,13 +73,22 @@ async function run(
       return await (await import("./site-scenario.ts")).runSiteScenario(file, root);
     const scenario = readScenario(file, options);
     name = scenario.name;
-    const { board } = options;
-    const firmware =
-      built.get(scenario.app) ?? buildFirmware(scenario.app, board === undefined ? {} : { board });
-    built.set(scenario.app, firmware);
-    return { name, ...(await runScenario(scenario, await (await firmware).start(), options.timeout * 1000)) };
+    const building = built.get(scenario.app) ?? build(scenario.app, options);
+    built.set(scenario.app, building);
+    const firmware = await building;
+    const outcome = await runScenario(scenario, await firmware.start(), options.timeout * 1000);
+    if (!("profile" in firmware)) return { name, ...outcome };
+    const profile = `${file.replace(/(\.test)?\.ya?ml$/i, "")}.cpuprofile`;
+    writeFileSync(profile, JSON.stringify(firmware.profile()));
+    return { name, ...outcome, profile };
   } catch (error) {
     if (!isTardigradeError(error) && !(error instanceof SimulationError)) throw error;
     return { name, error: error.message, output: "" };
   }
+}
+
+async function build(app: string, { board, profile }: ScenarioOptions): Promise<Built> {
+  if (!profile) return buildFirmware(app, board === undefined ? {} : { board });
+  const { buildProfiledFirmware } = await import("./profiled-firmware.ts");
+  return buildProfiledFirmware(app, board === "pico2" ? board : "pico");
 }

@@ -54,7 +54,11 @@ export interface PicoBoardOptions {
   readonly chipId?: bigint;
   /** Asked as each erase and program begins; an answer cuts the power. */
   readonly onFlashOperation?: (operation: FlashOperation) => FlashCut | undefined;
+  /** Is called after each instruction, with the registers from before it. This slows the emulator down. */
+  readonly onInstruction?: OnInstruction | undefined;
 }
+
+export type OnInstruction = (pc: number, sp: number, cycles: number) => void;
 
 /**
  * usb-boot: the ROM found no valid boot2, BOOTSEL was held, or firmware asked for it. halted: a violation was
@@ -356,11 +360,12 @@ export class PicoBoard {
   #execute(machine: Machine, limitNanos: number): void {
     const { clock, flashRom } = machine;
     const { core } = machine.chip;
+    const { onInstruction } = this.#options;
     flashRom.waitUntilNanos = undefined;
     let count = 0;
     try {
       do {
-        if (machine.thumb !== undefined) {
+        if (machine.thumb !== undefined && onInstruction === undefined) {
           const start = core.cycles;
           const done = machine.thumb(Math.min(limitNanos, clock.dueNanos), machine.nanosPerCycle);
           count += done;
@@ -369,6 +374,7 @@ export class PicoBoard {
         }
         const before = core.cycles;
         const from = core.PC;
+        const sp = core.SP;
         count += 1;
         core.executeInstruction();
         const cycles = core.cycles - before;
@@ -376,6 +382,7 @@ export class PicoBoard {
         clock.nanos += cycles * machine.nanosPerCycle;
         if (core.PC === from && flashRom.waitUntilNanos === undefined)
           this.#spin(machine, { cycles, limitNanos });
+        onInstruction?.(from, sp, core.cycles - before);
       } while (
         clock.nanos < limitNanos &&
         clock.nanos < clock.dueNanos &&

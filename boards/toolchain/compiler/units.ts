@@ -144,6 +144,24 @@ export function withConstants(
   return bytes;
 }
 
+/** The code of a function lies from `address` to just before `end`. */
+export interface PlacedFunction extends Pick<Unit, "name" | "site"> {
+  readonly address: number;
+  readonly end: number;
+}
+
+export function placesOf(
+  units: readonly Pick<Unit, "name" | "site" | "label">[],
+  addressOf: (label: Label) => number,
+): PlacedFunction[] {
+  return units.map((unit) => ({
+    name: unit.name,
+    site: unit.site,
+    address: addressOf(unit.label),
+    end: addressOf(unit),
+  }));
+}
+
 export function sizesOf(
   layout: Layout,
   units: readonly Unit[],

@@ -10,7 +10,7 @@ import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
 import { compileThumb, type ThumbOptions } from "../compiler/thumb/compile.ts";
 import { compilePlacedThumb2, type PlacedCode } from "../compiler/thumb2/placed.ts";
 import { isLargeSlot, trapFrames } from "../compiler/trap-word.ts";
-import { INSTANTIATE } from "../compiler/units.ts";
+import { INSTANTIATE, type PlacedFunction } from "../compiler/units.ts";
 import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { locator, type SourceFrame } from "../source-map.ts";
@@ -30,6 +30,7 @@ import type { SymbolSize } from "./stats.ts";
 
 export interface AppImage extends NativeImage {
   readonly warnings: readonly string[];
+  readonly functions: readonly PlacedFunction[];
   /** Where a trap was, from the detail of its APP_TRAP; innermost first. */
   readonly framesOf: (detail: number) => readonly SourceFrame[];
 }
@@ -166,6 +167,7 @@ function appImage(board: NativeDefinition, app: Compilable, code: PlacedCode, en
     ramBytes: ram.bytes,
     sizes: sizes.sort((a, b) => b.bytes - a.bytes),
     warnings: code.isShortened ? [SHORTENED] : [],
+    functions: code.functions,
     framesOf: (detail) => trapFrames(code.sites, detail, isLargeSlot(slot.bytes)),
   };
 }

@@ -23,7 +23,7 @@ export type FlashPart = Pick<NativeImage, "offset" | "bytes">;
 /** Offset of a Pico's base behind boot2. */
 export const IMAGE_AT = CHIPS.rp2040.boot2Bytes;
 /** Bytes of one entry of the jump table (jump-table.h). */
-const ENTRY_BYTES = 12;
+export const ENTRY_BYTES = 12;
 /** The four instructions with which every entry begins. */
 const ENTRY_CODE = Buffer.from("03b40148019001bd", "hex");
 const HEADER_LENGTH_AT = 8;

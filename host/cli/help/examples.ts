@@ -36,7 +36,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi build app.ts --board pico --stats",
     "tardi build app.ts --sdk cmake --out tardigrade",
   ],
-  test: ["tardi test", "tardi test lamp.test.yaml --board pico --junit junit.xml", "tardi test --soak 30d"],
+  test: [
+    "tardi test",
+    "tardi test lamp.test.yaml --board pico --junit junit.xml",
+    "tardi test lamp.test.yaml --profile",
+    "tardi test --soak 30d",
+  ],
   inspect: ["tardi inspect app.ts", "tardi inspect lamp-1.0.0.wasm lamp-1.1.0.wasm"],
   flash: [
     "tardi flash app.ts --board pico --trust release.pub",

@@ -23,6 +23,11 @@ export async function testCommand(paths: readonly string[], options: TestOptions
   // `--junit a.test.yaml`, by somebody who takes the option for a switch.
   if (junit !== undefined && /\.ya?ml$/i.test(junit))
     throw new TardigradeError("ARGUMENT", `--junit would overwrite ${junit}; name a file such as junit.xml.`);
+  if (options.profile && (options.board === "virtual" || options.soak !== undefined))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `--profile counts the cycles of a scenario on an emulated Pico. Leave out ${options.soak === undefined ? "--board virtual" : "--soak"}.`,
+    );
   const results =
     options.soak === undefined
       ? await runScenarioFiles(paths, options, json ? undefined : show)
@@ -60,12 +65,13 @@ async function soakApps(paths: readonly string[], options: TestOptions): Promise
 }
 
 function show(
-  { name, failure, error, warnings = [], output }: ScenarioResult,
+  { name, failure, error, warnings = [], profile, output }: ScenarioResult,
   { showsOutput = false } = {},
 ): void {
   const problem = failure ?? error;
   print(problem === undefined ? `${green("✓")} ${name}` : `${red("✗")} ${name}\n  ${problem}`);
   for (const warning of warnings) print(`  Warning: ${warning}`);
+  if (profile !== undefined) print(`  Profile: ${profile}`);
   if (problem === undefined && !showsOutput) return;
   for (const line of output.split("\n").filter(Boolean).slice(-LINES_SHOWN)) print(dim(`  | ${line}`));
 }

@@ -27,6 +27,10 @@ export function addTest(program: Command): void {
       "--soak <time>",
       "instead of scenarios, run the app for this much simulated time, from 10m to 365d, and fail if it leaks memory or stops",
     )
+    .option(
+      "--profile",
+      "run on an emulated Pico, and write the cycles of each function to a .cpuprofile file next to each scenario",
+    )
     .option("--junit <file>", "write the results as JUnit XML")
     .option("--json", "print the result as JSON")
     .action(async (paths, options) => {

@@ -9,4 +9,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/testing/failure-line.test.ts",
   },
+  {
+    name: "a profile loses the functions that the optimizer inlines",
+    file: "host/testing/profiled-firmware.ts",
+    find: "keepsFunctions: true",
+    replace: "keepsFunctions: false",
+    test: "test/host/cli/profile.test.ts",
+  },
+  {
+    name: "a profile does not count the system's code for the call that led to it",
+    file: "boards/simulators/pico/call-tree.ts",
+    find: "? sp > top.sp :",
+    replace: "? sp >= top.sp :",
+    test: "test/boards/pico/call-tree.test.ts",
+  },
 ];

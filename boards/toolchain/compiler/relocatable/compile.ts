@@ -15,6 +15,8 @@ import {
   INSTANTIATE,
   importOf,
   lowerReached,
+  type PlacedFunction,
+  placesOf,
   sizesOf,
   type Unit,
   withConstants,
@@ -57,6 +59,8 @@ export interface RelocatableCode {
   /** The key is the offset of a return address in the code. */
   readonly sites: ReadonlyMap<number, Site>;
   readonly sizes: readonly { readonly name: string; readonly bytes: number }[];
+  /** Their addresses are offsets in the code. */
+  readonly functions: readonly PlacedFunction[];
 }
 
 export function compileRelocatable(target: BackEnd, options: RelocatableOptions): RelocatableCode {
@@ -128,6 +132,7 @@ export function compileRelocatable(target: BackEnd, options: RelocatableOptions)
     exports: new Map(exports.map(([name, label]) => [name, pointerOf(label)])),
     sites,
     sizes: sizesOf(layout, units, offsetOf),
+    functions: placesOf(units, offsetOf),
   };
 }
 

@@ -22,6 +22,8 @@ import {
   INSTANTIATE,
   importOf,
   lowerReached,
+  type PlacedFunction,
+  placesOf,
   sizesOf,
   type Unit,
   withConstants,
@@ -80,6 +82,7 @@ export interface MachineCode {
   /** By return address. */
   readonly sites: ReadonlyMap<number, Site>;
   readonly sizes: readonly { readonly name: string; readonly bytes: number }[];
+  readonly functions: readonly PlacedFunction[];
   readonly routines: ReadonlyMap<Label, Routine>;
 }
 
@@ -136,7 +139,9 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
     ...trapStubs(handlers.values(), appTrap, isLargeSlot(options.bytesMax)),
     ...entryStubs(entries, pinned, stack?.top),
   ];
-  for (const routine of quick.values()) stubs.push({ is: "label", label: routine }, ...routine);
+  const quickOnes = [...quick].map(([name, routine]) => ({ name, site: [], label: routine }));
+  for (const one of quickOnes)
+    stubs.push({ is: "label", label: one.label }, ...one.label, { is: "label", label: one });
   const linked = (items: readonly Item[]): Linked =>
     link([...stubs, ...items], options.flashAddress + constants.length);
   const fast = linked(routines.flatMap(({ items }) => items));
@@ -156,6 +161,7 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
     entries: entries.map(({ label }) => addressOf(label) + 1),
     exports: new Map([...exports].map(([name, label]) => [name, addressOf(label)])),
     sizes: sizesOf(layout, units, addressOf),
+    functions: placesOf([...quickOnes, ...units], addressOf),
   };
 }
 

@@ -74,5 +74,10 @@ export function compilePlacedThumb2(options: ThumbOptions): PlacedCode {
     pinned: new Map([...compiled.pinned, [origin, machine(arm.ARENA)]]),
     sites: new Map([...compiled.sites].map(([offset, site]) => [code + offset, site])),
     sizes: compiled.sizes,
+    functions: compiled.functions.map((one) => ({
+      ...one,
+      address: code + one.address,
+      end: code + one.end,
+    })),
   };
 }
