@@ -52,7 +52,9 @@ const FLAGS = [
 /** Throws BUILD_TYPE with the file, line and remedy of each problem. */
 export async function compileTypeScript(
   options: TypeScriptOptions,
-): Promise<Compiled & Pick<Translation, "heapBytes" | "siteFiles"> & Pick<CheckedCode, "originOf">> {
+): Promise<
+  Compiled & Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts"> & Pick<CheckedCode, "originOf">
+> {
   requireCompiler();
   const translation = await translated(options);
   if (translation.diagnostics.length > 0) {
@@ -84,6 +86,7 @@ export async function compileTypeScript(
     ...compiled,
     heapBytes: translation.heapBytes,
     siteFiles: translation.siteFiles,
+    debugFacts: translation.debugFacts,
     originOf: (place) => {
       const origin = place.file === generated.file ? translation.origins[place.line - 1] : undefined;
       return origin ? { file: origin[0], line: origin[1] + 1, column: origin[2] } : undefined;
@@ -120,6 +123,7 @@ function translated({
     wantsHeap,
     collectsAlways,
     hasLargeStack: manifest.layout === "large",
+    isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),
   };
   return fromCache<Translation>({

@@ -6,7 +6,9 @@
 import { relative } from "node:path";
 import type ts from "typescript";
 import type { Diagnostic } from "../compile.ts";
+import type { DebugFacts } from "../debug-facts.ts";
 import type { Declared } from "../source-map.ts";
+import { addDebugFacts, keepVariables } from "./debugging.ts";
 import { dropUnusedValues, mayGrow } from "./economy.ts";
 import { isRecursive, lowerProgram } from "./lower.ts";
 import { isCommonJs } from "./module-syntax.ts";
@@ -24,6 +26,7 @@ export interface TranslateOptions extends ProgramOptions, PrintOptions {
   readonly root: string;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap: boolean;
+  readonly isDebug?: boolean;
 }
 
 export interface Translation {
@@ -44,6 +47,7 @@ export interface Translation {
   readonly heapBytes: number;
   /** The app's files with their numbers of lines, in the order in which sites count them (world.ts). */
   readonly siteFiles: readonly (readonly [string, number])[];
+  readonly debugFacts?: DebugFacts | undefined;
 }
 
 const EXCERPT_MAX = 160;
@@ -89,14 +93,17 @@ export function translate(options: TranslateOptions): Translation {
   if (problems.length > 0) return refused(problems);
   const { world, units } = lowered;
   for (const { output } of units) dropUnusedValues(output);
+  if (options.isDebug) keepVariables(lowered);
   const rootBytes = lowered.needsHeap ? addRoots(units, options.heapBytes, options.hasLargeStack) : 0;
   for (const unit of units) if (unit.frame !== undefined) makeResumable(world, unit, unit.frame);
+  const debugFacts = options.isDebug ? addDebugFacts(lowered, pathOf) : undefined;
   const { text, origins } = printProgram(lowered, options, rootBytes);
   const warnings = [...program.warnings, ...lowered.warnings].map((problem) =>
     diagnosticOf(problem, pathOf(problem.file)),
   );
   return {
     text,
+    debugFacts,
     diagnostics: [],
     warnings: [...new Set(warnings.map(({ file, line, message }) => `${file}:${line}: ${message}`))],
     origins: origins.map((node) => {

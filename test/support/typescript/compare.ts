@@ -24,6 +24,8 @@ export interface ComparisonOptions {
   readonly collectsAlways?: boolean;
   /** Leaves out the optimizer, which takes most of a build's time. */
   readonly isDraft?: boolean;
+  /** Builds the draft for a debugger. */
+  readonly isDebug?: boolean;
   /** Further files beside the source. With these or a project, a process of Node loads the source itself. */
   readonly files?: Readonly<Record<string, string>>;
   /** A folder whose node_modules the source can use. */
