@@ -10,6 +10,7 @@ import { wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
+import type { DebugFacts } from "./debug-facts.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { smallerHeap } from "./heap-fit.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
@@ -42,6 +43,8 @@ export interface BuiltApp {
   readonly heapBytes?: number;
   /** The files of an app in TypeScript. Each object in its heap names one of their lines. */
   readonly siteFiles?: readonly (readonly [path: string, lines: number])[];
+  /** A build of an app in TypeScript for a debugger has these. */
+  readonly debugFacts?: DebugFacts | undefined;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
   readonly warnings: readonly string[];
@@ -112,10 +115,11 @@ export async function buildApp(
     );
   const manifest = readManifest(path);
   const isTypeScript = manifest.language === "typescript";
-  const compiled: Compiled & Pick<BuiltApp, "heapBytes" | "siteFiles"> & Pick<CheckedCode, "originOf"> =
-    isTypeScript
-      ? await compileTypeScript({ ...options, ...appOptions(manifest), path, manifest })
-      : await compileApp(path, options.path, { ...options, ...appOptions(manifest) });
+  const compiled: Compiled &
+    Pick<BuiltApp, "heapBytes" | "siteFiles" | "debugFacts"> &
+    Pick<CheckedCode, "originOf"> = isTypeScript
+    ? await compileTypeScript({ ...options, ...appOptions(manifest), path, manifest })
+    : await compileApp(path, options.path, { ...options, ...appOptions(manifest) });
   const { wasm, watched, names, lines, text: listing } = compiled;
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
@@ -170,6 +174,7 @@ export async function buildApp(
     arenaBytes: rehearsed.arenaBytes,
     ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
     ...(compiled.siteFiles && { siteFiles: compiled.siteFiles }),
+    ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
     used,
     warnings: [
       ...undeclared.map(

@@ -17,7 +17,8 @@ export async function openDebugger(port = DEFAULT_PORT): Promise<Disposable> {
       `The debugger cannot listen on port ${port}. End the program that uses it, or choose another with --inspect-port.`,
     );
   note(
-    `Attach VS Code to port ${new URL(url).port}, or open chrome://inspect in Chrome. Type restart-app to run setup() again.`,
+    `Attach VS Code to port ${new URL(url).port}, or open chrome://inspect in Chrome. Type restart-app to run setup() again.\n` +
+      "To read the values of an app in TypeScript, add the watch expression variables(locals).",
   );
   return { [Symbol.dispose]: () => (isOpenAlready ? undefined : inspector.close()) };
 }

@@ -17,6 +17,7 @@ import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
 import { assemble, type Parts, type Wiring } from "../testing/wiring.ts";
+import { offerVariables } from "./app-variables.ts";
 import { usableWiring } from "./image-folder.ts";
 
 export interface AttachedBoard {
@@ -54,7 +55,7 @@ export async function localBoard(app: BuiltApp, path: string, key?: string): Pro
 }
 
 async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Promise<SwitchedBoard> {
-  const { manifest, capabilities, arenaBytes, names } = app;
+  const { manifest, capabilities, arenaBytes, names, debugFacts } = app;
   const random = systemRandom();
   const { stream, send, setLink } = serialLine({
     receive: (bytes) => board.receive(bytes),
@@ -73,6 +74,10 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
     },
     ...(key !== undefined && { slots: new VirtualSlots({ key }) }),
     link: { kind: "stream", send },
+    intercept: (imports, running) => {
+      if (debugFacts !== undefined) offerVariables(debugFacts, running);
+      return imports;
+    },
     onTrap: (error) => trapped(board.uptimeUs, virtualTrapText(app, error as Error)),
   });
   return {

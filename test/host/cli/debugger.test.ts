@@ -51,32 +51,36 @@ async function attach(url: string) {
   };
 }
 
+/** Starts the app under `tardi dev`, and attaches when it has logged "ready". */
+async function debug(app: readonly string[], manifest: object) {
+  const path = write(app, manifest);
+  const dev = watchedCommand(["dev", path, "--inspect-port", "0"]);
+  await dev.says("ready");
+  const { send, event } = await attach(/ws:\/\/127\.0\.0\.1:\S+/.exec(dev.said())?.[0] as string);
+  await send("Debugger.enable");
+  const { scriptId, sourceMapURL } = await event(
+    "Debugger.scriptParsed",
+    (script) => script.scriptLanguage === "WebAssembly" && script.sourceMapURL,
+  );
+  const payload = await (await fetch(sourceMapURL)).json();
+  const source = pathToFileURL(path).href;
+  expect(payload.sourcesContent[payload.sources.indexOf(source)]).toBe(app.join("\n"));
+  const map = new SourceMap(payload);
+  const lineAt = (offset: number): number | undefined => {
+    const entry = map.findEntry(0, offset);
+    return "originalSource" in entry && entry.originalSource === source ? entry.originalLine + 1 : undefined;
+  };
+  const breakAt = (line: number) => {
+    const columnNumber = Array.from({ length: 200_000 }, (_, at) => at).find((at) => lineAt(at) === line);
+    return send("Debugger.setBreakpoint", { location: { scriptId, lineNumber: 0, columnNumber } });
+  };
+  return { dev, send, event, lineAt, breakAt };
+}
+
 test.each(["typescript", "assemblyscript"])(
   "in %s, a debugger stops at a line of app.ts, reads a local variable and steps",
   async (language) => {
-    const path = write(APP, { language });
-    const dev = watchedCommand(["dev", path, "--inspect-port", "0"]);
-    await dev.says("ready");
-    const { send, event } = await attach(/ws:\/\/127\.0\.0\.1:\S+/.exec(dev.said())?.[0] as string);
-    await send("Debugger.enable");
-    const { scriptId, sourceMapURL } = await event(
-      "Debugger.scriptParsed",
-      (script) => script.scriptLanguage === "WebAssembly" && script.sourceMapURL,
-    );
-    const payload = await (await fetch(sourceMapURL)).json();
-    const source = pathToFileURL(path).href;
-    expect(payload.sourcesContent[payload.sources.indexOf(source)]).toBe(APP.join("\n"));
-    const map = new SourceMap(payload);
-    const lineAt = (offset: number): number | undefined => {
-      const entry = map.findEntry(0, offset);
-      return "originalSource" in entry && entry.originalSource === source
-        ? entry.originalLine + 1
-        : undefined;
-    };
-    const breakAt = (line: number) => {
-      const columnNumber = Array.from({ length: 50_000 }, (_, at) => at).find((at) => lineAt(at) === line);
-      return send("Debugger.setBreakpoint", { location: { scriptId, lineNumber: 0, columnNumber } });
-    };
+    const { dev, send, event, lineAt, breakAt } = await debug(APP, { language });
     const paused = async () => (await event("Debugger.paused")).callFrames[0];
     const properties = async (objectId: string): Promise<Json[]> =>
       (await send("Runtime.getProperties", { objectId, ownProperties: true })).result;
@@ -110,6 +114,68 @@ test.each(["typescript", "assemblyscript"])(
     expect(await dev.interrupt()).toBe(0);
   },
 );
+
+/** `churn` makes the collector move the objects while `step` waits, and `early` is not used after that. */
+const VALUES = [
+  'import { onCommand, sleep } from "tardigrade/firmware";',
+  'const settings = JSON.parse(\'{"target":20,"band":1.5,"on":true,"tags":["a",null]}\');',
+  "class Pump {",
+  '  state = "idle";',
+  "  self: Pump = this;",
+  '  seen = new Map([["x", 1], ["gone", 2]]);',
+  "  async step(turns: number) {",
+  "    const early = [turns * 2 ** 40, -0.25];",
+  "    await sleep(1);",
+  '    let garbage = "g".repeat(300);',
+  '    garbage = "";',
+  "    const frame = Uint8Array.of(1, 2, turns).subarray(1);",
+  '    const label = "pump " + turns + "°";',
+  '    let count = -Number(this.seen.delete("gone"));',
+  "    const churn = (point: { x: number; y?: number }) => {",
+  '      for (let i = 0; i < 100; i++) count += "x".repeat(200 + i).length > 0 ? 1 : 0;',
+  "      console.log(point.x);",
+  "    };",
+  "    churn({ x: 4_000_000_000 });",
+  "  }",
+  "}",
+  "export function setup() {",
+  '  onCommand("step", () => void new Pump().step(3));',
+  '  console.log("ready");',
+  "}",
+];
+
+test("variables(locals) shows the values of each frame, also after an await and a collection", async () => {
+  const { dev, send, event, lineAt, breakAt } = await debug(VALUES, {
+    language: "typescript",
+    heapBytes: 8000,
+  });
+  await breakAt(17);
+  dev.type("step");
+  const frames: Json[] = (await event("Debugger.paused")).callFrames;
+  const watch = async (line: number, expression: string): Promise<unknown> => {
+    const { callFrameId } = frames.find(({ location }) => lineAt(location.columnNumber) === line);
+    const shown = `process.getBuiltinModule("util").inspect(${expression}, { breakLength: Infinity })`;
+    const { result } = await send("Debugger.evaluateOnCallFrame", { callFrameId, expression: shown });
+    return result.value ?? result.description;
+  };
+  const settings = "settings: { target: 20, band: 1.5, on: true, tags: [Array] }";
+  expect(await watch(17, "[variables(locals)]")).toBe(
+    `[ { point: { x: 4000000000 }, i: 100, count: 99, ${settings} } ]`,
+  );
+  const expected = {
+    turns: "3",
+    early: "[ 3298534883328, -0.25 ]",
+    frame: "Uint8Array(2) [ 2, 3 ]",
+    label: "'pump 3°'",
+    count: "99",
+    "settings.tags": "[ 'a', null ]",
+    this: "<ref *1> Object [Pump] { state: 'idle', self: [Circular *1], seen: Map(1) { 'x' => 1 } }",
+  };
+  for (const [name, text] of Object.entries(expected))
+    expect([name, await watch(19, `variables(locals).${name}`)]).toEqual([name, text]);
+  await send("Debugger.resume");
+  await dev.says("4000000000");
+});
 
 test("a port that is taken is refused with the option that chooses another", async () => {
   await using server = createServer().listen(0, "127.0.0.1");

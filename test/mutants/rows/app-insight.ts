@@ -23,4 +23,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "? sp >= top.sp :",
     test: "test/boards/pico/call-tree.test.ts",
   },
+  {
+    name: "a debugger reads variables that an await or a collection has made stale",
+    file: "boards/toolchain/typescript/debugging.ts",
+    find: "[KEEP, ...names, CLOSURE]",
+    replace: "[KEEP, CLOSURE]",
+    test: "test/host/cli/debugger.test.ts",
+  },
+  {
+    name: "a debugger reads the objects of a caller at their addresses from before a collection",
+    file: "host/develop/app-variables.ts",
+    find: "?.value === 1 ?",
+    replace: "?.value === 2 ?",
+    test: "test/host/cli/debugger.test.ts",
+  },
 ];
