@@ -148,10 +148,11 @@ export function findMembers(
 ): readonly ts.ClassElement[] {
   if (declaration === undefined) return [];
   const isSdk = world.program.originOf(declaration) === "sdk";
-  const own = declaration.members.filter(
+  const byKey = world.memo(declaration, "members", () =>
+    Map.groupBy(declaration.members, ({ name }) => name && keyOf(name)),
+  );
+  const own = (byKey.get(key) ?? []).filter(
     (member) =>
-      member.name !== undefined &&
-      keyOf(member.name) === key &&
       isStatic(member) === wantsStatic &&
       (isSdk || isFunctionNode(member) || (wantsStatic && ts.isPropertyDeclaration(member))),
   );

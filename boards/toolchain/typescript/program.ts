@@ -53,12 +53,16 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
   const code = resolveProgram(roots, read, "code");
   const { program, files } = code;
   const checker = program.getTypeChecker();
-  const originOf = (node: ts.Node): Origin => {
-    const file = node.getSourceFile();
+  const originOfFile = (file: ts.SourceFile): Origin => {
     if (file.fileName === `${folder}/sdk.generated.d.ts`) return "sdk";
     if (file.fileName.startsWith(`${folder}/library/`))
       return file.isDeclarationFile ? "primitive" : "library";
     return program.isSourceFileDefaultLibrary(file) || file.fileName.startsWith(folder) ? "standard" : "app";
+  };
+  const origins = new Map(program.getSourceFiles().map((file) => [file, originOfFile(file)]));
+  const originOf = (node: ts.Node): Origin => {
+    const file = node.getSourceFile();
+    return origins.get(file) ?? originOfFile(file);
   };
   const declarations = new Declarations(checker, files);
   const index = program.getSourceFile(libraryIndex) as ts.SourceFile;

@@ -73,6 +73,7 @@ export class Shapes {
   readonly views: ReadonlyMap<Shape, Shape>;
   /** The bits of all typed arrays and their views. */
   readonly typedBits: bigint;
+  readonly #found = new Map<bigint, readonly Shape[]>();
   #nextId = FIRST_GENERATED_ID;
 
   constructor() {
@@ -107,7 +108,10 @@ export class Shapes {
   }
 
   in(bits: bigint): readonly Shape[] {
-    return bits === 0n ? [] : this.all.filter(({ bit }) => (bit & bits) !== 0n);
+    const found = this.#found.get(bits) ?? this.all.filter(({ bit }) => (bit & bits) !== 0n);
+    // Negative bits stand for shapes that are added later, too.
+    if (bits >= 0n) this.#found.set(bits, found);
+    return found;
   }
 
   /** Returns the bits of those of the given shapes that satisfy `test`. */

@@ -21,7 +21,8 @@ import {
 import type { World } from "./world.ts";
 
 /** Checks a statement, an expression or a member of a class, without the code inside it. */
-export function requireSupportedSyntax({ program }: World, node: ts.Node): void {
+export function requireSupportedSyntax({ program, supported }: World, node: ts.Node): void {
+  if (supported.has(node)) return;
   const message = statementProblem(program, node) ?? expressionProblem(node) ?? memberProblem(node);
   if (
     message !== undefined &&
@@ -29,6 +30,7 @@ export function requireSupportedSyntax({ program }: World, node: ts.Node): void 
     !hasModifier(node, ts.SyntaxKind.DeclareKeyword)
   )
     throw new Refusal(node, message);
+  supported.add(node);
 }
 
 export function requireSupportedFunction({ world, unit: { node } }: Body): void {

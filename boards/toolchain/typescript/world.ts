@@ -44,6 +44,8 @@ export class World {
   readonly functionOf: Map<Shape, Unit> = new Map();
   /** A *site* numbers the lines of all the app's files in a row. This has the lines before each file. */
   readonly linesBefore: Map<ts.SourceFile, number> = new Map();
+  /** The nodes whose syntax has been accepted, so that lowering them again need not check it. */
+  readonly supported: Set<ts.Node> = new Set();
   readonly #readers = new Map<Slot, Set<Unit>>();
   /** The function that the app exports as `setup`. */
   setup: ts.Node | undefined;
