@@ -7,6 +7,7 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { debugForm } from "../../boards/toolchain/debug-form.ts";
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
+import { collectGarbageEarly } from "../io/machine/small-heap.ts";
 import type { Ending } from "../terminal/ending.ts";
 import { type LocalBoard, localBoard } from "./local-board.ts";
 import { SourceWatch } from "./source-watch.ts";
@@ -31,6 +32,7 @@ export async function* rebuilds(
   options: RebuildOptions,
   ending: Ending,
 ): AsyncGenerator<Rebuild> {
+  collectGarbageEarly();
   const watch = new SourceWatch();
   try {
     for (let isFirst = true; !ending.isOver; isFirst = false) {

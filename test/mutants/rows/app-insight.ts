@@ -37,4 +37,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "?.value === 2 ?",
     test: "test/host/cli/debugger.test.ts",
   },
+  {
+    name: "the garbage of each save piles up in `tardi dev`",
+    file: "host/develop/rebuild.ts",
+    find: "  collectGarbageEarly();",
+    replace: "",
+    test: "test/host/cli/dev-memory.test.ts",
+  },
 ];
