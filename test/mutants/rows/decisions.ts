@@ -3,6 +3,7 @@ import type { Mutant } from "../table.ts";
 
 const UNSEEN = "test/host/gateway/outputs/unseen-changes.test.ts";
 const BETWEEN_OWNERS = "test/host/gateway/site/states-between-owners.test.ts";
+const FULL_DISK = "test/host/gateway/outputs/full-disk.test.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
@@ -52,7 +53,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/automations/automations.ts",
     find: 'id === "disk-full"',
     replace: "false",
-    test: "test/host/gateway/outputs/guarantees.test.ts",
+    test: FULL_DISK,
   },
   {
     name: "decisions: a restore ends an override that keeps a pump off",
@@ -255,7 +256,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/automations/conditions/live-states.ts",
     find: "this.#unstored.size === 0 ?",
     replace: "true ?",
-    test: "test/host/gateway/outputs/guarantees.test.ts",
+    test: FULL_DISK,
   },
   {
     name: "decisions: a clock step lets an older change at a board win",
@@ -269,7 +270,21 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/automations/conditions/live-states.ts",
     find: "BACKLOG_MS = 30_000",
     replace: "BACKLOG_MS = 0",
-    test: "test/host/gateway/outputs/guarantees.test.ts",
+    test: FULL_DISK,
+  },
+  {
+    name: "decisions: a late run switches off again what was switched off without it",
+    file: "host/gateway/features/automations/runs/step-decisions.ts",
+    find: "Math.min(madeMs, nowMs)",
+    replace: "Math.min(atMs, nowMs)",
+    test: FULL_DISK,
+  },
+  {
+    name: "decisions: a board that cannot report gets an older value",
+    file: "host/gateway/features/outputs/device-reconciler.ts",
+    find: "this.#board.unwelcomedBoot !== undefined &&",
+    replace: "false &&",
+    test: FULL_DISK,
   },
   {
     name: "decisions: an interlock needs the disk",

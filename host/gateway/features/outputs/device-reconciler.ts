@@ -13,6 +13,7 @@ import {
   expire,
   finish,
   isDesiredReplaced,
+  isHeld,
   isOff,
   markApplied,
   ordinaryWinnerOf,
@@ -68,6 +69,13 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** The longest time until the next pass. Node's timers overflow after 24 days. */
 const ALARM_MS_MAX = 86_400_000;
 
+/** An automation has switched something off without a run. Its run may follow when runs can start again. */
+export interface OffWithoutRun {
+  readonly atMs: number;
+  /** Until this monotonic time, a step of that automation that switches off repeats the same decision. */
+  untilMs: number;
+}
+
 export class DeviceReconciler {
   readonly id: string;
   /** It is monotonic. */
@@ -78,6 +86,8 @@ export class DeviceReconciler {
   readonly listeners = new Set<() => void>();
   /** The decisions that must be on disk before they are sent, by nameOf(). */
   readonly unstored = new Set<string>();
+  /** The key is the writer and the state, with a space between them. */
+  readonly offsWithoutRun = new Map<string, OffWithoutRun>();
   readonly #parts: ReconcilerParts;
   readonly #takeStep: TakeStep;
   readonly #deliveries = new Map<string, Delivery>();
@@ -364,6 +374,8 @@ export class DeviceReconciler {
           delivery.isSafe(value) || decision.rank === "interlock" || decision.outcome === "ended";
         if (role === "stand-in" && (!isSafe || (delivery.sends >= BLIND_SENDS_MAX && !delivery.isWatched)))
           return [];
+        // Such a board cannot say what was changed at it meanwhile, and a write would wipe that out.
+        if (this.#board.unwelcomedBoot !== undefined && !isSafe && !isHeld(decision)) return [];
         const dueMs = decision === winner ? delivery.dueMs(output, decision, now) : 0;
         return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs };
       });

@@ -3,48 +3,7 @@
 import { describe, expect, test } from "vitest";
 import type { Overrides } from "../../../../host/config/overrides.ts";
 import type { Step } from "../../../../host/gateway/features/automations/types.ts";
-import { AutomatedSite, report } from "../../../support/automations/site.ts";
-
-const PLUG = "tasmota-plug";
-const ON: Step = { device: PLUG, set: { power: true } };
-const OFF: Step = { device: PLUG, set: { power: false } };
-const POWER = { device: PLUG, state: "power" };
-const LEAK = { ...POWER, name: "leak", while: 'device("room").wet' };
-const HEATING = {
-  ...POWER,
-  name: "heating",
-  while: 'device("room").heat < 19',
-  until: 'device("room").heat > 21',
-};
-const whenWet = (...steps: Step[]) => ({ automations: [{ name: "a", device: "room", when: "wet", steps }] });
-
-async function rig(settings: Overrides = {}, nodes = 1) {
-  const site = new AutomatedSite(settings, nodes);
-  const room = site.board("room", { metrics: [{ name: "heat", unit: "" }] });
-  room.reported.wet = false;
-  const plug = site.addTasmotaPlug("plug", { reportsUptime: true, startsOn: false });
-  await site.open();
-  return {
-    site,
-    plug,
-    wet: (wet: boolean, seconds = 1) => {
-      report(room, { wet });
-      return site.pass(seconds);
-    },
-    heat: async (value: number, seconds = 1) => {
-      room.telemetry([value]);
-      await site.pass(seconds);
-      return plug.isOn;
-    },
-    set: (power: boolean, options = {}) =>
-      site.settle(site.request("shadow/set", { device: PLUG, desired: { power }, ...options })),
-    override: (power: boolean, forSeconds: number) =>
-      site.settle(site.request("output/override", { device: PLUG, values: { power }, forSeconds })),
-    why: () => site.gateway.outputs(PLUG)[0],
-    alerts: () => site.openAlerts().filter((one) => one.startsWith("OUTPUT")),
-    run: async () => (await site.request("automation/runs", { name: "a" })).runs[0],
-  };
-}
+import { HEATING, LEAK, OFF, ON, PLUG, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
 
 describe("a third-party plug", () => {
   test.each([false, true])(
@@ -437,37 +396,6 @@ describe.each(["a full disk", "no majority"])("with %s", (trouble) => {
     await wet(true, 3);
     expect(plug.isOn).toBe(false);
   });
-});
-
-test("an interlock acts at once on the very message that finds the disk full", async () => {
-  const { site, plug, wet, set } = await rig({ interlocks: [LEAK] });
-  await set(true);
-  site.inject("full disk");
-  await wet(true, 0.5);
-  expect(plug.isOn).toBe(false);
-});
-
-test("an interlock stays engaged when the disk has room again, and its cause is not stored yet", async () => {
-  const { site, plug, wet, heat, set } = await rig({ interlocks: [LEAK] });
-  await set(true);
-  site.inject("full disk", { for: "200s" });
-  await heat(1, 150);
-  await wet(true);
-  site.inject("network outage", { at: "room", for: "2m" });
-  await site.pass(100);
-  expect(plug.isOn).toBe(false);
-});
-
-test("reports that have waited for a full disk do not switch again when they are stored", async () => {
-  const { site, plug, wet, heat, set } = await rig({ interlocks: [LEAK] });
-  await set(true);
-  site.inject("full disk", { for: "200s" });
-  await heat(1, 2);
-  await wet(true, 150);
-  await wet(false, 10);
-  site.inject("network outage", { at: "room", for: "2m" });
-  await site.pass(100);
-  expect(plug.isOn).toBe(true);
 });
 
 test("a coordinator of version 0.4.0 can still switch a plug that this node owns", async () => {

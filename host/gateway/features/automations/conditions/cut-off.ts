@@ -8,6 +8,7 @@ import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import type { GatewayHost } from "../../feature.ts";
+import type { OffWithoutRun } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
 import { splitVariables } from "../../shadows/variable-store.ts";
 import { DAY_SECONDS } from "../config.ts";
@@ -79,6 +80,7 @@ export class CutOff implements Watcher {
   /** When the trigger fires, by the monotonic clock. */
   #dueMs: number | undefined;
   #hasFired = false;
+  #lastOff: OffWithoutRun | undefined;
 
   constructor(
     automation: Automation,
@@ -113,7 +115,11 @@ export class CutOff implements Watcher {
     const [when, onlyIf] = this.formulas as readonly [Formula, Formula];
     const nowMs = reconciler.host.clock.monotonicMs();
     const value = live.evaluate(when);
+    const hasNoRuns = live.isNeeded || reconciler.isCutOff;
+    if (hasNoRuns && this.#lastOff !== undefined && nowMs < this.#lastOff.untilMs)
+      this.#lastOff.untilMs = nowMs + NOTICE_MS;
     if (value === true && this.#wasFalse) {
+      if (this.#lastOff !== undefined) this.#lastOff.untilMs = 0;
       this.#dueMs = nowMs + 1000 * this.#forSeconds();
       this.#hasFired = false;
     } else if (value !== true && !this.#hasFired) this.#dueMs = undefined;
@@ -122,7 +128,7 @@ export class CutOff implements Watcher {
     const agoMs = nowMs - this.#dueMs;
     if (agoMs < 0) return -agoMs;
     this.#hasFired ||= !this.#isPaused() && live.evaluate(onlyIf) === true;
-    const isNeeded = this.#hasFired && (live.isNeeded || reconciler.isCutOff);
+    const isNeeded = this.#hasFired && hasNoRuns;
     if (isNeeded) this.#switchOff(agoMs);
     if (isNeeded || !this.#hasFired || agoMs > NOTICE_MS) this.#dueMs = undefined;
     return undefined;
@@ -130,7 +136,10 @@ export class CutOff implements Watcher {
 
   #switchOff(agoMs: number): void {
     const { reconciler } = this.#parts;
+    const { clock } = reconciler.host;
     const by = writerText(this.#automation, this.#device);
+    const off = { atMs: Math.floor(clock.wallMs() - agoMs), untilMs: clock.monotonicMs() + NOTICE_MS };
+    this.#lastOff = off;
     for (const { device: id = this.#device, set = {} } of cutOffStepsOf(
       reconciler.host,
       this.#automation,
@@ -139,14 +148,16 @@ export class CutOff implements Watcher {
     )) {
       if (reconciler.host.row(id) === undefined || reconciler.roleFor(id) === "none") continue;
       const device = reconciler.open(id);
-      for (const [state, value] of Object.entries(inDeviceTerms(reconciler.host, device.row, set)))
+      for (const [state, value] of Object.entries(inDeviceTerms(reconciler.host, device.row, set))) {
+        device.offsWithoutRun.set(`${by} ${state}`, off);
         device.change(state, (output, nowMs) =>
           decide(
             output,
-            { id: by, by, value, rank: "ordinary", source: "automation", atMs: Math.floor(nowMs - agoMs) },
+            { id: by, by, value, rank: "ordinary", source: "automation", atMs: off.atMs },
             nowMs,
           ),
         );
+      }
       device.passSoon();
     }
   }

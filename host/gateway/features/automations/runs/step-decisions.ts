@@ -126,13 +126,15 @@ export class StepDecisions {
     const { host } = this.#reconciler;
     const { row } = this.#device;
     const { id, by, atMs, leftMs, lasts, ends = [], setsBack = [] } = this.#step;
+    const off = isOff(value) ? this.#device.offsWithoutRun.get(`${by} ${state}`) : undefined;
+    const madeMs = off !== undefined && host.clock.monotonicMs() < off.untilMs ? off.atMs : atMs;
     const plain = {
       id,
       by,
       value,
       source: "automation",
       rank: "ordinary",
-      atMs: Math.min(atMs, nowMs),
+      atMs: Math.min(madeMs, nowMs),
     } as const;
     const giveUpMs = nowMs + leftMs;
     const reported = this.#device.reported(state);
