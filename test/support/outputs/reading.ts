@@ -282,7 +282,23 @@ class Reading {
         ),
         mayUntilMs: latestMs + forMs,
       });
+      if (value === false) this.#readRestoredOverride(atMs, latestMs + forMs);
     } else if (kind !== "release") this.#add(kind, value, atMs, { ...made, isEnforced: kind === "enforce" });
+  }
+
+  /** A backup cannot know that its override to off was ended later. That needs an alert until the end. */
+  #readRestoredOverride(atMs: number, endMs: number): void {
+    for (const { fromMs, toMs } of this.#site.losses) {
+      if (fromMs < atMs || toMs >= endMs) continue;
+      let mayUntilMs = toMs + RETURN_MS;
+      if (!this.#isToldUncertain(toMs, mayUntilMs)) continue;
+      while (mayUntilMs < endMs && this.#isToldUncertain(mayUntilMs, mayUntilMs)) mayUntilMs += 1000;
+      this.#add("restored override", false, toMs, {
+        rank: RANK.override,
+        mustFromMs: NEVER,
+        mayUntilMs: Math.min(mayUntilMs, endMs),
+      });
+    }
   }
 
   /** Reads a press, or the default of a device that does not show its restart. */
