@@ -6,7 +6,7 @@ import { LongFirst } from "./test/support/long-first.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
 import { V8_FLAGS } from "./test/support/v8-flags.ts";
 
-const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", NODE_V8_COVERAGE } = process.env;
+const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", TARDIGRADE_TIER, NODE_V8_COVERAGE } = process.env;
 // The tests leave the user's home folder alone.
 process.env.TARDIGRADE_CACHE ??= `${import.meta.dirname}/build/firmware-cache`;
 /** scripts/test.ts lists the files that it has chosen. */
@@ -17,27 +17,33 @@ const pathsOf = (isAlone: boolean): string[] =>
   files.filter(({ tags }) => tags.includes("own-process") === isAlone).map(({ path }) => path);
 /** The coverage scripts pass globs here, one a line. The flag --exclude does not reach the projects. */
 const exclude = TARDIGRADE_TESTS_WITHOUT.split("\n").filter((glob) => glob !== "");
+/** One process runs many files and loads the modules once, which halves the CPU time. */
+const IN_ONE_PROCESS = {
+  exclude,
+  isolate: false,
+  // Node imports the sources itself. Vite's runner, which mocks need, halves the emulators' speed.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: [...V8_FLAGS, "--conditions=tardigrade-source"],
+  setupFiles: ["test/support/same-process.ts"],
+};
 
 export default defineConfig({
   // The apps' tests import the package as a user's do. Vite finds its source by this, Node by a condition.
   resolve: { alias: { "tardigrade/testing": `${import.meta.dirname}/host/exports/testing.ts` } },
   test: {
     projects: [
-      {
-        extends: true,
-        test: {
-          // One process runs many files and loads the modules once, which halves the CPU time.
-          name: "together",
-          include: pathsOf(false),
-          exclude,
-          isolate: false,
-          // Node imports the sources itself. Vite's runner, which mocks need, halves the emulators' speed.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
-          execArgv: [...V8_FLAGS, "--conditions=tardigrade-source"],
-          setupFiles: ["test/support/same-process.ts"],
-        },
-      },
+      { extends: true, test: { ...IN_ONE_PROCESS, name: "together", include: pathsOf(false) } },
       { extends: true, test: { name: "alone", include: pathsOf(true), exclude } },
+      ...(TARDIGRADE_TIER === "deep" ? ["low", "high"] : []).map((place) => ({
+        extends: true as const,
+        test: {
+          ...IN_ONE_PROCESS,
+          name: `checked-${place}`,
+          include: files.filter(({ tags }) => tags.includes("checked")).map(({ path }) => path),
+          // The checking build is slow, so it runs the short form of each test.
+          env: { TARDIGRADE_CHECK_INFERENCE: place, TARDIGRADE_TIER: "all" },
+        },
+      })),
     ],
     tags: Object.entries(TAGS).map(([name, description]) => ({ name, description })),
     globalSetup: ["test/support/global-setup.ts"],

@@ -13,6 +13,7 @@ export const TAGS = {
   long: "It takes more than about twenty seconds, so it starts first.",
   variants: "It tries further cases of a guarantee that another file of `npm test` checks.",
   "own-process": "It mocks modules, changes global state or measures its own process.",
+  checked: "The deep tier runs it again in the compiler's checking build.",
 } as const;
 
 export type Tag = keyof typeof TAGS;
@@ -27,7 +28,8 @@ export interface TestFile {
 }
 
 const TIERS = {
-  quick: ({ tags, needs }) => needs.length === 0 && tags.every((tag) => tag === "own-process"),
+  quick: ({ tags, needs }) =>
+    needs.length === 0 && tags.every((tag) => tag === "own-process" || tag === "checked"),
   standard: ({ tags, needs }) => needs.length === 0 && !tags.includes("variants"),
   all: () => true,
   deep: () => true,

@@ -19,6 +19,7 @@ import { checkDeclarations } from "./rehearsal/older-apps.ts";
 import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
 import type { SourceLines } from "./source-map.ts";
 import { type CheckedCode, checkFeatures } from "./target-check.ts";
+import { withRoomForChecks } from "./typescript/checking-build.ts";
 import { compileTypeScript } from "./typescript/compile.ts";
 import { customSection } from "./watched/edit.ts";
 import { checkWear } from "./wear.ts";
@@ -113,7 +114,7 @@ export async function buildApp(
       "FILE_UNREADABLE",
       `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
     );
-  const manifest = readManifest(path);
+  const manifest = withRoomForChecks(readManifest(path));
   const isTypeScript = manifest.language === "typescript";
   const compiled: Compiled &
     Pick<BuiltApp, "heapBytes" | "siteFiles" | "debugFacts"> &

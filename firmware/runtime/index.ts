@@ -3,6 +3,7 @@ export * from "./arrays";
 export * from "./attachments";
 export * from "./bridge";
 export * from "./callbacks";
+export * from "./checks";
 export * from "./collector";
 export * from "./exceptions";
 export * from "./failure";

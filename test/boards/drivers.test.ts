@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag checked
 /** Drivers against their simulated parts, called from TypeScript on both boards. */
 import { describe, expect, test } from "vitest";
 import { nmeaSentence } from "../../boards/parts/gps.ts";

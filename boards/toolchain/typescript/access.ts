@@ -1,5 +1,6 @@
 /** Names, property accesses, calls and `new`, including optional chains. */
 import ts from "typescript";
+import { assertInside } from "./assertions.ts";
 import type { Arguments, Body, Condition } from "./body.ts";
 import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
 import {
@@ -211,6 +212,7 @@ function callMethod(body: Body, object: Value, key: string, evaluate: () => Argu
   const given = evaluate();
   const index = argumentAt(body, given, 0);
   if (!isInside(object, index)) return callMember(body, object, key, () => given, name);
+  assertInside(body, low32Of(index), `$.sizeOf(${codeAs(object, "reference")}) >> 1`);
   return typedValue(
     ofRange(0, 0xffff),
     `i32($.codeUnitAt(${codeAs(object, "reference")}, ${low32Of(index)}))`,

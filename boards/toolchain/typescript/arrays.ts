@@ -1,5 +1,6 @@
 /** The elements of plain arrays. What their families hold decides how much each access has to test. */
 import { addElements, addTrait, elementsOf, hasTrait } from "./array-families.ts";
+import { assertInside } from "./assertions.ts";
 import type { Body } from "./body.ts";
 import { throwUnsupported } from "./exceptions.ts";
 import {
@@ -31,6 +32,7 @@ export function readArrayElement(body: Body, array: Value, at: string, isInside:
 
 /** The array must have an element at the index. */
 export function readPresentElement(body: Body, array: Value, at: string): Value {
+  assertInside(body, at, lengthCode(array));
   const type = elementsOf(body, array);
   if (isNever(type)) return body.end("unreachable();");
   const own = representationOf(type);
@@ -40,6 +42,7 @@ export function readPresentElement(body: Body, array: Value, at: string): Value 
 
 /** The index must be below the array's length. */
 export function storeInside(body: Body, array: Value, at: string, value: Value): void {
+  assertInside(body, at, lengthCode(array));
   addElements(body, array, value.type);
   // A hole and a reference have the same tag.
   if (elementsOf(body, array).kinds & NUMBER)
@@ -79,6 +82,10 @@ export function pushElement(body: Body, array: Value, value: Value = UNDEFINED_V
 /** Tells the collector that arrays can have attachments (firmware/runtime/attachments.ts). */
 export function useAttachments({ world }: Body): void {
   world.declarations.set("HAS_ATTACHMENTS", "@global @lazy @inline const HAS_ATTACHMENTS: bool = true;");
+}
+
+function lengthCode(array: Value): string {
+  return `$.arrayLength(${codeAs(array, "reference")})`;
 }
 
 function addressOf(array: Value, at: string): string {

@@ -235,13 +235,17 @@ export class Body {
     return isSimple(code) ? code : this.temporary(representation, code);
   }
 
-  /** Notes the app's current line before something that can stop the app. */
-  markSite(): void {
+  /** The site of the current line, or 0 in the library. */
+  get site(): number {
     const file = this.node.getSourceFile();
     const linesBefore = this.world.linesBefore.get(file);
-    if (linesBefore === undefined || !this.isReachable) return;
-    const { line } = file.getLineAndCharacterOfPosition(this.node.getStart());
-    const site = linesBefore + line + 1;
+    if (linesBefore === undefined) return 0;
+    return linesBefore + file.getLineAndCharacterOfPosition(this.node.getStart()).line + 1;
+  }
+  /** Notes the app's current line before something that can stop the app. */
+  markSite(): void {
+    const site = this.isReachable ? this.site : 0;
+    if (site === 0) return;
     if (site !== this.#site) this.emit(`$.site = ${site};`);
     this.#site = site;
     this.set(this.unit.marksSite);

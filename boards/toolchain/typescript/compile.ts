@@ -24,6 +24,7 @@ import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
+import { gapBytes, isCheckingBuild } from "./checking-build.ts";
 import { originalLines, originalNames } from "./source-map.ts";
 import type { Translation } from "./translate.ts";
 
@@ -42,9 +43,9 @@ const DEFAULT_HEAP_BYTES = 32_768;
 const MEMORY = "~lib/tardigrade/firmware/runtime/memory";
 /** Our own compiler decides about these, because it knows which ways are rare. */
 const NEVER_INLINED = ["*/runtime/*Slowly", "*/runtime/tagged/*", "*/runtime/memory/makeRoom"];
+/** The first bytes stay zero (firmware/runtime/values.ts). */
+const ZERO_BYTES = 40;
 const FLAGS = [
-  // The first bytes stay zero (firmware/runtime/values.ts).
-  ["--memoryBase", "40"],
   ["--use", `__new=${MEMORY}/allocateForSdk`],
   ["--use", `__alloc=${MEMORY}/allocateBytesForSdk`],
 ].flat();
@@ -66,7 +67,11 @@ export async function compileTypeScript(
   const compiled = await compile({
     ...options,
     virtual: new Map([[entry, translation.text]]),
-    addedFlags: [...FLAGS, "--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
+    addedFlags: [
+      ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
+      FLAGS,
+      ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
+    ].flat(),
     hasDeviceMath: true,
     sectionOf: (names) => hintSections(names, translation),
     neverInlined: NEVER_INLINED,
@@ -122,6 +127,7 @@ function translated({
     heapBytes,
     wantsHeap,
     collectsAlways,
+    checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),

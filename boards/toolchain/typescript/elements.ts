@@ -1,6 +1,7 @@
 /** Arrays, typed arrays and strings: creating them, their lengths, and their elements by number. */
 import { addElements, hasTrait, newArrayType } from "./array-families.ts";
 import { INDEX_MAX, readArrayElement, refuseIndex, storeAnywhere, storeInside } from "./arrays.ts";
+import { assertInside } from "./assertions.ts";
 import type { Body } from "./body.ts";
 import { ANY_NUMBER, ANY_STRING, INTEGER_RANGES, toNumber, toSized, truncatedRange } from "./conversions.ts";
 import { dispatch, split } from "./dispatch.ts";
@@ -91,11 +92,18 @@ export function lengthOf(body: Body, sequence: Sequence, value: Value): Value {
   const type = isString
     ? ofRange(known ?? 0, known ?? LENGTH_MAX)
     : ofRange(value.type.shortest, value.type.longest);
-  const size = `$.sizeOf(${reference}) >> ${isString ? 1 : sequence.element?.shift}`;
-  const code = `i32(${!isString && sequence.viewOf ? `$.arrayLength(${reference})` : size})`;
+  const code = storedLengthCode(sequence, value);
   // The string in a variable that changes may grow in place (appends.ts).
   if (isString && value.origin && !variable) return body.load(type, code);
   return simplified({ ...typedValue(type, code), lengthOf: variable });
+}
+
+/** Reads the length of a string or a typed array, whatever is known about it. */
+function storedLengthCode(sequence: Sequence, value: Value): string {
+  const reference = codeAs(value, "reference");
+  if (typeof sequence === "number") return `i32($.sizeOf(${reference}) >> 1)`;
+  const size = `$.sizeOf(${reference}) >> ${sequence.element?.shift}`;
+  return `i32(${sequence.viewOf ? `$.arrayLength(${reference})` : size})`;
 }
 
 /** Whether an index is known to lie inside a string or typed array. */
@@ -127,6 +135,7 @@ export function readElement(
       if (sequence === body.world.shapes.array)
         return readArrayElement(body, value, at, isChecked || isInsideArray(body, value, index));
       const isSure = isChecked || isInside(value, index);
+      if (isSure) assertInside(body, at, storedLengthCode(sequence, value));
       const test = isSure ? "true" : body.temporary("bool", insideCode(body, sequence, value, at));
       const guarded = (read: () => Value): Value => body.select(body.test(test), read, () => UNDEFINED_VALUE);
       if (typeof sequence === "number")
@@ -165,7 +174,10 @@ export function writeElement(body: Body, shape: Shape, array: Value, key: Value,
     // A typed array ignores a store outside it.
     const test = isInside(array, index) || insideCode(body, shape, array, at);
     const address = addressCode(shape, array, at);
-    body.branch(body.test(test), () => body.emit(`store<${name}>(${address}, ${code});`));
+    body.branch(body.test(test), () => {
+      assertInside(body, at, storedLengthCode(shape, array));
+      body.emit(`store<${name}>(${address}, ${code});`);
+    });
     return UNDEFINED_VALUE;
   });
 }

@@ -1,5 +1,6 @@
 /** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
 import ts from "typescript";
+import { assertType } from "./assertions.ts";
 import { Body, GENERATED, type Lowering } from "./body.ts";
 import { callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
 import { lowerExpression } from "./expressions.ts";
@@ -13,6 +14,7 @@ import type { Program } from "./program.ts";
 import { outermost } from "./sdk-callbacks.ts";
 import { standardProperty } from "./standard-properties.ts";
 import { lowerDeclaration, lowerStatement } from "./statements.ts";
+import { unwrapped } from "./syntax.ts";
 import { emptyOutput, type Unit } from "./unit.ts";
 import { findUnsoundType } from "./unsound-types.ts";
 import { readVariable } from "./variables.ts";
@@ -38,7 +40,12 @@ const UNSOUND_TYPE =
   "Test it again after a call that changes it, or declare all that it can hold.";
 
 const LOWERING: Lowering = {
-  expression: lowerExpression,
+  expression: (body, node) => {
+    const value = lowerExpression(body, node);
+    // A variable is checked when it is read, and so is what parentheses enclose.
+    if (!ts.isIdentifier(node) && unwrapped(node) === node) assertType(body, value);
+    return value;
+  },
   statement: lowerStatement,
   standardProperty,
   method: (body, receiver, name, given) => callMember(body, receiver, name, () => given),
@@ -51,13 +58,15 @@ const LOWERING: Lowering = {
 };
 
 /** `setup` is the declaration of what the app exports under that name. */
-export function lowerProgram(program: Program, setup: ts.Declaration): Lowered {
+export function lowerProgram(program: Program, setup: ts.Declaration, checksInference: boolean): Lowered {
+  const lower = (trustsTypes: boolean): Lowered =>
+    lowerInto(new World(program, { trustsTypes, checksInference }), setup);
   // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
-  const first = lowerInto(new World(program, !program.hasUntypedCode), setup);
+  const first = lower(!program.hasUntypedCode);
   if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
   const unsound = findUnsoundType(first.world, first.units);
   if (unsound === undefined) return first;
-  const exact = lowerInto(new World(program, false), setup);
+  const exact = lower(false);
   if (exact.problems.length === 0) return exact;
   // Without its types, an app can seem to reach code that is not supported. That is no reason to refuse it.
   return { ...first, warnings: [...first.warnings, problemAt(unsound, UNSOUND_TYPE)] };

@@ -22,6 +22,8 @@ import type { Unit } from "./unit.ts";
 
 export interface TranslateOptions extends ProgramOptions, PrintOptions {
   readonly hasLargeStack?: boolean;
+  /** Makes the checking build (assertions.ts). */
+  readonly checksInference?: boolean;
   /** Paths in the result are relative to this folder. */
   readonly root: string;
   /** Gives the app a heap even if it does not allocate after setup(). */
@@ -86,7 +88,7 @@ export function translate(options: TranslateOptions): Translation {
         message: "The app must export a function setup(): `export function setup() { … }`",
       },
     ]);
-  const inferred = lowerProgram(program, setup);
+  const inferred = lowerProgram(program, setup, options.checksInference ?? false);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
   // Code that can only throw is just a warning where version 0.3.0 built it, which it never did for CommonJS.
   const problems = [...lowered.problems, ...lowered.warnings.filter(({ file }) => isCommonJs(file))];

@@ -1,5 +1,6 @@
 /** Reading and writing variables, wherever scopes.ts has decided that they live. */
 import ts from "typescript";
+import { assertType } from "./assertions.ts";
 import type { Body, Fact } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
 import { throwError } from "./exceptions.ts";
@@ -120,6 +121,8 @@ export function readVariable(body: Body, declaration: ts.Node): Value {
   const content = variable.address ?? contentCode(body, variable);
   if (variable.isChecked) requireSet(body, variable, content);
   const fact = factOf(body, variable);
+  // A value that the fact makes a constant is not read below.
+  assertType(body, { type: fact.type, representation, code: content });
   const value = isDirect
     ? simplified({ type: fact.type, representation, code: content })
     : body.load(fact.type, content, representation);

@@ -21,6 +21,8 @@ export class World {
   readonly program: Program;
   /** Whether the types that the app declares may narrow its values (declared-types.ts). */
   readonly trustsTypes: boolean;
+  /** Whether the generated code asserts what was inferred (assertions.ts). */
+  readonly checksInference: boolean;
   readonly scopes: Scopes;
   readonly shapes: Shapes = new Shapes();
   readonly units: Unit[] = [];
@@ -53,9 +55,10 @@ export class World {
   readonly #pending = new Set<Unit>();
   #names = 0;
 
-  constructor(program: Program, trustsTypes: boolean) {
+  constructor(program: Program, options: Pick<World, "trustsTypes" | "checksInference">) {
     this.program = program;
-    this.trustsTypes = trustsTypes;
+    this.trustsTypes = options.trustsTypes;
+    this.checksInference = options.checksInference;
     this.scopes = new Scopes(program);
     let lines = 0;
     // The main file comes first, because small numbers take the least code.

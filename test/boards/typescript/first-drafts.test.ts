@@ -1,5 +1,6 @@
 // @module-tag slow
 // @module-tag variants
+// @module-tag checked
 /** Three apps as a TypeScript programmer first wrote them. They change only where they misuse the SDK. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

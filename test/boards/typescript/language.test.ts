@@ -1,10 +1,12 @@
 // @module-tag long
+// @module-tag checked
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
+import { isCheckingBuild } from "../../../boards/toolchain/typescript/checking-build.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
@@ -62,17 +64,22 @@ test.each(ON_PICO)(
   },
 );
 
-test("an app that fits the Pico only in its smaller form shows what Node shows", {
-  timeout: 600_000,
-}, async () => {
-  using comparison = new Comparison(
-    sourceOf("promises.ts") +
-      sourceOf("objects.ts").replace(/^import .*/m, 'import { outcome } from "./show.ts";') +
-      sourceOf("typed-arrays.ts")
-        .replace(/^import .*/m, "")
-        .replace(/\b(methods|copies)\b/g, "$1OfBytes"),
-  );
-  const { app } = await buildNative(boardNamed("pico") as NativeDefinition, await comparison.built());
-  expect(app.warnings).toEqual([expect.stringContaining("smaller form")]);
-  expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
-});
+// The checking build always has the large layout.
+test.runIf(!isCheckingBuild())(
+  "an app that fits the Pico only in its smaller form shows what Node shows",
+  {
+    timeout: 600_000,
+  },
+  async () => {
+    using comparison = new Comparison(
+      sourceOf("promises.ts") +
+        sourceOf("objects.ts").replace(/^import .*/m, 'import { outcome } from "./show.ts";') +
+        sourceOf("typed-arrays.ts")
+          .replace(/^import .*/m, "")
+          .replace(/\b(methods|copies)\b/g, "$1OfBytes"),
+    );
+    const { app } = await buildNative(boardNamed("pico") as NativeDefinition, await comparison.built());
+    expect(app.warnings).toEqual([expect.stringContaining("smaller form")]);
+    expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
+  },
+);

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag checked
 /** Packages in the forms in which they are published: how the build finds, checks, runs and refuses them. */
 import { expect, test } from "vitest";
 import { Comparison } from "../../support/typescript/compare.ts";

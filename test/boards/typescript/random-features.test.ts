@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag checked
 /** Random packages and random uses of built-ins give on a board what they give in a process of Node. */
 import { expect, test } from "vitest";
 import { byTier, IS_DEEP } from "../../support/tier.ts";

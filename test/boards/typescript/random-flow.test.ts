@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag checked
 /**
  * Random programs give what Node gives, although assignments, calls and `await` undo what their tests have
  * shown. TARDIGRADE_FLOW_ROUNDS=FROM-TO chooses other rounds.

@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag checked
 /** The quick forms of numbers, arrays, keys and strings give what Node gives. */
 import { describe, expect, test } from "vitest";
 import { byTier } from "../../support/tier.ts";

@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag checked
 /** What apps in TypeScript do beyond the language: timers, the heap, failures, and the SDK's callbacks. */
 
 import { describe, expect, test } from "vitest";

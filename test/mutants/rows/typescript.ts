@@ -198,4 +198,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "(facts.get(variable)?.identity ?? identity) !== identity",
     test: "test/boards/typescript/random-flow.test.ts",
   },
+  {
+    name: "the checking build does not assert types",
+    file: "boards/toolchain/typescript/assertions.ts",
+    find: "if (!world.checksInference || !body.isReachable) return;",
+    replace: "return;",
+    test: "test/boards/typescript/checking-build.test.ts",
+  },
+  {
+    name: "the checking build allows the index after the last element",
+    file: "firmware/runtime/checks.ts",
+    find: "if (index >= length)",
+    replace: "if (index > length)",
+    test: "test/boards/typescript/checking-build.test.ts",
+  },
 ];
