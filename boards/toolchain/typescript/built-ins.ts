@@ -21,6 +21,8 @@ export interface BuiltIn {
   /** The keys that a computed key can find, and those of them that are enumerable. */
   readonly keys?: readonly string[];
   readonly listed?: readonly string[];
+  /** The keys of its own properties that are not enumerable. */
+  readonly hidden?: readonly string[] | undefined;
   readonly target?: Named;
   /** For the `prototype` of a class: that class, and whether it is `Object`. */
   readonly prototypeOf?: Named;

@@ -1,5 +1,5 @@
 /** Enums. A member is a constant (names.ts), so only a lookup by a computed key needs code. */
-import type ts from "typescript";
+import ts from "typescript";
 import type { Body } from "./body.ts";
 import { strictEquality } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
@@ -13,8 +13,11 @@ export function enumEntriesOf(
   declaration: ts.EnumDeclaration,
 ): ReadonlyMap<string, string | number> {
   const entries = new Map<string, string | number>();
-  for (const member of declaration.members) {
-    const value = body.world.program.checker.getConstantValue(member) as string | number;
+  const { checker } = body.world.program;
+  // Several declarations of one name are one enum.
+  const parts = checker.getSymbolAtLocation(declaration.name)?.declarations ?? [declaration];
+  for (const member of parts.filter(ts.isEnumDeclaration).flatMap(({ members }) => members)) {
+    const value = checker.getConstantValue(member) as string | number;
     entries.set(keyOf(member.name) as string, value);
     if (typeof value === "number") entries.set(`${value}`, keyOf(member.name) as string);
   }

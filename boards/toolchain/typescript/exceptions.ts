@@ -39,6 +39,16 @@ export function throwUnsupported(body: Body, message: string): Value {
   return body.isSet(body.world.catches) ? throwError(body, "TypeError", message) : stop(body, message);
 }
 
+/**
+ * Works like `throwUnsupported` for an operation that no value of this kind supports. The build names its
+ * line even if other kinds of value get through.
+ */
+export function throwForKind(body: Body, message: string): Value {
+  if (body.isReachable && body.world.program.originOf(body.node) === "app")
+    body.unit.output.risks.push({ node: body.node, cause: message });
+  return throwUnsupported(body, message);
+}
+
 /** Emits a call of the runtime that always throws. The program must be one that catches. */
 export function throwDeferred(body: Body, call: string): Value {
   body.markSite();

@@ -3,7 +3,16 @@
  * after an assignment, it need not be able to hold undefined, and is as fast as a `let`.
  */
 import ts from "typescript";
-import { bindingsOf, isFunctionNode, walk } from "./syntax.ts";
+import { isJavaScript, isSloppy } from "./module-syntax.ts";
+import {
+  bindingsOf,
+  isFunctionNode,
+  isReference,
+  isResumable,
+  nameOf,
+  parametersOf,
+  walk,
+} from "./syntax.ts";
 
 export function isVar(node: ts.Node): boolean {
   const root = ts.isBindingElement(node) ? ts.walkUpBindingElementsAndPatterns(node) : node;
@@ -19,9 +28,59 @@ export function varsIn(root: ts.Node): readonly ts.Node[] {
   const found: ts.Node[] = [];
   walk(root, (node) => {
     if (ts.isVariableDeclaration(node) && isVar(node)) found.push(...bindingsOf(node.name));
+    const hoisted = hoistedVarOf(node);
+    if (hoisted !== undefined) found.push(hoisted);
     return !isFunctionNode(node);
   });
   return found;
+}
+
+const hoistedVars = new WeakMap<ts.Node, ts.VariableDeclaration | undefined>();
+
+/**
+ * Outside strict mode, a function that is declared in a block is also assigned to a `var` of the same name
+ * (ECMAScript, Annex B.3.2). Returns a declaration for that `var`, if code outside the block has the name.
+ */
+export function hoistedVarOf(node: ts.Node): ts.VariableDeclaration | undefined {
+  if (!ts.isFunctionDeclaration(node) || !isJavaScript(node)) return undefined;
+  if (!hoistedVars.has(node)) hoistedVars.set(node, newHoistedVar(node));
+  return hoistedVars.get(node);
+}
+
+function newHoistedVar(node: ts.FunctionDeclaration): ts.VariableDeclaration | undefined {
+  const text = nameOf(node) ?? "";
+  const root = ts.findAncestor(
+    node.parent,
+    (one) => ts.isSourceFile(one) || isFunctionNode(one.parent),
+  ) as ts.Node;
+  if (node.parent === root || isResumable(node) || !isSloppy(node)) return undefined;
+  let isMentioned = false;
+  walk(root, (inner) => {
+    isMentioned ||= isReference(inner) && inner.text === text;
+    return inner !== node.parent;
+  });
+  // A parameter, a `let` or a `const` of that name prevents it.
+  const others = root.parent ? parametersOf(root.parent).flatMap(({ name }) => bindingsOf(name)) : [];
+  for (let scope = node.parent; scope !== root; scope = scope.parent)
+    scope.parent.forEachChild((child) => {
+      others.push(
+        ...(declaredIn([child]).filter((one) => !ts.isFunctionDeclaration(one)) as ts.Declaration[]),
+      );
+    });
+  if (!isMentioned || others.some((one) => nameOf(one) === text)) return undefined;
+  const declaration = ts.factory.createVariableDeclaration(text);
+  const statement = ts.factory.createVariableStatement(undefined, [declaration]);
+  let parent = root;
+  for (const part of [statement, statement.declarationList, declaration, declaration.name]) {
+    Object.assign(part, {
+      parent,
+      pos: node.name?.pos,
+      end: node.name?.end,
+      flags: ts.NodeFlags.JavaScriptFile,
+    });
+    parent = part;
+  }
+  return declaration;
 }
 
 /** Whether this is the name in a `var` declaration that assigns a value. */

@@ -1,10 +1,11 @@
 /** `object[key]`, `key in object` and `delete object[key]`, where the key may be computed. */
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
+import { libraryClass } from "./classes.ts";
 import { toText } from "./conversions.ts";
 import { dispatch, type Plan, split } from "./dispatch.ts";
 import { readElement, writeElement } from "./elements.ts";
-import { throwError, throwUnsupported } from "./exceptions.ts";
+import { throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
 import { byKey, isError, isExtended, isExtensible, isNumericKey } from "./extensions.ts";
 import { ALL_SHAPES, constantOf, NULL, STRING, UNDEFINED } from "./inferred.ts";
 import {
@@ -12,17 +13,23 @@ import {
   dictionaryShape,
   isStandardMember,
   memberOf,
+  methodNamesOf,
   sequenceOf,
 } from "./member-lookup.ts";
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded } from "./properties.ts";
-import { lineageOf, type Shape } from "./shapes.ts";
-import { isFunctionNode, isPrivateKey, isStatic, keyOf } from "./syntax.ts";
+import type { Shape } from "./shapes.ts";
+import { isPrivateKey } from "./syntax.ts";
 import { booleanValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
 /** A key of these kinds, such as "1", can stand for an index. */
 const TEXTUAL = { kinds: STRING, shapes: ALL_SHAPES };
+const COMPUTED_KEY = "A computed key is not supported for this kind of value";
+/** Packages for dates put these names together from a unit, as in `date["set" + unit]`. */
+const DATE_METHODS = Object.getOwnPropertyNames(Date.prototype).filter((name) =>
+  /^[gs]et(?!Year)/.test(name),
+);
 
 /** `keysOf` returns the only members of a shape that the key can name. */
 export function readIndexed(
@@ -53,6 +60,18 @@ export function readIndexed(
     if (typeof variant === "number") return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
+    if (keysOf === undefined && variant.declaration === libraryClass(body.world, "Date"))
+      return {
+        key: variant,
+        run: (one) =>
+          byKey(
+            body,
+            key,
+            DATE_METHODS,
+            (known) => readMember(body, one, known),
+            () => throwUnsupported(body, COMPUTED_KEY),
+          ),
+      };
     return byName(body, variant, key, {
       names: keysOf?.(variant),
       found: (one, known) => readMember(body, one, known),
@@ -178,10 +197,7 @@ function byName(
   },
 ): Plan {
   if (shape.kind !== "literal" && !isExtensible(body.world, shape))
-    return {
-      key: "opaque",
-      run: () => throwUnsupported(body, "A computed key is not supported for this kind of value"),
-    };
+    return { key: "opaque", run: () => throwForKind(body, COMPUTED_KEY) };
   const names = ways.names ?? namesOf(body.world, shape);
   const run = (object: Value): Value => {
     const known = body.hold(
@@ -199,14 +215,11 @@ function byName(
 }
 
 function namesOf(world: World, shape: Shape): readonly string[] {
-  const methods = lineageOf(shape)
-    .flatMap(({ declaration }) =>
-      declaration && world.program.originOf(declaration) === "app" ? declaration.members : [],
-    )
-    .flatMap((member) =>
-      member.name && isFunctionNode(member) && !isStatic(member) ? [keyOf(member.name) as string] : [],
-    );
-  const names = new Set([...shape.fields.keys(), ...methods, ...(builtInOf(shape)?.keys ?? [])]);
+  const names = new Set([
+    ...shape.fields.keys(),
+    ...methodNamesOf(world, shape),
+    ...(builtInOf(shape)?.keys ?? []),
+  ]);
   if (isError(world, shape)) names.add("stack").delete("$hasCause");
   return [...names].filter((name) => !isPrivateKey(name));
 }

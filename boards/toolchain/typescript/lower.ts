@@ -33,6 +33,8 @@ export interface Lowered {
   readonly problems: readonly Problem[];
   /** Code that throws whenever it runs. Version 0.3.0 built such apps, so they are not refused. */
   readonly warnings: readonly Problem[];
+  /** Code that throws for some of the kinds of value that can reach it. */
+  readonly risks: readonly Problem[];
 }
 
 const UNSOUND_TYPE =
@@ -124,6 +126,7 @@ function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
           ...lateCalls.map((node) => problemAt(node, advice)),
         ],
     warnings: units.filter(({ node }) => program.originOf(node) === "app").flatMap(warningsOf),
+    risks: units.flatMap(risksOf),
   };
 }
 
@@ -138,6 +141,18 @@ function warningsOf({ output }: Unit): readonly Problem[] {
     return [];
   });
   return [...output.warnings, ...unsupported];
+}
+
+/** Leaves out what `warningsOf` reports. */
+function risksOf({ output: { risks, deadEnds } }: Unit): readonly Problem[] {
+  return risks
+    .filter(
+      ({ node, cause }) =>
+        !deadEnds.some((end) => end.cause === cause && ts.findAncestor(node, (one) => one === end.node)),
+    )
+    .map(({ node, cause }) =>
+      problemAt(node, `This may get a value for which it throws a TypeError: ${cause}.`),
+    );
 }
 
 export function isRecursive(unit: Unit): boolean {

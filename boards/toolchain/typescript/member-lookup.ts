@@ -8,6 +8,7 @@ import { isError, mayBeAdded } from "./extensions.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
 import type { Sequence } from "./sizes.ts";
+import { isFunctionNode, isStatic, keyOf } from "./syntax.ts";
 import type { Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -75,6 +76,17 @@ export function declaredMemberOf(world: World, variant: Variant, key: string): M
   return ts.isMethodDeclaration(first)
     ? { kind: "method", declaration: first }
     : { kind: "accessor", declarations };
+}
+
+/** Returns the names of the methods and accessors that a shape has from the app's own classes. */
+export function methodNamesOf(world: World, shape: Shape): readonly string[] {
+  return lineageOf(shape)
+    .flatMap(({ declaration }) =>
+      declaration && world.program.originOf(declaration) === "app" ? declaration.members : [],
+    )
+    .flatMap((member) =>
+      member.name && isFunctionNode(member) && !isStatic(member) ? [keyOf(member.name) as string] : [],
+    );
 }
 
 /** Whether the library has a member that Node's objects lack, such as the `count` of a Set. */

@@ -13,7 +13,7 @@ import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "./ca
 import { asAnnotated } from "./conversions.ts";
 import { dispatch, type Plan, split, type Variant, variantsOf } from "./dispatch.ts";
 import { lengthOf } from "./elements.ts";
-import { stop, throwDeferred, throwError, throwUnsupported } from "./exceptions.ts";
+import { stop, throwDeferred, throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
 import { isExtensible } from "./extensions.ts";
 import { requireChangeable } from "./freezing.ts";
 import { BOOLEAN, NULLISH, NUMBER, STRING } from "./inferred.ts";
@@ -210,11 +210,15 @@ export function callMember(
  */
 export function fixedKeysPlan(body: Body, variant: Variant): Plan {
   const isDynamic = typeof variant === "number" ? undefined : variant.isDynamic;
-  if (isDynamic === undefined)
+  if (isDynamic === undefined) {
+    // Node refuses a primitive value too, and an extensible object refuses only some keys.
+    const isOfKind = typeof variant !== "number" && !isExtensible(body.world, variant);
+    const message = "This property cannot be added to or deleted from this value";
     return {
-      key: "fixed",
-      run: () => throwUnsupported(body, "This property cannot be added to or deleted from this value"),
+      key: isOfKind ? "fixed kind" : "fixed",
+      run: () => (isOfKind ? throwForKind : throwUnsupported)(body, message),
     };
+  }
   return {
     key: isDynamic,
     run: () => {
@@ -279,7 +283,7 @@ function requireSupported(body: Body, object: Value, key: string): void {
 }
 
 function unsupported(body: Body, key: string): Value {
-  return throwUnsupported(body, `${key} is not supported for this value`);
+  return throwForKind(body, `${key} is not supported for this value`);
 }
 
 const ALTERNATIVES: Readonly<Record<string, string>> = {

@@ -12,7 +12,7 @@ import { toNumber, toSized } from "./conversions.ts";
 import { split } from "./dispatch.ts";
 import { newTypedArray, sizedTypedArray } from "./elements.ts";
 import { enumEntriesOf } from "./enums.ts";
-import { throwError, throwUnsupported } from "./exceptions.ts";
+import { throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
 import { ALL_KINDS, isOnly, NUMBER } from "./inferred.ts";
 import { mathCall } from "./math.ts";
 import { callGetter, callMember, callSetter, readMember } from "./members.ts";
@@ -26,7 +26,7 @@ import { constructRegExp } from "./regexp.ts";
 import { callSdk } from "./sdk-calls.ts";
 import { fromSdk, sdkName } from "./sdk-values.ts";
 import type { Shape } from "./shapes.ts";
-import { isStatic, keyOf, parametersOf } from "./syntax.ts";
+import { isFunctionNode, isStatic, keyOf, parametersOf } from "./syntax.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, readVariable } from "./variables.ts";
 
@@ -197,6 +197,11 @@ function describe(outer: Body, target: Named): BuiltIn {
   return {
     target,
     listed,
+    hidden: members
+      ? undefined
+      : standard
+        ? Object.getOwnPropertyNames(standard)
+        : keysOf(statics.filter(isFunctionNode)),
     keys: members ? listed : standard ? Object.getOwnPropertyNames(standard) : keysOf(statics),
     property: (body, key) => {
       const member = memberAt(body, key);
@@ -216,7 +221,7 @@ function describe(outer: Body, target: Named): BuiltIn {
       )
         assignVariable(body, member.declaration, value);
       else if (member?.kind === "accessor") callSetter(body, member.declarations, UNDEFINED_VALUE, value);
-      else throwUnsupported(body, `The members of ${title || "this object"} cannot be changed`);
+      else throwForKind(body, `The members of ${title || "this object"} cannot be changed`);
       return true;
     },
     ...(members === undefined &&

@@ -3,16 +3,18 @@ import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { baseNameOf } from "./classes.ts";
 import { toText } from "./conversions.ts";
-import { dispatch, split } from "./dispatch.ts";
-import { hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "./extensions.ts";
+import { dispatch, split, type Variant } from "./dispatch.ts";
+import { arrayOf } from "./elements.ts";
+import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "./extensions.ts";
 import { isFrozen } from "./freezing.ts";
+import { isConstructorFunction } from "./instances.ts";
 import { dictionaryShape, overridesValueOf } from "./member-lookup.ts";
 import { titleOfNamed } from "./names.ts";
 import { accessorKindOf } from "./properties.ts";
 import { createMatch } from "./regexp.ts";
 import type { Shape } from "./shapes.ts";
 import { isAsync, isResumable } from "./syntax.ts";
-import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
+import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 
 export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Value, key: Value) => Value>> = {
   extensionOf: (body, object) =>
@@ -25,6 +27,26 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
     ifExtended(body, object, numberValue(0), (shape, one) =>
       accessorKindOf(body, shape, one, toText(body, key)),
     ),
+  hiddenKeys: (body, object) =>
+    dispatch(body, object, (variant) => {
+      const keys = builtInOf(variant)?.call ? undefined : builtInOf(variant)?.hidden;
+      return { key: keys, run: () => (keys ? arrayOf(body, keys.map(stringValue)) : UNDEFINED_VALUE) };
+    }),
+  hasHiddenKey: (body, object, key) =>
+    dispatch(body, object, (variant) => {
+      const keys = hiddenKeysOf(body, variant);
+      return {
+        key: keys.join(),
+        run: () =>
+          byKey(
+            body,
+            key,
+            keys,
+            () => booleanValue(true),
+            () => booleanValue(false),
+          ),
+      };
+    }),
   isFrozen: (body, object) => isFrozen(body, object),
   callValueOf: (body, object) => {
     const shapes = body.world.shapes.where(object.type.shapes, (shape) => overridesValueOf(body, shape));
@@ -55,6 +77,15 @@ function ifExtended(
       ? { key: variant, run: (one) => read(variant as Shape, one) }
       : { key: "plain", run: () => otherwise },
   );
+}
+
+function hiddenKeysOf({ world }: Body, variant: Variant): readonly string[] {
+  const hidden = builtInOf(variant)?.hidden ?? [];
+  if (typeof variant === "number" || variant.kind !== "closure") return hidden;
+  const hasPrototype =
+    builtInOf(variant)?.target?.kind === "class" ||
+    isConstructorFunction(world.functionOf.get(variant)?.node);
+  return [...new Set(["length", "name", ...(hasPrototype ? ["prototype"] : []), ...hidden])];
 }
 
 function kindNameOf(body: Body, shape: Shape): string {

@@ -10,7 +10,7 @@ import { callValue } from "./calls.ts";
 import { conditionValue } from "./comparisons.ts";
 import { truthOf } from "./conversions.ts";
 import { dispatch, split } from "./dispatch.ts";
-import { throwError, throwUnsupported } from "./exceptions.ts";
+import { throwError, throwForKind } from "./exceptions.ts";
 import {
   CONFIGURABLE,
   ENUMERABLE,
@@ -215,7 +215,7 @@ export function setPrototype(body: Body, shape: Shape, object: Value, prototype:
       prototype,
       { kinds: NULL, shapes: plain },
       (one) => one,
-      () => throwUnsupported(body, message),
+      () => throwForKind(body, message),
     ),
   );
 }

@@ -6,7 +6,14 @@
  * A variable is identified by its declaration, or by an identifier if it has none (declarations.ts).
  */
 import ts from "typescript";
-import { allDeclaredIn, declaredIn, followsAssignment, isAssigningVar, isVar } from "./hoisting.ts";
+import {
+  allDeclaredIn,
+  declaredIn,
+  followsAssignment,
+  hoistedVarOf,
+  isAssigningVar,
+  isVar,
+} from "./hoisting.ts";
 import { isCommonJs, isImport, isJavaScript, isTopLevel, withoutNamespaces } from "./module-syntax.ts";
 import type { Program } from "./program.ts";
 import {
@@ -120,6 +127,8 @@ export class Scopes {
         ((isReference(node) && isAssigned(node)) || isAssigningVar(node)) &&
         this.#program.declarationOf(node);
       if (variable) assigned.add(variable);
+      const hoisted = hoistedVarOf(node);
+      if (hoisted !== undefined) assigned.add(this.mainDeclarationOf(hoisted));
     });
     this.#assignedIn.set(root, assigned);
     return assigned;
@@ -129,6 +138,8 @@ export class Scopes {
     if (this.#analysed.has(root)) return;
     this.#analysed.add(root);
     walk(root, (node) => {
+      const hoisted = hoistedVarOf(node);
+      if (hoisted !== undefined) this.#reassigned.add(this.mainDeclarationOf(hoisted));
       if (node.kind === ts.SyntaxKind.ThisKeyword || node.kind === ts.SyntaxKind.SuperKeyword) {
         const owner = thisVariableOf(node);
         if (isGlobal(owner)) return;

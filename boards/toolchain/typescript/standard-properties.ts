@@ -2,13 +2,14 @@
  * The properties that values get from JavaScript's built-in prototypes, other than calls of their methods:
  * `constructor`, `__proto__`, `[Symbol.iterator]`, and a method as a value, such as `Array.prototype.slice`.
  */
+import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type BuiltIn, builtInOf, builtInValue } from "./built-ins.ts";
 import { callDeclared, functionValue, unitOf } from "./calls.ts";
-import { classShape, libraryClass } from "./classes.ts";
+import { classShape, findMembers, libraryClass } from "./classes.ts";
 import { truthOf } from "./conversions.ts";
 import { dispatch, type Plan, split, type Variant } from "./dispatch.ts";
-import { throwUnsupported } from "./exceptions.ts";
+import { throwForKind, throwUnsupported } from "./exceptions.ts";
 import { hiddenOf, isError, isExtensible, PROTOTYPE } from "./extensions.ts";
 import { CHANGING_METHODS, isArrayShape } from "./freezing.ts";
 import { functionMethod, functionProperty } from "./function-properties.ts";
@@ -18,6 +19,7 @@ import {
   dictionaryShape,
   isClassMethod,
   type Member,
+  methodNamesOf,
   sequenceOf,
 } from "./member-lookup.ts";
 import { callMember } from "./members.ts";
@@ -27,7 +29,7 @@ import { titleOfNamed } from "./names.ts";
 import { matchProperty } from "./regexp.ts";
 import { sdkShape } from "./sdk-values.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
-import { ITERATOR_KEY } from "./syntax.ts";
+import { ITERATOR_KEY, isStatic, keyOf } from "./syntax.ts";
 import { NULL_VALUE, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -125,6 +127,8 @@ function prototypeValue(outer: Body, target: Named): Value {
   return builtInValue(world, sample, "prototype", () => ({
     prototypeOf: target,
     isRoot: isStandard("Object"),
+    hidden: prototypeKeysOf(outer, target),
+    keys: typeof sample === "number" ? [] : methodNamesOf(world, sample),
     property: (body, key) => {
       if (key === "constructor") return () => namedValue(body, target);
       if (key === "__proto__") {
@@ -141,10 +145,21 @@ function prototypeValue(outer: Body, target: Named): Value {
       return () => functionValue(world, unitOf(world, member.declaration));
     },
     write: (body) => {
-      throwUnsupported(body, "The prototype of a class cannot be changed");
+      throwForKind(body, "The prototype of a class cannot be changed");
       return true;
     },
   }));
+}
+
+function prototypeKeysOf(body: Body, target: Named): readonly string[] {
+  if (target.kind !== "class" || body.world.program.originOf(target.declaration) === "library")
+    return Object.getOwnPropertyNames(Reflect.get(globalThis, titleOfNamed(body, target))?.prototype ?? {});
+  const names = target.declaration.members.flatMap((member) =>
+    member.name && ts.isFunctionLike(member) && !isStatic(member) ? [keyOf(member.name) as string] : [],
+  );
+  const visible = ["constructor", ...names].filter((name) => !name.startsWith("\0"));
+  // An object lists the names that are integers first.
+  return Object.keys(Object.fromEntries(visible.map((name) => [name, true])));
 }
 
 /** Returns a method of the library as a function that can be called on any value. */
@@ -167,6 +182,9 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
           ? { key: actual, run: () => stringValue(`[object ${actual}]`) }
           : direct;
       if (actual === tag) return sequenceOf(world, variant) ? on("same", (one) => one) : direct;
+      const [generic] = tag === "Array" ? findMembers(world, libraryClass(world, "ArrayLike"), key) : [];
+      if (generic !== undefined)
+        return { key: "generic", run: (one) => callDeclared(body, generic, { receiver: one, given }) };
       if (tag === "Array" && !CHANGING_METHODS.has(key))
         return on("copy", (one) => body.library("indexedElements", one));
       return {

@@ -7,7 +7,7 @@ import { strictEquality } from "./comparisons.ts";
 import { lowerCondition } from "./conditions.ts";
 import { throwError, throwValue } from "./exceptions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
-import { declaredIn, isVar } from "./hoisting.ts";
+import { declaredIn, hoistedVarOf, isVar } from "./hoisting.ts";
 import { lowerLoop } from "./loops.ts";
 import { isJavaScript, isTopLevel } from "./module-syntax.ts";
 import { initializeIfRead, isNeedless } from "./modules.ts";
@@ -16,7 +16,7 @@ import { hasModifier, isStatic, unwrapped } from "./syntax.ts";
 import { bind, bindLiteral } from "./targets.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
 import { UNDEFINED_VALUE } from "./values.ts";
-import { enterScope, initializeVariable } from "./variables.ts";
+import { enterScope, initializeVariable, readVariable } from "./variables.ts";
 
 /** Lowers a statement. If it is refused, the problem is noted and lowering goes on behind it. */
 export function lowerStatement(body: Body, node: ts.Statement): void {
@@ -60,7 +60,9 @@ function lowerAccepted(body: Body, node: ts.Statement): void {
     for (const declaration of declarations) body.at(declaration, () => lowerDeclaration(body, declaration));
   };
   if (hasModifier(node, ts.SyntaxKind.DeclareKeyword)) return;
-  if (ts.isExpressionStatement(node)) body.expression(node.expression);
+  const hoisted = hoistedVarOf(node);
+  if (hoisted !== undefined) initializeVariable(body, hoisted, readVariable(body, node));
+  else if (ts.isExpressionStatement(node)) body.expression(node.expression);
   else if (ts.isVariableStatement(node)) declare(node.declarationList);
   else if (ts.isBlock(node)) lowerScope(body, node.statements);
   else if (ts.isIfStatement(node)) {

@@ -100,7 +100,7 @@ export function translate(options: TranslateOptions): Translation {
   for (const unit of units) if (unit.frame !== undefined) makeResumable(world, unit, unit.frame);
   const debugFacts = options.isDebug ? addDebugFacts(lowered, pathOf) : undefined;
   const { text, origins } = printProgram(lowered, options, rootBytes);
-  const warnings = [...program.warnings, ...lowered.warnings].map((problem) =>
+  const warnings = [...program.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
     diagnosticOf(problem, pathOf(problem.file)),
   );
   return {

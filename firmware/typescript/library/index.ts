@@ -13,6 +13,7 @@
  */
 export * from "./array.ts";
 export * from "./array-buffer.ts";
+export * from "./array-like.ts";
 export * from "./clone.ts";
 export * from "./collections.ts";
 export * from "./console.ts";

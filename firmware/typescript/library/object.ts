@@ -7,6 +7,7 @@ import {
   codeUnitAt,
   findKey,
   fixedKeys,
+  hasHiddenKey,
   indexAfterInsertion,
   indexAfterRemoval,
   isArray,
@@ -151,7 +152,9 @@ export class ObjectObject extends ObjectReflection {
       if (name === "cause") return hasCause(source);
       if (name === "stack" || (name === "message" && source.message !== "")) return true;
     }
-    return addedStateOf(source, name) !== 0 || declaredKeysOf(source).includes(name);
+    return (
+      addedStateOf(source, name) !== 0 || hasHiddenKey(source, name) || declaredKeysOf(source).includes(name)
+    );
   }
   static is(one: unknown, other: unknown): boolean {
     if (typeof one !== "number" || typeof other !== "number") return one === other;

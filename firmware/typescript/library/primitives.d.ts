@@ -60,6 +60,10 @@ export declare function byteOffsetOf(array: unknown): number;
 export declare function bytesPerElement(array: unknown): number;
 /** Returns the keys of an object that is not a dictionary. */
 export declare function fixedKeys(object: unknown): string[];
+/** Returns the keys of a built-in object such as `Math` or a class's prototype, or else undefined. */
+export declare function hiddenKeys(object: unknown): string[] | undefined;
+/** Whether a function or a built-in object has an own property that `Object.keys` leaves out. */
+export declare function hasHiddenKey(object: unknown, key: string): boolean;
 /** Reads an enumerable property. Unlike `object[key]`, it does not make every method a possible result. */
 export declare function listedValue(object: unknown, key: string): unknown;
 /** Returns the first in the list of the properties that were added to an object, or undefined. */

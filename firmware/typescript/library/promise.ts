@@ -1,6 +1,6 @@
 /** Promises and their jobs. Jobs run in the order that ECMAScript prescribes, after each callback. */
 import { AggregateErrorObject, stopUncaught } from "./errors.ts";
-import { isIterable, listOf } from "./iterators.ts";
+import { appendAll } from "./iterators.ts";
 import { currentSite, restoreSite, resume, useJobs } from "./primitives";
 
 export const PENDING = 0;
@@ -260,9 +260,13 @@ function enqueue(job: Job): void {
 
 /** Returns the values that a combinator waits for. If they cannot be iterated, it rejects its promise. */
 function listFor(promise: PromiseObject, values: unknown): unknown[] {
-  if (isIterable(values)) return listOf(values);
-  settle(promise, REJECTED, new TypeError("the value is not iterable"));
-  return [];
+  const list: unknown[] = [];
+  try {
+    return appendAll(list, values);
+  } catch (error) {
+    settle(promise, REJECTED, error);
+    return list;
+  }
 }
 
 /**

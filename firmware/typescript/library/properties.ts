@@ -1,18 +1,17 @@
 /** Added properties, their attributes, and prototypes. The front end's extensions.ts stores them. */
 
-import { setLength } from "./array.ts";
 import { ErrorObject } from "./errors.ts";
 import { keysOf } from "./object.ts";
 import {
   addedStateOf,
   extensionOf,
   fixedKeys,
+  hiddenKeys,
   isArray,
   isFrozen,
   listedValue,
   prototypeOf,
   unsupported,
-  whole,
 } from "./primitives";
 import { rankOf } from "./sequence-keys.ts";
 
@@ -136,19 +135,6 @@ export function defaultExportOf(exports: { __esModule?: unknown; default?: unkno
   return exports?.__esModule ? (exports.default ?? exports) : exports;
 }
 
-/** Returns the arguments for `apply`. @specialize */
-export function argumentList(source: unknown): unknown[] {
-  return source === undefined || source === null ? [] : indexedElements(source);
-}
-
-/** Copies anything that has a length into an array. @specialize */
-export function indexedElements(source: unknown): unknown[] {
-  const list: unknown[] = [];
-  setLength(list, Math.max(whole((source as Unchecked)["length" as string]), 0));
-  for (let index = 0; index < list.length; index++) list[index] = (source as Unchecked)[index];
-  return list;
-}
-
 /** Further static members of `Object`. The front end's reflection.ts has `create` and its relatives. */
 export class ObjectReflection {
   /** @specialize */
@@ -171,6 +157,8 @@ export class ObjectReflection {
   static getOwnPropertyNames(source: unknown): string[] {
     if (typeof source === "function" || source instanceof ErrorObject)
       unsupported("The hidden properties of a function or an error cannot be listed");
+    const hidden = hiddenKeys(source);
+    if (hidden !== undefined) return addKeys(hidden, source, PRESENT);
     if (extensionOf(source) !== undefined) return addKeys(fixedKeys(source), source, PRESENT);
     const keys = keysOf(source);
     if (typeof source === "string" || isArray(source)) keys.push("length");

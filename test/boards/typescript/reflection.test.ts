@@ -1,0 +1,72 @@
+// @module-tag slow
+// @module-tag checked
+/** What packages do with the built-in objects gives Node's result, or the build names its line. */
+import { expect, test } from "vitest";
+import { Comparison } from "../../support/typescript/compare.ts";
+import { translation } from "../../support/typescript/drafts.ts";
+
+const SLOW = { timeout: 240_000 };
+
+/** Each case is the body of a function in a CommonJS package, which is not in strict mode. */
+function packageOf(cases: Readonly<Record<string, string>>, prelude = ""): Comparison {
+  const entries = Object.entries(cases);
+  const code = entries.map(([name, text]) => `exports.${name} = function (show, outcome) { ${text} };`);
+  const calls = entries.map(([name]) => `export function ${name}() { parts.${name}(show, outcome); }`);
+  return new Comparison(
+    ['import parts from "parts";', 'import { outcome, show } from "./show.ts";', ...calls].join("\n"),
+    {
+      files: { "node_modules/parts/index.js": [prelude, ...code].join("\n") },
+      isDraft: true,
+      collectsAlways: true,
+    },
+  );
+}
+
+test("hidden keys, array-like objects, hoisted functions and dates are as in Node", SLOW, async () => {
+  using comparison = packageOf(
+    {
+      hiddenKeys: `show(Object.getOwnPropertyNames(Dimmer.prototype), Object.keys(Dimmer.prototype));
+        show(["on", "dim", "constructor"].map((key) => Object.hasOwn(Dimmer.prototype, key)));
+        show(["on", "dim", "none"].map((key) => typeof Dimmer.prototype[key]));
+        show(Object.hasOwn(Math, "sin"), Object.hasOwn(Array.prototype, "map"), Object.hasOwn(Lamp, "all"));
+        show(["name", "prototype"].map((key) => [mode, () => 1].map((one) => Object.hasOwn(one, key))));`,
+      arrayLikes: `var bytes = Uint8Array.of(1, 2), sparse = { length: 3, 0: "a", 2: "c" }, all = Array.prototype;
+        all.forEach.call(bytes, function (byte, at, same) { same[at] = byte ^ this.mask; }, { mask: 255 });
+        show(bytes, all.map.call(bytes, (byte) => byte * 2), all.filter.call("abc", (one) => one > "a"));
+        show(all.every.call(sparse, (one, _, same) => one && same === sparse), all.some.call(sparse, (one) => !one));
+        show(all.find.call(sparse, (one) => one), all.findLast.call(sparse, (one) => one));
+        show(all.findIndex.call(sparse, (one) => !one), all.findLastIndex.call(sparse, (one) => one === 1));
+        show(all.reduce.call(sparse, (a, b) => a + b), all.reduceRight.call(sparse, (a, b) => a + b, ">"));
+        show(outcome(() => all.reduce.call({ length: 1 }, (a) => a)), Object.keys(all.slice.call(sparse)));`,
+      hoisting: `var seen = [];
+        function choose(isFast) { if (isFast) { function mode() { return "fast"; } } return mode(); }
+        show(choose(true), outcome(() => choose(false)), mode());
+        function step() { return 0; }
+        for (let n = 1; n < 3; n++) { seen.push(step()); function step() { return n; } }
+        show(seen, step());
+        (function (kept) { let also = 2; { function kept() {} function also() {} } show(kept, also); })(1);
+        (function () { "use strict"; { function mode() { return "inner"; } } show(mode()); })();`,
+      dates: `var date = new Date(0);
+        for (const unit of ["Date", "Hours"]) date["setUTC" + unit](2);
+        show(date.toISOString(), ["Day", "Month"].map((unit) => date["get" + unit].call(date)));`,
+    },
+    `class Lamp { on() {} static all() {} }
+    class Dimmer extends Lamp { dim() {} get level() { return 1; } set level(_) {} #check() {} }
+    function mode() { return "plain"; }`,
+  );
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
+
+test("the build names each line that can get a value which it does not support", SLOW, () => {
+  using comparison = packageOf({
+    read: "for (const one of [{ size: 1 }, new Map()]) show(one[outcome(() => 'size')]);",
+    write: "for (const one of [{}, []]) one.label = 1;",
+    supported: "for (const one of [{ size: 1 }, new Map()]) show(one.size);",
+  });
+  const { diagnostics, warnings } = translation(comparison.folder);
+  expect(diagnostics).toEqual([]);
+  expect(warnings.toSorted()).toEqual([
+    expect.stringMatching(/parts\/index\.js:2: .*may get a value .*: A computed key is not supported/),
+    expect.stringMatching(/parts\/index\.js:3: .*may get a value .*: This property cannot be added/),
+  ]);
+});
