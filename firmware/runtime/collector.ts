@@ -33,6 +33,7 @@ import {
   STORAGE_ID,
   UNDEFINED,
 } from "./values";
+import { firstWeakEntry, linkWeakEntry, WEAK_KEY, WEAK_OWNER } from "./weak";
 
 const END_OF_CHAIN: u32 = 8;
 
@@ -53,12 +54,21 @@ export function roomyBytes(used: u32): u32 {
  * spare room here. With `isTight`, every array does.
  */
 export function mark(isTight: bool): u32 {
-  let liveBytes: u32 = 0;
   trimsAll = isTight;
   rangeStart = bottom();
   rangeBytes = top - bottom();
   waiting = END_OF_CHAIN;
   visitAllRoots();
+  let liveBytes = scanWaiting();
+  if (isDefined(HAS_WEAK_ENTRIES))
+    for (waiting = END_OF_CHAIN; markWeakEntries(); waiting = END_OF_CHAIN) liveBytes += scanWaiting();
+  waiting = 0;
+  return liveBytes;
+}
+
+/** Marks everything that the waiting objects reach, and returns their bytes with those. */
+function scanWaiting(): u32 {
+  let liveBytes: u32 = 0;
   for (let next = waiting; next != END_OF_CHAIN; ) {
     const header = next;
     next = linkOf(header);
@@ -85,7 +95,6 @@ export function mark(isTight: bool): u32 {
       if (entry >> 16 == 0) break;
     }
   }
-  waiting = 0;
   return liveBytes;
 }
 
@@ -100,6 +109,7 @@ export function compact(gapAt: u32, gapBytes: u32): void {
   if (gapBytes != 0) rangeStart = min(rangeStart, gapAt);
   rangeBytes = top - rangeStart;
   visitAllRoots();
+  if (isDefined(HAS_WEAK_ENTRIES)) updateWeakEntries();
   updateObjects();
   slide();
   // The C library copies overlapping ranges upwards byte by byte, so these pieces do not overlap.
@@ -162,6 +172,35 @@ function visitAllRoots(): void {
     for (let at = frame + 4; at < boxes; at += 4) visitAt(at);
     visitBoxes(boxes, frame + load<u16>(frame));
   }
+}
+
+/** Marks the entries whose map and key are alive. Returns whether it found one that was not marked yet. */
+function markWeakEntries(): bool {
+  let hasMarked = false;
+  for (let entry = firstWeakEntry; entry != 0; entry = load<u32>(entry)) {
+    if (isAlive(entry) || !isAlive(load<u32>(entry, WEAK_OWNER)) || !isAlive(load<u32>(entry, WEAK_KEY)))
+      continue;
+    visit(entry);
+    hasMarked = true;
+  }
+  return hasMarked;
+}
+
+/** Removes the entries that are not marked, and links the others by the addresses that they will have. */
+function updateWeakEntries(): void {
+  let before: u32 = 0;
+  for (let entry = firstWeakEntry; entry != 0; entry = load<u32>(entry)) {
+    if (!isAlive(entry)) continue;
+    linkWeakEntry(before, visit(entry));
+    before = entry;
+  }
+  linkWeakEntry(before, 0);
+}
+
+/** Whether an object is marked, or lies where this collection frees nothing. */
+function isAlive(reference: u32): bool {
+  const header = reference - HEADER_BYTES;
+  return header - rangeStart >= rangeBytes || linkOf(header) != 0;
 }
 
 /** What an array's storage gives up becomes an object that nothing refers to. */

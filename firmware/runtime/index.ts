@@ -19,3 +19,4 @@ export * from "./strings";
 export * from "./tagged";
 export * from "./usage";
 export * from "./values";
+export * from "./weak";

@@ -22,3 +22,5 @@ declare function layouts(): u32;
 
 /** This is defined only in an app whose arrays can have attachments (attachments.ts). */
 declare const HAS_ATTACHMENTS: bool;
+/** This is defined only in an app that uses a WeakMap or a WeakSet (weak.ts). */
+declare const HAS_WEAK_ENTRIES: bool;

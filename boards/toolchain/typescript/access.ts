@@ -29,6 +29,7 @@ import type { Named } from "./named.ts";
 import { callNamed, constructNamed, namedValue } from "./named-values.ts";
 import { named } from "./names.ts";
 import { thisVariableOf } from "./scopes.ts";
+import { withKey } from "./symbols.ts";
 import { isStatic, keyOf, unwrapped } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
@@ -58,11 +59,14 @@ export function lowerDelete(body: Body, node: ts.Expression): Value {
   if (!ts.isPropertyAccessExpression(node) && !ts.isElementAccessExpression(node))
     return body.refuse("`delete` needs a property.");
   operand(body, node, (object) => {
-    const key = ts.isPropertyAccessExpression(node)
+    const given = ts.isPropertyAccessExpression(node)
       ? stringValue(keyOf(node.name) as string)
-      : toText(body, body.expression(node.argumentExpression));
-    const isPresent = (): Condition => truthOf(body, body.library("hasOwnKey", object, key));
-    return unlessFrozen(body, object, () => deleteProperty(body, object, key), isPresent);
+      : body.expression(node.argumentExpression);
+    return withKey(body, given, (one) => {
+      const key = toText(body, one);
+      const isPresent = (): Condition => truthOf(body, body.library("hasOwnKey", object, key));
+      return unlessFrozen(body, object, () => deleteProperty(body, object, key), isPresent);
+    });
   });
   // In a module, a deletion that fails throws.
   return booleanValue(true);

@@ -1,5 +1,6 @@
 /** Comparisons. Each also narrows the types of the variables that it compares, on both of its ways. */
 import { type Body, type Condition, type Facts, narrowed } from "./body.ts";
+import { builtInOf } from "./built-ins.ts";
 import { toNumber } from "./conversions.ts";
 import { isOf } from "./dispatch.ts";
 import {
@@ -59,7 +60,8 @@ export function strictEquality(body: Body, left: Value, right: Value): Condition
   }
   if (left.text !== undefined && right.text !== undefined) return body.test(left.text === right.text);
   const [a, b] = [left.type, right.type];
-  const isConstant = constantOf(a) !== undefined && constantOf(a) === constantOf(b);
+  const isConstant =
+    (constantOf(a) !== undefined && constantOf(a) === constantOf(b)) || isOneBuiltIn(body, join(a, b));
   const facts = narrowed(narrowed(body.facts, left, common(a, b)), right, common(b, a));
   return {
     code: equalityCode(body, left, right),
@@ -68,6 +70,12 @@ export function strictEquality(body: Body, left: Value, right: Value): Condition
       ? undefined
       : narrowed(narrowed(body.facts, left, except(a, b)), right, except(b, a)),
   };
+}
+
+/** A package finds the global object by a test such as `global.Object === Object`. */
+function isOneBuiltIn({ world }: Body, { kinds, shapes }: Inferred): boolean {
+  const [only, ...others] = kinds === 0 ? world.shapes.in(shapes) : [];
+  return only !== undefined && others.length === 0 && builtInOf(only)?.target !== undefined;
 }
 
 /** `==` differs from `===` only if the operands can be of different kinds. */

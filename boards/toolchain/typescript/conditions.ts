@@ -10,6 +10,7 @@ import { hasProperty } from "./indexing.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
 import { instanceOf } from "./instances.ts";
 import { named } from "./names.ts";
+import { isSymbol } from "./symbols.ts";
 import { nameOf, unwrapped } from "./syntax.ts";
 import { stringValue, type Value } from "./values.ts";
 
@@ -53,7 +54,6 @@ export function lowerCondition(body: Body, expression: ts.Expression): Condition
 }
 
 export function typeOf(body: Body, value: Value): Value {
-  if (value.text?.startsWith("\0@")) return stringValue("symbol");
   return dispatch(body, value, (variant) => {
     const name = typeNameOf(body, variant);
     return { key: name, run: () => stringValue(name) };
@@ -111,7 +111,6 @@ function comparison(body: Body, node: ts.BinaryExpression, operator: string): Co
 }
 
 function hasType(body: Body, value: Value, name: string): Condition {
-  if (value.text?.startsWith("\0@")) return body.test(name === "symbol");
   const kinds = [...PRIMITIVE_TYPES].reduce((all, [kind, type]) => (type === name ? all | kind : all), 0);
   const shapes = body.world.shapes.where(value.type.shapes, (shape) => typeNameOf(body, shape) === name);
   return isOf(body, value, kinds, shapes);
@@ -119,5 +118,6 @@ function hasType(body: Body, value: Value, name: string): Condition {
 
 function typeNameOf(body: Body, variant: Variant): string {
   if (typeof variant === "number") return PRIMITIVE_TYPES.get(variant) as string;
+  if (isSymbol(body.world, variant)) return "symbol";
   return variant.kind === "closure" ? "function" : variant === body.world.shapes.bigint ? "bigint" : "object";
 }

@@ -28,6 +28,7 @@ import { declaredMemberOf, dictionaryShape } from "./member-lookup.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { matchProperty } from "./regexp.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
+import { isSymbol } from "./symbols.ts";
 import { MACHINE_TYPES, stringValue, type Value, withType } from "./values.ts";
 
 const MISMATCH = "A value is not of its declared type";
@@ -153,6 +154,7 @@ function admits(body: Body, type: ts.Type, shape: Shape): boolean {
   const { world } = body;
   const { checker, originOf } = world.program;
   if (type.flags & ts.TypeFlags.BigIntLike) return shape === world.shapes.bigint;
+  if (type.flags & ts.TypeFlags.ESSymbolLike) return isSymbol(world, shape);
   if (type.isIntersection() || type.flags & ts.TypeFlags.NonPrimitive) return true;
   if (!(type.flags & ts.TypeFlags.Object)) return false;
   if (imitates(body, shape, type)) return true;

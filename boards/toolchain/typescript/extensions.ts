@@ -19,7 +19,7 @@ import { addField, isStaticShape, loadField, storeField } from "./objects.ts";
 import { callOutlined } from "./outline.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
-import { isPrivateKey } from "./syntax.ts";
+import { isPrivateKey, SYMBOL_KEYS, SYMBOL_PREFIX } from "./syntax.ts";
 import type { Unit } from "./unit.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value, withType } from "./values.ts";
 import type { World } from "./world.ts";
@@ -103,6 +103,18 @@ export function setHidden(body: Body, shape: Shape, object: Value, key: string, 
 export function listedExtensionOf(body: Body, variant: Variant, object: Value): Value {
   body.set(body.world.flag(variant, "is listed"));
   return hiddenOf(body, variant, object, LIST);
+}
+
+/** Returns the keys for the program's own symbols that the objects of a shape can have. */
+export function symbolKeysOf(body: Body, variant: Variant): readonly string[] {
+  if (!isExtensible(body.world, variant) || !body.isSet(body.world.flag(variant, "has symbols"))) return [];
+  const { keys, readers } = tableOf(body.world, variant as Shape);
+  readers.add(body.unit);
+  return [...keys.keys()].filter(isOwnSymbolKey);
+}
+
+function isOwnSymbolKey(key: string): boolean {
+  return key.startsWith(SYMBOL_PREFIX) && ![...SYMBOL_KEYS.values()].includes(key);
 }
 
 /** Whether a key is a number, so that `list[i]` need not find every method where `list` may be an object. */
@@ -261,6 +273,7 @@ function fieldsFor(body: Body, shape: Shape, key: string): Added {
   keys.set(key, added);
   body.set(world.flag(shape, "is extended"));
   body.set(world.flag(shape, `has ${key}`));
+  if (isOwnSymbolKey(key)) body.set(world.flag(shape, "has symbols"));
   for (const reader of readers) world.lowerAgain(reader);
   return added;
 }

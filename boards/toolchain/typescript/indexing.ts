@@ -19,6 +19,7 @@ import {
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded } from "./properties.ts";
 import type { Shape } from "./shapes.ts";
+import { symbolShapesIn, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
 import { booleanValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
@@ -39,6 +40,8 @@ export function readIndexed(
   keysOf?: (shape: Shape) => readonly string[],
   receiver?: Value,
 ): Value {
+  if (symbolShapesIn(body, key) !== 0n)
+    return withKey(body, key, (one) => readIndexed(body, object, one, keysOf, receiver));
   const name = nameIn(key);
   if (name !== undefined) return readMember(body, object, name);
   return dispatch(body, object, (variant): Plan => {
@@ -94,14 +97,16 @@ export function writeIndexed(
   key: Value,
   value: Value,
   declaredKeys?: readonly string[],
-): void {
+): Value {
   const { world } = body;
+  if (symbolShapesIn(body, key) !== 0n)
+    return withKey(body, key, (one) => writeIndexed(body, object, one, value, declaredKeys));
   const name = nameIn(key);
   if (name !== undefined) {
     writeMember(body, object, name, value);
-    return;
+    return UNDEFINED_VALUE;
   }
-  dispatch(body, object, (variant): Plan => {
+  return dispatch(body, object, (variant): Plan => {
     const sequence = sequenceOf(world, variant);
     if (typeof sequence === "object")
       return {
@@ -136,6 +141,7 @@ export function writeIndexed(
 
 export function hasProperty(body: Body, object: Value, key: Value): Value {
   const { world } = body;
+  if (symbolShapesIn(body, key) !== 0n) return withKey(body, key, (one) => hasProperty(body, object, one));
   const name = nameIn(key);
   const always = (result: boolean): Plan => ({ key: result, run: () => booleanValue(result) });
   return dispatch(body, object, (variant): Plan => {

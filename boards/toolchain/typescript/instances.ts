@@ -87,6 +87,7 @@ function isOfClass(body: Body, value: Value, target: Named): Condition {
     return having(({ element, name }) => element !== undefined && name === target.shape.name);
   if (target.kind !== "class") return body.test(false);
   const isStandard = (name: string): boolean => target.declaration === libraryClass(world, name);
+  if (isStandard("Symbol")) return body.test(false);
   if (isStandard("Object")) return truthOf(body, body.library("inheritsFromObject", value));
   if (isStandard("Function")) return having(({ kind }) => kind === "closure");
   if (isStandard("Array")) return having(isArrayShape);

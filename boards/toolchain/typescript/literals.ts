@@ -7,7 +7,7 @@ import { builtInOf } from "./built-ins.ts";
 import { createClosure } from "./calls.ts";
 import { concatenate, toText } from "./conversions.ts";
 import { initializeElement, newArray } from "./elements.ts";
-import { isExtended, openShape, PLAIN, putProperty } from "./extensions.ts";
+import { isExtended, openShape, PLAIN, putProperty, symbolKeysOf } from "./extensions.ts";
 import { ofShapes } from "./inferred.ts";
 import { readMember } from "./members.ts";
 import { isJavaScript } from "./module-syntax.ts";
@@ -15,7 +15,8 @@ import { addField, allocateObject, storeField } from "./objects.ts";
 import { newAccessors, setPrototype } from "./properties.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
-import { type FunctionNode, keyOf } from "./syntax.ts";
+import { toKey } from "./symbols.ts";
+import { type FunctionNode, keyOf, SYMBOL_PREFIX } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
 import { NO_VALUE, numberValue, stringValue, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
@@ -50,13 +51,23 @@ export function objectLiteral(body: Body, node: ts.ObjectLiteralExpression): Val
 
 export function propertyKey(body: Body, name: ts.PropertyName): Value {
   return ts.isComputedPropertyName(name)
-    ? toText(body, body.expression(name.expression))
+    ? toKey(body, body.expression(name.expression))
     : stringValue(keyOf(name) as string);
 }
 
 /** Reads the properties of an object now. If its shape is not known, they go into a dictionary. */
 export function spreadParts(body: Body, given: Value): readonly Part[] {
   const source = body.hold(given);
+  if (hasSymbolKeys(body, source))
+    return [
+      {
+        value: body.library(
+          "copyEntries",
+          allocateObject(body, openShape(body.world, body.node, "spread")),
+          source,
+        ),
+      },
+    ];
   const [shape, ...others] = body.world.shapes.in(source.type.shapes);
   if (
     shape === undefined ||
@@ -81,7 +92,10 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
   if (
     (isJavaScript(node) && (hasChangingKeys || parts.length === 0)) ||
     body.isSet(world.flag(isDynamic, "is open")) ||
-    parts.some(({ key, role }) => role ?? (key?.text?.startsWith("\0@") || key?.text === "valueOf"))
+    parts.some(
+      ({ key, role }) => role ?? (key?.text?.startsWith(SYMBOL_PREFIX) || key?.text === "valueOf"),
+    ) ||
+    parts.some(({ key, value }) => key === undefined && hasSymbolKeys(body, value))
   )
     return openObject(body, node, parts);
   if (hasChangingKeys) {
@@ -102,6 +116,10 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
   const object = allocateObject(body, shape);
   for (const [key, value] of values) storeField(body, object, shape.fields.get(key) as Field, value);
   return object;
+}
+
+function hasSymbolKeys(body: Body, { type }: Value): boolean {
+  return body.world.shapes.in(type.shapes).some((shape) => symbolKeysOf(body, shape).length > 0);
 }
 
 function openObject(body: Body, node: ts.Node, parts: readonly Part[]): Value {

@@ -6,6 +6,7 @@ import { callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
 import { lowerExpression } from "./expressions.ts";
 import { lowerFunction } from "./functions.ts";
 import { callMember } from "./members.ts";
+import { isCommonJs, isJavaScript } from "./module-syntax.ts";
 import { runModule } from "./modules.ts";
 import { createObject } from "./named-values.ts";
 import { PackageBudget } from "./package-budget.ts";
@@ -61,10 +62,14 @@ const LOWERING: Lowering = {
 
 /** `setup` is the declaration of what the app exports under that name. */
 export function lowerProgram(program: Program, setup: ts.Declaration, checksInference: boolean): Lowered {
-  const lower = (trustsTypes: boolean): Lowered =>
-    lowerInto(new World(program, { trustsTypes, checksInference }), setup);
+  const lower = (trustsTypes: boolean, hidesNewerFeatures = false): Lowered =>
+    lowerInto(new World(program, { trustsTypes, checksInference, hidesNewerFeatures }), setup);
   // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
   const first = lower(!program.hasUntypedCode);
+  if (first.problems.length > 0 && first.world.usesNewerFeatures && program.modules.some(isJavaScript)) {
+    const older = lower(false, true);
+    if (older.problems.length === 0) return older;
+  }
   if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
   const unsound = findUnsoundType(first.world, first.units);
   if (unsound === undefined) return first;
@@ -112,6 +117,7 @@ function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
   );
   const advice =
     "This call of the SDK does not work in a callback. Make it once, at the top level or in setup().";
+  const warnings = units.filter(({ node }) => program.originOf(node) === "app").flatMap(warningsOf);
   return {
     world,
     units,
@@ -124,8 +130,10 @@ function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
       : [
           ...units.flatMap(({ output }) => output.problems),
           ...lateCalls.map((node) => problemAt(node, advice)),
+          // Version 0.3.0 built no CommonJS, so code there that can only throw is refused.
+          ...warnings.filter(({ file }) => isCommonJs(file)),
         ],
-    warnings: units.filter(({ node }) => program.originOf(node) === "app").flatMap(warningsOf),
+    warnings,
     risks: units.flatMap(risksOf),
   };
 }

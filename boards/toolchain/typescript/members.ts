@@ -30,7 +30,7 @@ import { loadField, storeField } from "./objects.ts";
 import { addProperty, readAdded } from "./properties.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "./sdk-calls.ts";
 import type { Shape } from "./shapes.ts";
-import { isPrivateKey } from "./syntax.ts";
+import { isPrivateKey, SYMBOL_PREFIX } from "./syntax.ts";
 import { codeAs, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 
 /** `receiver` is the object that inherits the property, if `object` is a prototype. */
@@ -110,7 +110,8 @@ export function writeMember(body: Body, object: Value, key: string, value: Value
       );
     if (member.kind === "accessor")
       return plan(member.declarations[0], (one) => callSetter(body, member.declarations, one, value));
-    if (key.startsWith("\0@") && !isExtensible(body.world, variant)) return openingPlan(body, variant);
+    if (key.startsWith(SYMBOL_PREFIX) && !isExtensible(body.world, variant))
+      return openingPlan(body, variant);
     if (variant === dictionaryShape(body.world))
       return plan("entry", (one) => body.library("writeEntry", one, stringValue(key), value));
     if (key === "length" && variant === body.world.shapes.array)

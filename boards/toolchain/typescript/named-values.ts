@@ -7,12 +7,13 @@ import { type Arguments, GENERATED } from "./body.ts";
 import { bufferShapeIn } from "./buffers.ts";
 import { type BuiltIn, builtInValue } from "./built-ins.ts";
 import { argumentAt, callDeclared, functionValue, unitOf } from "./calls.ts";
-import { baseNameOf, findMembers, instantiate, LIBRARY_SUFFIX } from "./classes.ts";
+import { baseNameOf, findMembers, instantiate, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
 import { toNumber, toSized } from "./conversions.ts";
 import { split } from "./dispatch.ts";
 import { newTypedArray, sizedTypedArray } from "./elements.ts";
 import { enumEntriesOf } from "./enums.ts";
 import { throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
+import { globalObject } from "./global-object.ts";
 import { ALL_KINDS, isOnly, NUMBER } from "./inferred.ts";
 import { mathCall } from "./math.ts";
 import { callGetter, callMember, callSetter, readMember } from "./members.ts";
@@ -26,6 +27,7 @@ import { constructRegExp } from "./regexp.ts";
 import { callSdk } from "./sdk-calls.ts";
 import { fromSdk, sdkName } from "./sdk-values.ts";
 import type { Shape } from "./shapes.ts";
+import { createSymbol, fixedSymbol } from "./symbols.ts";
 import { isFunctionNode, isStatic, keyOf, parametersOf } from "./syntax.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, readVariable } from "./variables.ts";
@@ -52,6 +54,10 @@ export function namedValue(body: Body, target: Named): Value {
         sdkName(world, target.declaration),
         (target.declaration as ts.VariableDeclaration).type,
       );
+    case "symbol":
+      return fixedSymbol(world, target.name, `Symbol.${target.name}`);
+    case "global":
+      return globalObject(body, namedValue);
     case "unsupported":
       // A package that looks for a feature takes its other way, as in an older browser.
       return isJavaScript(body.node) && isTested(body.node) ? UNDEFINED_VALUE : body.refuse(target.message);
@@ -97,6 +103,7 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
     case "class": {
       if (world.program.originOf(target.declaration) !== "library")
         return throwError(body, "TypeError", "A class cannot be called without `new`");
+      if (target.declaration === libraryClass(world, "Symbol")) return createSymbol(body, given);
       const count = "packed" in given ? "" : Math.min(given.length, 1);
       const [call] = [`call${count}`, "call"].flatMap((key) =>
         findMembers(world, target.declaration, key, true),
@@ -148,8 +155,9 @@ export function createObject(body: Body, declaration: ts.ClassLikeDeclaration, g
     return body.refuse(
       `Creating an object with ${name} is not supported. Write a literal, or convert a value without \`new\`.`,
     );
-  if (isLibrary && name === "Symbol")
-    return body.refuse("Only Symbol.iterator is supported. Use a string, an enum or a private field.");
+  const isOwnFile = body.unit.node.getSourceFile() === declaration.getSourceFile();
+  if (isLibrary && name === "Symbol" && !isOwnFile)
+    return throwError(body, "TypeError", "Symbol is not a constructor");
   if (isLibrary && name === "RegExp" && body.node.getSourceFile() !== declaration.getSourceFile())
     return constructRegExp(body, given);
   const length = isLibrary && name === "Array" && "length" in given && given.length === 1 && given[0];
@@ -159,7 +167,6 @@ export function createObject(body: Body, declaration: ts.ClassLikeDeclaration, g
         findMembers(body.world, declaration, key, true),
       )
     : [];
-  const isOwnFile = body.unit.node.getSourceFile() === declaration.getSourceFile();
   return create && !isOwnFile ? callDeclared(body, create, { given }) : instantiate(body, declaration, given);
 }
 

@@ -11,6 +11,6 @@ export type Named =
   | { readonly kind: "enum"; readonly declaration: ts.EnumDeclaration }
   | { readonly kind: "typed array"; readonly shape: Shape; readonly method?: string }
   | { readonly kind: "math"; readonly name: string; readonly declaration: ts.Declaration | undefined }
-  | { readonly kind: "conversion" | "reflection"; readonly name: string }
+  | { readonly kind: "conversion" | "reflection" | "symbol" | "global"; readonly name: string }
   | { readonly kind: "module"; readonly declaration: ts.Declaration }
   | { readonly kind: "unsupported"; readonly message: string };

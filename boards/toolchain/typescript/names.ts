@@ -4,7 +4,7 @@
  */
 import ts from "typescript";
 import type { Body } from "./body.ts";
-import { classNamed, findMembers } from "./classes.ts";
+import { findMembers, LIBRARY_SUFFIX } from "./classes.ts";
 import { INTEGER_RANGES } from "./conversions.ts";
 import { isMathFunction } from "./math.ts";
 import { isJavaScript } from "./module-syntax.ts";
@@ -15,14 +15,18 @@ import { functionNameOf, keyOf, SYMBOL_KEYS, unwrapped } from "./syntax.ts";
 const LISTED = "The guide to the firmware language lists what is.";
 const ALTERNATIVES: Readonly<Record<string, string>> = {
   Buffer: "Use a Uint8Array.",
-  Symbol: "Use a string, an enum or a private field.",
-  WeakMap: "Use a Map.",
-  WeakSet: "Use a Set.",
-
   BigInt64Array: "Use a BigUint64Array or a Float64Array.",
 };
-/** reflection.ts compiles these functions of `Object` in place. */
-const REFLECTION = ["create", "defineProperty", "setPrototypeOf", "freeze"];
+/** reflection.ts compiles these functions in place. */
+const REFLECTION = [
+  "Object.create",
+  "Object.defineProperty",
+  "Object.setPrototypeOf",
+  "Object.freeze",
+  "Symbol.for",
+];
+/** Version 0.4.0 lacked these, so a package that tests for one may build only on its other way (lower.ts). */
+const NEWER_FEATURES = ["globalThis", "global", "WeakMap", "WeakSet", "Symbol.for"];
 
 /** Returns undefined for an expression that has to be evaluated. */
 export function named(body: Body, expression: ts.Expression): Named | undefined {
@@ -32,12 +36,7 @@ export function named(body: Body, expression: ts.Expression): Named | undefined 
     if (!ts.isPropertyAccessExpression(node)) return undefined;
     const owner = named(body, node.expression);
     if (owner === undefined || owner.kind === "variable") return undefined;
-    const { declarationOf, libraryExport } = body.world.program;
-    const symbol = SYMBOL_KEYS.get(node.getText());
-    if (symbol && owner.kind === "class" && owner.declaration === libraryExport("SymbolObject"))
-      return isKey(node) || isTested(node)
-        ? { kind: "constant", value: symbol }
-        : unsupported(`${node.getText()} as a value`);
+    const { declarationOf } = body.world.program;
     // A namespace can add members to a function, a class or an enum of the same name.
     const isScope = owner.kind === "module" || owner.kind === "enum";
     const member = isScope || !isJavaScript(node) ? declarationOf(node.name) : undefined;
@@ -49,18 +48,34 @@ export function named(body: Body, expression: ts.Expression): Named | undefined 
 }
 
 function namedIdentifier(body: Body, node: ts.Identifier): Named {
-  const { program, shapes } = body.world;
+  const { program } = body.world;
   const name = node.text;
   const declaration = program.declarationOf(node);
-  if (declaration === undefined)
-    return name === "undefined" ? { kind: "constant", value: undefined } : unsupported(name);
-  if (program.originOf(declaration) !== "standard") return namedDeclaration(body, declaration, name);
+  if (declaration !== undefined && program.originOf(declaration) !== "standard")
+    return namedDeclaration(body, declaration, name);
+  const isKnown = declaration !== undefined || ["undefined", "globalThis", "global"].includes(name);
+  return isKnown ? namedGlobal(body, name) : unsupported(name);
+}
+
+/** Returns what one of JavaScript's global names stands for. */
+export function namedGlobal(body: Body, name: string): Named {
+  const { program, shapes } = body.world;
+  const absent = hidden(body, name);
+  if (absent !== undefined) return absent;
+  if (name === "undefined") return { kind: "constant", value: undefined };
+  if (name === "globalThis" || name === "global") return { kind: "global", name };
   if (name === "NaN" || name === "Infinity") return { kind: "constant", value: Number(name) };
   if (name in INTEGER_RANGES || /^[iuf](32|64)$/.test(name)) return { kind: "conversion", name };
   const shape = shapes.typedArrays.get(name);
   if (shape !== undefined) return { kind: "typed array", shape };
-  const implementation = classNamed(body.world, node) ?? program.libraryExport(name);
+  const implementation = program.libraryExport(name + LIBRARY_SUFFIX) ?? program.libraryExport(name);
   return implementation ? namedDeclaration(body, implementation, name) : unsupported(name);
+}
+
+function hidden({ world }: Body, name: string): Named | undefined {
+  if (!NEWER_FEATURES.includes(name)) return undefined;
+  world.usesNewerFeatures = true;
+  return world.hidesNewerFeatures ? unsupported(name) : undefined;
 }
 
 export function namedDeclaration(body: Body, declaration: ts.Declaration, name: string): Named {
@@ -114,7 +129,8 @@ export function namedMember(body: Body, owner: Named, key: string): Named | unde
   if (world.program.originOf(owner.declaration) === "library") {
     const standard = { MathObject: Math, NumberObject: Number }[owner.declaration.name?.text ?? ""];
     const value: unknown = standard && Reflect.get(standard, key);
-    if (text.startsWith("Object.") && REFLECTION.includes(key)) return { kind: "reflection", name: key };
+    if (REFLECTION.includes(text)) return hidden(body, text) ?? { kind: "reflection", name: key };
+    if (SYMBOL_KEYS.has(text)) return { kind: "symbol", name: key };
     if (typeof value === "number") return { kind: "constant", value };
     if (standard === Math && isMathFunction(key)) return { kind: "math", name: key, declaration };
   }
@@ -149,12 +165,4 @@ export function isTested(node: ts.Node): boolean {
 
 function isTypeTest(node: ts.Node): boolean {
   return ts.isBinaryExpression(node) && [node.left, node.right].some(ts.isTypeOfExpression);
-}
-
-function isKey(node: ts.Node): boolean {
-  const { parent } = node;
-  if (ts.isCallExpression(parent))
-    return parent.expression.getText() === "Object.defineProperty" && parent.arguments[1] === node;
-  if (ts.isBinaryExpression(parent)) return parent.operatorToken.kind === ts.SyntaxKind.InKeyword;
-  return ts.isComputedPropertyName(parent) || ts.isElementAccessExpression(parent);
 }

@@ -13,6 +13,7 @@ import { titleOfNamed } from "./names.ts";
 import { accessorKindOf } from "./properties.ts";
 import { createMatch } from "./regexp.ts";
 import type { Shape } from "./shapes.ts";
+import { withKey } from "./symbols.ts";
 import { isAsync, isResumable } from "./syntax.ts";
 import { booleanValue, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 
@@ -22,7 +23,9 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
   prototypeOf: (body, object) =>
     ifExtended(body, object, UNDEFINED_VALUE, (shape, one) => hiddenOf(body, shape, one, PROTOTYPE)),
   addedStateOf: (body, object, key) =>
-    ifExtended(body, object, numberValue(0), (shape, one) => stateOf(body, shape, one, toText(body, key))),
+    ifExtended(body, object, numberValue(0), (shape, one) =>
+      withKey(body, key, (name) => stateOf(body, shape, one, toText(body, name))),
+    ),
   accessorKindOf: (body, object, key) =>
     ifExtended(body, object, numberValue(0), (shape, one) =>
       accessorKindOf(body, shape, one, toText(body, key)),

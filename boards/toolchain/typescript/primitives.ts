@@ -8,7 +8,7 @@ import { ARRAY_PRIMITIVES } from "./array-primitives.ts";
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { callValue, emitCall, parameterSlots } from "./calls.ts";
-import { errorKeysOf } from "./classes.ts";
+import { classShape, errorKeysOf } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
 import { dispatch, isOf } from "./dispatch.ts";
@@ -16,13 +16,14 @@ import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
 import { throwError, thrownValue, throwUnsupported } from "./exceptions.ts";
 import { isError } from "./extensions.ts";
 import { readIndexed } from "./indexing.ts";
-import { LENGTH_MAX, ofRange, ofShapes, representationOf } from "./inferred.ts";
+import { LENGTH_MAX, ofRange, ofShapes, representationOf, UNDEFINED } from "./inferred.ts";
 import { hasFixedKeys, ownKeysOf } from "./literals.ts";
 import { OBJECT_PRIMITIVES } from "./object-primitives.ts";
 import { bindCallback } from "./sdk-callbacks.ts";
 import { fromSdk, sdkTypeName, toSdk } from "./sdk-values.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
+import { SYMBOL_PRIMITIVES } from "./symbols.ts";
 import { nameOf } from "./syntax.ts";
 import type { Unit } from "./unit.ts";
 import {
@@ -103,6 +104,13 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
       return stringValue(standard?.name ?? "");
     }),
   callOn: (body, callee, receiver, key, value) => callValue(body, callee, { receiver, given: [key, value] }),
+  weakEntryOf: (body, owner, key) => {
+    const { world } = body;
+    world.declarations.set("HAS_WEAK_ENTRIES", "@global @lazy @inline const HAS_WEAK_ENTRIES: bool = true;");
+    const entry = classShape(world, world.program.libraryExport("WeakEntry") as ts.ClassDeclaration);
+    const found = `$.findWeakEntry(${codeAs(owner, "reference")}, ${codeAs(key, "reference")})`;
+    return body.compute({ ...ofShapes(entry.bit), kinds: UNDEFINED }, found);
+  },
   thrownValue,
   unsupported: (body, message) => throwUnsupported(body, message.text as string),
   resume: (body, frame) =>
@@ -124,7 +132,7 @@ export function callPrimitive(
   const [one = UNDEFINED_VALUE, other = UNDEFINED_VALUE, third = UNDEFINED_VALUE] = values;
   const ofArrays = ARRAY_PRIMITIVES[name];
   if (ofArrays !== undefined) return ofArrays(body, ...values);
-  const inPlace = IN_PLACE[name];
+  const inPlace = IN_PLACE[name] ?? SYMBOL_PRIMITIVES[name];
   if (inPlace !== undefined) return inPlace(body, one, other, third, values[3] ?? UNDEFINED_VALUE);
   const codes = declaration.parameters.map(({ type }, index) => {
     const value = values[index] as Value;

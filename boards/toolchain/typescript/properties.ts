@@ -304,7 +304,7 @@ function withAccessor(
   return split(body, accessor, { kinds: UNDEFINED }, absent, present);
 }
 
-function hasBit(body: Body, state: Value, bit: number): Condition {
+export function hasBit(body: Body, state: Value, bit: number): Condition {
   return truthOf(body, arithmetic(body, "&", state, numberValue(bit)));
 }
 

@@ -1,4 +1,4 @@
-/** The functions of `Object` that are compiled in place, so that a key or a new object keeps its own type. */
+/** The functions of `Object` and `Symbol` that are compiled in place, so that a key keeps its own type. */
 import type { Arguments, Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { argumentAt } from "./calls.ts";
@@ -14,11 +14,13 @@ import { openingPlan, readMember } from "./members.ts";
 import { allocateObject } from "./objects.ts";
 import { defineAdded, newAccessors, setPrototype } from "./properties.ts";
 import type { Shape } from "./shapes.ts";
+import { registeredSymbol, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 
 export function callReflection(body: Body, name: string, given: Arguments): Value {
   const at = (index: number): Value => body.hold(argumentAt(body, given, index));
+  if (name === "for") return registeredSymbol(body, argumentAt(body, given, 0));
   if (name === "freeze") return freeze(body, at(0));
   if (name === "create") return create(body, at(0), at(1));
   const object = at(0);
@@ -26,7 +28,11 @@ export function callReflection(body: Body, name: string, given: Arguments): Valu
     throwError(body, "TypeError", "Cannot change a frozen object"),
   );
   if (name === "setPrototypeOf") changePrototype(body, object, at(1));
-  else defineProperty(body, object, body.hold(toText(body, at(1))), at(2));
+  else
+    withKey(body, at(1), (key) => {
+      defineProperty(body, object, body.hold(toText(body, key)), at(2));
+      return UNDEFINED_VALUE;
+    });
   return object;
 }
 

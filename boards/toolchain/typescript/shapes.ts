@@ -33,6 +33,8 @@ export interface Shape {
   /** For an object literal, whether it is cast with `as`, so that it may lack properties of its type. */
   readonly isAsserted?: boolean;
   readonly element?: ElementType;
+  /** For a fixed symbol (symbols.ts), the key that stands for it. */
+  readonly symbol?: { readonly key: string; readonly description: string | undefined };
   /** For what `subarray` returns, the typed array that it is a view of. */
   readonly viewOf?: Shape;
 }

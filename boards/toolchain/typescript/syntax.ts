@@ -9,14 +9,15 @@ export type FunctionNode =
   | ts.AccessorDeclaration
   | ts.ConstructorDeclaration;
 
-/** A well-known symbol is a key with a prefix that hides it, as that of a private name does. */
-export const ITERATOR_KEY = "\0@iterator";
+/** A symbol stands for a key with this prefix, which hides it as that of a private name does. */
+export const SYMBOL_PREFIX = "\0@";
+export const ITERATOR_KEY: string = `${SYMBOL_PREFIX}iterator`;
 export const SYMBOL_KEYS: ReadonlyMap<string, string> = new Map(
-  ["iterator", "asyncIterator", "toStringTag"].map((name) => [`Symbol.${name}`, `\0@${name}`]),
+  ["iterator", "asyncIterator", "toStringTag"].map((name) => [`Symbol.${name}`, SYMBOL_PREFIX + name]),
 );
 
 export function isPrivateKey(key: string): boolean {
-  return key.startsWith("\0") && !key.startsWith("\0@");
+  return key.startsWith("\0") && !key.startsWith(SYMBOL_PREFIX);
 }
 
 export function isFunctionNode(node: ts.Node): node is FunctionNode {

@@ -11,7 +11,6 @@ import type { Declared } from "../source-map.ts";
 import { addDebugFacts, keepVariables } from "./debugging.ts";
 import { dropUnusedValues, mayGrow } from "./economy.ts";
 import { isRecursive, lowerProgram } from "./lower.ts";
-import { isCommonJs } from "./module-syntax.ts";
 import { type PrintOptions, printProgram } from "./print.ts";
 import type { Problem } from "./problems.ts";
 import { loadProgram, type Program, type ProgramOptions } from "./program.ts";
@@ -90,9 +89,7 @@ export function translate(options: TranslateOptions): Translation {
     ]);
   const inferred = lowerProgram(program, setup, options.checksInference ?? false);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
-  // Code that can only throw is just a warning where version 0.3.0 built it, which it never did for CommonJS.
-  const problems = [...lowered.problems, ...lowered.warnings.filter(({ file }) => isCommonJs(file))];
-  if (problems.length > 0) return refused(problems);
+  if (lowered.problems.length > 0) return refused(lowered.problems);
   const { world, units } = lowered;
   for (const { output } of units) dropUnusedValues(output);
   if (options.isDebug) keepVariables(lowered);

@@ -23,6 +23,9 @@ export class World {
   readonly trustsTypes: boolean;
   /** Whether the generated code asserts what was inferred (assertions.ts). */
   readonly checksInference: boolean;
+  /** Whether the features that version 0.4.0 lacked count as absent (names.ts). */
+  readonly hidesNewerFeatures: boolean;
+  usesNewerFeatures = false;
   readonly scopes: Scopes;
   readonly shapes: Shapes = new Shapes();
   readonly units: Unit[] = [];
@@ -55,10 +58,14 @@ export class World {
   readonly #pending = new Set<Unit>();
   #names = 0;
 
-  constructor(program: Program, options: Pick<World, "trustsTypes" | "checksInference">) {
+  constructor(
+    program: Program,
+    options: Pick<World, "trustsTypes" | "checksInference" | "hidesNewerFeatures">,
+  ) {
     this.program = program;
     this.trustsTypes = options.trustsTypes;
     this.checksInference = options.checksInference;
+    this.hidesNewerFeatures = options.hidesNewerFeatures;
     this.scopes = new Scopes(program);
     let lines = 0;
     // The main file comes first, because small numbers take the least code.

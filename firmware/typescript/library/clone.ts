@@ -6,6 +6,7 @@ import { Cursor } from "./iterator.ts";
 import { DictionaryObject, entryOf, keysOf, writeEntry } from "./object.ts";
 import { byteOffsetOf, createArray, hasElement, isArray, isTypedArray, useJson } from "./primitives";
 import { RegExpObject } from "./regexp.ts";
+import { WeakCollection } from "./weak-collections.ts";
 
 export function structuredClone(value: unknown): unknown {
   useJson();
@@ -22,7 +23,13 @@ class Copies {
 
   /** Returns the copy of a value, which `fill` completes later. */
   of(value: unknown): unknown {
-    if (typeof value === "function" || value instanceof Promise || value instanceof Cursor) {
+    if (
+      typeof value === "function" ||
+      typeof value === "symbol" ||
+      value instanceof Promise ||
+      value instanceof Cursor ||
+      value instanceof WeakCollection
+    ) {
       const error = new Error("The value could not be cloned.");
       error.name = "DataCloneError";
       throw error;

@@ -48,7 +48,7 @@ export function refusePlaceholders(first: unknown): void {
 export function consoleText(value: unknown): string {
   if (typeof value === "number") return value === 0 && 1 / value < 0 ? "-0" : `${value}`;
   if (typeof value === "bigint") return `${value}n`;
-  if (value instanceof ErrorObject) return value.toString();
+  if (value instanceof ErrorObject || typeof value === "symbol") return value.toString();
   if (typeof value === "function" || (typeof value === "object" && value !== null)) return inspect(value);
   return `${value}`;
 }

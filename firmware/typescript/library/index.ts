@@ -32,5 +32,7 @@ export * from "./properties.ts";
 export * from "./regexp.ts";
 export * from "./sequence-keys.ts";
 export * from "./string.ts";
+export * from "./symbol.ts";
 export * from "./text-encoding.ts";
 export * from "./timers.ts";
+export * from "./weak-collections.ts";

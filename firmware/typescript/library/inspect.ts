@@ -8,6 +8,7 @@ import { entryOf, keysOf } from "./object.ts";
 import { accessorKindOf, hasElement, isArray, isTypedArray, kindNameOf, prototypeOf } from "./primitives";
 import { PENDING, PromiseObject, REJECTED } from "./promise.ts";
 import { joinTexts } from "./string.ts";
+import { WeakCollection } from "./weak-collections.ts";
 
 const DEPTH_MAX = 2;
 const ITEMS_MAX = 100;
@@ -122,6 +123,7 @@ function labelOf(value: unknown): string | undefined {
   if (value instanceof Error) return `[${value.stack}]`;
   if (value instanceof Cursor)
     return value instanceof GeneratorCursor ? "Object [Generator] {}" : "Object [Iterator] {}";
+  if (value instanceof WeakCollection) return `${kindNameOf(value)} { <items unknown> }`;
   if (typeof value !== "function") return undefined;
   const kind = kindNameOf(value);
   return kind.startsWith("class ")

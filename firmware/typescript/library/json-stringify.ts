@@ -120,7 +120,7 @@ function jsonValueOf(holder: unknown, key: string | number, given: unknown, repl
     if (typeof toJSON === "function") value = callOn(toJSON, given, `${key}`, undefined);
   }
   if (typeof replacer === "function") value = callOn(replacer, holder, `${key}`, value);
-  return typeof value === "function" ? undefined : value;
+  return typeof value === "function" || typeof value === "symbol" ? undefined : value;
 }
 
 /** Returns the keys that an array as a replacer allows. */

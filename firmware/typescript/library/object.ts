@@ -5,6 +5,7 @@ import { ErrorObject, hasCause } from "./errors.ts";
 import {
   addedStateOf,
   codeUnitAt,
+  copySymbols,
   findKey,
   fixedKeys,
   hasHiddenKey,
@@ -87,6 +88,7 @@ export function copyEntries(target: Entries, source: unknown): Entries {
       if (isFrozen(target)) throw new TypeError("Cannot change a frozen object");
       target[key] = entryOf(source, key);
     }
+  copySymbols(target, source);
   return target;
 }
 
@@ -145,6 +147,7 @@ export class ObjectObject extends ObjectReflection {
     return target;
   }
   static hasOwn(source: unknown, key: unknown): boolean {
+    if (typeof key === "symbol") return addedStateOf(source, key) !== 0;
     const name = `${key}`;
     if (typeof source === "string" || isArray(source) || isTypedArray(source))
       return hasAtKey(source as never, name) && !(name === "length" && isTypedArray(source));
@@ -181,6 +184,7 @@ export class AnyObject {
   }
 
   propertyIsEnumerable(key: unknown): boolean {
+    if (typeof key === "symbol") return (addedStateOf(this, key) & ENUMERABLE) !== 0;
     return keysOf(this).includes(`${key}`);
   }
   hasOwnProperty(key: unknown): boolean {

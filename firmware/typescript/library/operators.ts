@@ -7,6 +7,7 @@ import { textToNumber } from "./number.ts";
 import { callValueOf, unsupported } from "./primitives";
 
 export function valueToText(value: unknown): string {
+  if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a string");
   if (
     value === null ||
     (typeof value !== "object" && typeof value !== "function" && typeof value !== "bigint")
@@ -48,7 +49,7 @@ export function areLooselyEqual(one: unknown, other: unknown): boolean {
   const isObject =
     (typeof one === "object" || typeof one === "function") &&
     (typeof other === "object" || typeof other === "function");
-  return isObject || typeof one === typeof other
+  return isObject || typeof one === typeof other || typeof one === "symbol" || typeof other === "symbol"
     ? one === other
     : compareValues(dateAsText(one), dateAsText(other)) === 0;
 }
@@ -62,5 +63,6 @@ function dateAsText(value: unknown): unknown {
 function primitiveOf(value: unknown): unknown {
   if (typeof value === "bigint") return unsupported("Arithmetic on a bigint is not supported");
   const own = callValueOf(value);
+  if (typeof own === "symbol") throw new TypeError("Cannot convert a Symbol value to a number");
   return own !== null && (typeof own === "object" || typeof own === "function") ? valueToText(value) : own;
 }

@@ -69,7 +69,7 @@ export declare function listedValue(object: unknown, key: string): unknown;
 /** Returns the first in the list of the properties that were added to an object, or undefined. */
 export declare function extensionOf(object: unknown): unknown;
 /** Returns the state of an added property (properties.ts). */
-export declare function addedStateOf(object: unknown, key: string): number;
+export declare function addedStateOf(object: unknown, key: string | symbol): number;
 /** Returns 1 if an added property has a getter, plus 2 if it has a setter. */
 export declare function accessorKindOf(object: unknown, key: string): number;
 /** Returns the prototype that the program has given an object, or undefined if it has its built-in one. */
@@ -79,6 +79,15 @@ export declare function isFrozen(object: unknown): boolean;
 export declare function callValueOf(object: unknown): unknown;
 /** Returns the name of an object's class. For a class as a value, it returns "class" and its heading. */
 export declare function kindNameOf(object: unknown): string;
+export declare function descriptionOf(symbol: unknown): string | undefined;
+/** Whether a symbol is from `Symbol.for`. */
+export declare function isRegistered(symbol: symbol): boolean;
+/** Returns the symbols that are keys of an object's own properties, other than the well-known ones. */
+export declare function symbolsOf(object: unknown): symbol[];
+/** Copies the enumerable properties that `symbolsOf` lists. */
+export declare function copySymbols(target: unknown, source: unknown): void;
+/** Returns the `WeakEntry` for a key, or undefined. */
+export declare function weakEntryOf(owner: object, key: unknown): unknown;
 /** Creates an empty array that has the properties `index`, `input` and `groups` of `details`. */
 export declare function createMatch(details: object): (string | undefined)[];
 /** Returns the name of the standard class that an error's class extends, or is. */
@@ -102,6 +111,9 @@ export declare function useJson(): void;
 type Position = number;
 /** A whole number from 0, which the runtime returns in a box. */
 type Natural = number;
+
+export declare function addWeakEntry(entry: object): void;
+export declare function removeWeakEntry(entry: object): void;
 
 export declare function reverseElements(array: unknown[]): void;
 export declare function indexAfterRemoval(keys: unknown[]): void;

@@ -11,6 +11,7 @@ import {
   isFrozen,
   listedValue,
   prototypeOf,
+  symbolsOf,
   unsupported,
 } from "./primitives";
 import { rankOf } from "./sequence-keys.ts";
@@ -167,16 +168,13 @@ export class ObjectReflection {
 
   static getOwnPropertySymbols(source: unknown): unknown[] {
     const hasSymbol = addedStateOf(source, "\0@iterator") + addedStateOf(source, "\0@toStringTag") !== 0;
-    return hasSymbol ? unsupported("A symbol cannot be used as a value") : [];
+    return hasSymbol ? unsupported("A well-known symbol cannot be listed") : symbolsOf(source);
   }
 
   static isFrozen(value: unknown): boolean {
     return !isObject(value) || isFrozen(value);
   }
 }
-
-/** The front end turns `Symbol.iterator` into a key, and refuses to create symbols. */
-export class SymbolObject {}
 
 function findIn(first: Property | undefined, key: string): Property | undefined {
   let found = first;

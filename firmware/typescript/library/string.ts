@@ -16,11 +16,12 @@ import { changeCase } from "./string-case.ts";
 
 export class StringObject extends StringPatterns {
   static call(...values: unknown[]): string {
-    return values.length === 0 ? "" : `${values[0]}`;
+    const first = values[0];
+    return values.length === 0 ? "" : typeof first === "symbol" ? first.toString() : `${first}`;
   }
   /** @specialize */
   static call1(value: unknown): string {
-    return `${value}`;
+    return typeof value === "symbol" ? value.toString() : `${value}`;
   }
   /** @loose */
   static fromCharCode(...codes: number[]): string {

@@ -49,8 +49,8 @@ test("type errors are reported with their line and what to write", SLOW, () =>
 
 test("parts of the library that are not supported are refused with their line and what to write", SLOW, () =>
   expectProblems([
-    ["new WeakMap();", /Use a Map/],
-    ['Symbol("a");', /Only Symbol.iterator/],
+    ["new WeakRef({});", /WeakRef is not supported/],
+    ["Symbol.for([1].join());", /needs a literal string/],
     ["new RegExp([1].join());", /known when the app is built/],
     ["new Date(0).toLocaleDateString();", /Use toISOString/],
     ['new String("a");', /without `new`/],

@@ -61,6 +61,7 @@ test("the build names each line that can get a value which it does not support",
   using comparison = packageOf({
     read: "for (const one of [{ size: 1 }, new Map()]) show(one[outcome(() => 'size')]);",
     write: "for (const one of [{}, []]) one.label = 1;",
+    symbol: "for (const key of ['size', Symbol()]) show({ size: 1 }[key]);",
     supported: "for (const one of [{ size: 1 }, new Map()]) show(one.size);",
   });
   const { diagnostics, warnings } = translation(comparison.folder);
@@ -68,5 +69,28 @@ test("the build names each line that can get a value which it does not support",
   expect(warnings.toSorted()).toEqual([
     expect.stringMatching(/parts\/index\.js:2: .*may get a value .*: A computed key is not supported/),
     expect.stringMatching(/parts\/index\.js:3: .*may get a value .*: This property cannot be added/),
+    expect.stringMatching(/parts\/index\.js:4: .*may get a value .*: A symbol can be a key only/),
   ]);
+});
+
+test("a package finds the global object, and its WeakMap keeps nothing alive", SLOW, async () => {
+  using comparison = packageOf({
+    root: `var root = (typeof global == "object" && global.Object === Object && global) || Function("return this")();
+      show(root === globalThis, root.Math.max(1, 2), typeof root.document);`,
+    // Together the values are larger than the heap, and each refers to its own key.
+    cache: `var cache = new WeakMap(), kept = {};
+      cache.set(kept, "kept");
+      for (var turn = 0; turn < 30; turn++) {
+        var key = {};
+        cache.set(key, [key, new Uint8Array(4000)]);
+        new WeakMap().set(kept, new Uint8Array(4000));
+      }
+      show(cache.get(kept), cache.get(key)[0] === key);`,
+  });
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
+
+test("a package that built with version 0.4.0 because a feature was absent still builds", SLOW, () => {
+  using comparison = packageOf({ cache: 'show(typeof WeakMap === "function" ? new Proxy({}, {}) : {});' });
+  expect(translation(comparison.folder).diagnostics).toEqual([]);
 });

@@ -30,4 +30,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "]",
     test: "test/boards/typescript/reflection.test.ts",
   },
+  {
+    name: "the keys of an object include its symbols",
+    file: "boards/toolchain/typescript/extensions.ts",
+    find: ' && !key.text.startsWith("\\0"))',
+    replace: ")",
+    test: "test/boards/typescript/language.test.ts",
+  },
+  {
+    name: "the collector frees the value of a live key of a WeakMap",
+    file: "firmware/runtime/collector.ts",
+    find: "hasMarked = true;",
+    replace: "",
+    test: "test/boards/typescript/language.test.ts",
+  },
+  {
+    name: "a WeakMap keeps its keys alive",
+    file: "firmware/runtime/collector.ts",
+    find: " || !isAlive(load<u32>(entry, WEAK_KEY))",
+    replace: "",
+    test: "test/boards/typescript/reflection.test.ts",
+  },
+  {
+    name: "a package that built without a WeakMap is refused for finding one",
+    file: "boards/toolchain/typescript/lower.ts",
+    find: "if (older.problems.length === 0) return older;",
+    replace: "",
+    test: "test/boards/typescript/reflection.test.ts",
+  },
 ];
