@@ -13,6 +13,7 @@ import { buildWasm } from "./build-wasm.ts";
 import { bundle } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
 import { finishDeclarations, keepImported } from "./declarations.ts";
+import { EDITOR_LIBRARY, editorLibrary } from "./editor-library.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
 import { billOf, COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
@@ -35,6 +36,7 @@ writeFileSync(
 await buildCorePackage(join(DIST, CORE_PACKAGE));
 // For hosts other than JavaScript's.
 copyFileSync(join(ROOT, "build/core.wasm"), join(DIST, "core.wasm"));
+writeFileSync(join(TARGET, EDITOR_LIBRARY), editorLibrary());
 chmodSync(join(DIST, "cli.js"), 0o755);
 declarations();
 const bytes = globSync("**/*.{js,wasm}", { cwd: DIST }).reduce(

@@ -12,6 +12,9 @@ import type { Named } from "./named.ts";
 import { isVariable } from "./scopes.ts";
 import { functionNameOf, keyOf, SYMBOL_KEYS, unwrapped } from "./syntax.ts";
 
+/** What a global name means depends only on the whole program. */
+type Scope = Pick<Body, "world">;
+
 const LISTED = "The guide to the firmware language lists what is.";
 const ALTERNATIVES: Readonly<Record<string, string>> = {
   Buffer: "Use a Uint8Array.",
@@ -58,7 +61,7 @@ function namedIdentifier(body: Body, node: ts.Identifier): Named {
 }
 
 /** Returns what one of JavaScript's global names stands for. */
-export function namedGlobal(body: Body, name: string): Named {
+export function namedGlobal(body: Scope, name: string): Named {
   const { program, shapes } = body.world;
   const absent = hidden(body, name);
   if (absent !== undefined) return absent;
@@ -72,13 +75,13 @@ export function namedGlobal(body: Body, name: string): Named {
   return implementation ? namedDeclaration(body, implementation, name) : unsupported(name);
 }
 
-function hidden({ world }: Body, name: string): Named | undefined {
+function hidden({ world }: Scope, name: string): Named | undefined {
   if (!NEWER_FEATURES.includes(name)) return undefined;
   world.usesNewerFeatures = true;
   return world.hidesNewerFeatures ? unsupported(name) : undefined;
 }
 
-export function namedDeclaration(body: Body, declaration: ts.Declaration, name: string): Named {
+export function namedDeclaration(body: Scope, declaration: ts.Declaration, name: string): Named {
   const { originOf, checker, libraryExport } = body.world.program;
   const origin = originOf(declaration);
   if (ts.isSourceFile(declaration) || ts.isModuleDeclaration(declaration))
@@ -112,7 +115,7 @@ export function namedDeclaration(body: Body, declaration: ts.Declaration, name: 
 }
 
 /** Returns a static member, or undefined for a property that has to be read from the owner's value. */
-export function namedMember(body: Body, owner: Named, key: string): Named | undefined {
+export function namedMember(body: Scope, owner: Named, key: string): Named | undefined {
   const { world } = body;
   if (owner.kind === "unsupported") return owner;
   const isOwn = owner.kind === "class" && world.program.originOf(owner.declaration) === "app";
@@ -145,7 +148,7 @@ function unsupported(name: string): Named {
 }
 
 /** Returns the `name` that a class or a built-in function has in JavaScript. */
-export function titleOfNamed({ world }: Body, target: Named): string {
+export function titleOfNamed({ world }: Scope, target: Named): string {
   if (target.kind === "typed array") return target.method ?? target.shape.name;
   if (target.kind !== "class") return "name" in target ? target.name : "";
   const name = functionNameOf(target.declaration);

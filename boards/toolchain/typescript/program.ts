@@ -17,6 +17,8 @@ export interface Program {
   readonly hasUntypedCode: boolean;
   /** The files of our implementation of JavaScript's library. */
   readonly library: readonly ts.SourceFile[];
+  /** TypeScript's declarations of JavaScript's library. */
+  readonly standard: readonly ts.SourceFile[];
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
   /** Returns the file for the module name in an import or a `require`. */
@@ -78,6 +80,7 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
     entry: entryFile,
     modules,
     library: program.getSourceFiles().filter((file) => originOf(file) === "library"),
+    standard: program.getSourceFiles().filter((file) => program.isSourceFileDefaultLibrary(file)),
     imported,
     hasUntypedCode: modules.some(
       (file) => isJavaScript(file) && program.isSourceFileFromExternalLibrary(file),

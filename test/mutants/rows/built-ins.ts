@@ -58,4 +58,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/boards/typescript/reflection.test.ts",
   },
+  {
+    name: "the editor offers methods that firmware lacks",
+    file: "scripts/editor-library.ts",
+    find: '.kind === "missing";',
+    replace: '.kind === "nullish";',
+    test: "test/boards/typescript/editor.test.ts",
+  },
 ];
