@@ -79,7 +79,7 @@ export function instanceOf(body: Body, given: Value, name: ts.Expression): Condi
   );
 }
 
-function isOfClass(body: Body, value: Value, target: Named): Condition {
+export function isOfClass(body: Body, value: Value, target: Named): Condition {
   const { world } = body;
   const having = (test: (shape: Shape) => boolean): Condition =>
     isOf(body, value, 0, world.shapes.where(value.type.shapes, test));

@@ -2,12 +2,13 @@
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { baseNameOf } from "./classes.ts";
+import { conditionValue } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
 import { dispatch, split, type Variant } from "./dispatch.ts";
 import { arrayOf } from "./elements.ts";
 import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "./extensions.ts";
 import { isFrozen } from "./freezing.ts";
-import { isConstructorFunction } from "./instances.ts";
+import { isConstructorFunction, isOfClass } from "./instances.ts";
 import { dictionaryShape, overridesValueOf } from "./member-lookup.ts";
 import { titleOfNamed } from "./names.ts";
 import { accessorKindOf } from "./properties.ts";
@@ -48,6 +49,14 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
             () => booleanValue(true),
             () => booleanValue(false),
           ),
+      };
+    }),
+  isClassPrototypeOf: (body, prototype, object) =>
+    dispatch(body, prototype, (variant) => {
+      const owner = builtInOf(variant)?.prototypeOf;
+      return {
+        key: owner,
+        run: () => (owner ? conditionValue(body, isOfClass(body, object, owner)) : booleanValue(false)),
       };
     }),
   isFrozen: (body, object) => isFrozen(body, object),

@@ -145,7 +145,8 @@ export function implicitVariable(
 
 /** Returns the property `name` of a function or a class. */
 export function functionNameOf(node: ts.Node): string {
-  const { parent } = node;
+  let { parent } = node;
+  while (ts.isParenthesizedExpression(parent)) parent = parent.parent;
   const own = (node as ts.NamedDeclaration).name;
   const name =
     own ??

@@ -148,6 +148,8 @@ export function initializeVariable(body: Body, declaration: ts.Node, given: Valu
 export function assignVariable(body: Body, declaration: ts.Node, value: Value): void {
   const variable = variableOf(body, declaration);
   if (variable.isChecked) requireSet(body, variable, contentCode(body, variable));
+  if (ts.getCombinedNodeFlags(declaration) & ts.NodeFlags.Const && isJavaScript(declaration))
+    throwError(body, "TypeError", "Assignment to constant variable.");
   initializeVariable(body, declaration, value);
 }
 

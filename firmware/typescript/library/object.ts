@@ -12,6 +12,7 @@ import {
   indexAfterInsertion,
   indexAfterRemoval,
   isArray,
+  isClassPrototypeOf,
   isFrozen,
   isTypedArray,
   listedValue,
@@ -180,7 +181,7 @@ export class AnyObject {
   }
 
   isPrototypeOf(object: unknown): boolean {
-    return inheritsFrom(object, this);
+    return inheritsFrom(object, this) || (object !== this && isClassPrototypeOf(this, object));
   }
 
   propertyIsEnumerable(key: unknown): boolean {

@@ -74,6 +74,8 @@ export declare function addedStateOf(object: unknown, key: string | symbol): num
 export declare function accessorKindOf(object: unknown, key: string): number;
 /** Returns the prototype that the program has given an object, or undefined if it has its built-in one. */
 export declare function prototypeOf(object: unknown): unknown;
+/** Whether `prototype` is that of a class, and the object is an instance of that class. */
+export declare function isClassPrototypeOf(prototype: unknown, object: unknown): boolean;
 export declare function isFrozen(object: unknown): boolean;
 /** Calls `valueOf` if the object has one of its own, and returns the object otherwise. */
 export declare function callValueOf(object: unknown): unknown;

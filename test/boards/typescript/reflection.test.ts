@@ -46,6 +46,10 @@ test("hidden keys, array-like objects, hoisted functions and dates are as in Nod
         show(seen, step());
         (function (kept) { let also = 2; { function kept() {} function also() {} } show(kept, also); })(1);
         (function () { "use strict"; { function mode() { return "inner"; } } show(mode()); })();`,
+      prototypes: `const all = [Lamp.prototype, Array.prototype, Object.prototype];
+        for (const one of [new Dimmer(), [], Object.prototype]) show(all.map((each) => each.isPrototypeOf(one)));`,
+      declarations: `const wrapped = (function () {}), last = (0, function () {}), limit = 1;
+        show(wrapped.name, last.name, outcome(() => { limit = 2; }), limit);`,
       dates: `var date = new Date(0);
         for (const unit of ["Date", "Hours"]) date["setUTC" + unit](2);
         show(date.toISOString(), ["Day", "Month"].map((unit) => date["get" + unit].call(date)));`,

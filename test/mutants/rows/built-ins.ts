@@ -65,4 +65,25 @@ export const ROWS: readonly Mutant[] = [
     replace: '.kind === "nullish";',
     test: "test/boards/typescript/editor.test.ts",
   },
+  {
+    name: "a function in parentheses has no name",
+    file: "boards/toolchain/typescript/syntax.ts",
+    find: "while (ts.isParenthesizedExpression(parent)) parent = parent.parent;",
+    replace: "",
+    test: "test/boards/typescript/reflection.test.ts",
+  },
+  {
+    name: "a package can assign to a constant",
+    file: "boards/toolchain/typescript/variables.ts",
+    find: "& ts.NodeFlags.Const && isJavaScript(declaration)",
+    replace: "& 0",
+    test: "test/boards/typescript/reflection.test.ts",
+  },
+  {
+    name: "the prototype of a class is not that of its objects",
+    file: "firmware/typescript/library/object.ts",
+    find: " || (object !== this && isClassPrototypeOf(this, object))",
+    replace: "",
+    test: "test/boards/typescript/reflection.test.ts",
+  },
 ];
