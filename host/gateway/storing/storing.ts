@@ -119,7 +119,8 @@ export class Storing {
 
   /**
    * Returns whether a third-party device's states are stored by the node that it is connected to, and not by
-   * the node that attends to it. While some disk is full, a leak must not wait for a node that cannot store it.
+   * the node that attends to it. While some disk is full, a leak must not wait for a node that cannot
+   * store it.
    */
   storesStatesAtEntry({ storeAt, clientId }: Delivery): boolean {
     if (storeAt === undefined || clientId === undefined || !this.#parts.canStoreStatesAtEntry()) return false;

@@ -128,8 +128,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: the last decision to arrive wins",
     file: "host/gateway/arbiter/arbiter.ts",
-    find: "order: orderAt(output, atMs, nowMs),",
-    replace: "order: orderAt(output, nowMs, nowMs),",
+    find: "Math.min(orderAt(output, atMs, nowMs),",
+    replace: "Math.min(orderAt(output, nowMs, nowMs),",
     test: "test/host/gateway/outputs/arbiter.test.ts",
   },
   {

@@ -128,8 +128,8 @@ export class Formula implements Scope, SourceReader {
   }
 
   /**
-   * Works like live(), but as if the sources had these values instead of their stored ones. A source for which
-   * the function returns null keeps its own.
+   * Works like live(), but as if the sources had these values instead of their stored ones. A source for
+   * which the function returns null keeps its own.
    */
   given(valueOfSource: (source: Source) => Result): Value | undefined {
     this.#given = valueOfSource;

@@ -358,7 +358,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     this.#isReported = true;
   }
 
-  /** Takes what other nodes may have stored meanwhile, except for the states that the device has just sent. */
+  /** Takes what other nodes may have stored meanwhile, except for the states that were just sent. */
   #takeStoredStates(sent: readonly string[]): void {
     const known = this.#host.known(this.id);
     for (const { name } of known?.model?.states ?? []) {

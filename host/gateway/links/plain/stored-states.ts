@@ -1,10 +1,10 @@
 /**
  * Where brokers are linked, the node that a device is connected to stores its states together with its
- * readings, so that no rule sees one without the other. The device's owner hears the same messages, and checks
- * a moment later that they were stored. It stores them itself if they were not.
+ * readings, so that no rule sees one without the other. The device's owner hears the same messages, and
+ * checks a moment later that they were stored. It stores them itself if they were not.
  *
- * The owner hears each message a little late. So it writes only while the states are at rest, or it could undo
- * a newer message. That also applies when it has to report a new version of the desired values.
+ * The owner hears each message a little late. So it writes only while the states are at rest, or it could
+ * undo a newer message. That also applies when it has to report a new version of the desired values.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Dispose } from "../../../io/seams.ts";
