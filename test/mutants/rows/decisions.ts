@@ -287,6 +287,13 @@ export const ROWS: readonly Mutant[] = [
     test: FULL_DISK,
   },
   {
+    name: "decisions: a new owner takes a press for the end of a shorter run",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "!(outlastsEnds &&",
+    replace: "!(false &&",
+    test: UNSEEN,
+  },
+  {
     name: "decisions: an interlock needs the disk",
     file: "host/gateway/features/automations/conditions/live-states.ts",
     find: "if (!this.isNeeded) return",

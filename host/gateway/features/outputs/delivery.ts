@@ -397,10 +397,15 @@ export class Delivery {
 
   /** Returns the values that this node or another may have sent since the last report that counted. */
   #unconfirmedValues(output: Output): readonly Value[] {
+    const winner = winnerOf(output);
+    // No node has sent the end of a run while a longer one was confirmed and still running.
+    const outlastsEnds =
+      winner !== undefined && isRunning(winner) && output.seen?.answers === deliveryName(winner);
     const newer = output.decisions.filter(
       (one) =>
         one.revision > (output.seen?.revision ?? 0) &&
         !(one.delivery ?? one.hasYielded) &&
+        !(outlastsEnds && one.outcome === "ended") &&
         !this.#mayStay(output, one),
     );
     const isKnownHere = this.isWatched && this.#unanswered.length === 0;

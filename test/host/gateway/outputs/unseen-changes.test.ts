@@ -2,7 +2,10 @@
 /** Somebody changes a held output while the gateway is down, so that no report of it ever arrives. */
 import { expect, test } from "vitest";
 import type { Overrides } from "../../../../host/config/overrides.ts";
+import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
+import type { Reconciler } from "../../../../host/gateway/features/outputs/reconciler.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
+import { OFF, ON, PLUG, rig } from "../../../support/outputs/plug-rig.ts";
 
 const LAMP = "zigbee2mqtt-lamp";
 const ALWAYS = { name: "always", while: "true" };
@@ -175,3 +178,19 @@ test.each([
     ]);
   },
 );
+
+test("a press is not taken for the end of a run that another run has outlasted", async () => {
+  const run = (name: string, waitSeconds: number) => ({
+    name,
+    device: "room",
+    when: "wet",
+    steps: [ON, { waitSeconds }, OFF],
+  });
+  const { site, plug, wet } = await rig({ automations: [run("short", 60), run("long", 900)] });
+  await wet(true, 70);
+  // This is what a node knows that has just taken the plug over.
+  ((site.node.host as GatewayHost).serviceOf("outputs") as Reconciler).find(PLUG)?.handedOver();
+  plug.press();
+  await site.pass(30);
+  expect(plug.isOn).toBe(false);
+});
