@@ -1,6 +1,7 @@
 /**
- * Only the node that attends to a device stores its states. For a few seconds after an owner has died, and
- * while the nodes start, no node does. A leak sensor may not repeat what it sends then for an hour.
+ * Unless they are stored where they enter (stored-states.ts), only the node that attends to a device stores
+ * its states. For a few seconds after an owner has died, and while the nodes start, no node does. A leak
+ * sensor may not repeat what it sends then for an hour.
  *
  * So each node keeps the messages with states that it has left to another node. If the stored states do not
  * show them soon, the first node that attends to the device stores them.
