@@ -26,6 +26,7 @@ import {
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
 import type { Accepted } from "../../device-model.ts";
 import { isEqualAnswer, isNearAnswer } from "../../value-answers.ts";
+import { Recheck, type Traits } from "./recheck.ts";
 import { RANKS } from "./types.ts";
 
 export const REPEAT_MS = 5000;
@@ -43,8 +44,6 @@ const EARLY_MS = 5000;
 export const RESTART_NOTICE_MS = 15_000;
 /** A value that has moved, and then stood still for this long, has stopped short. */
 const STILL_MS = 45_000;
-/** A device gets this long to report by itself before it gets a held decision again. */
-const RECHECK_MS = 15_000;
 /** After so many writes without an answer, a device that may be asleep is tried less often. */
 const QUICK_SENDS_MAX = 12;
 const JUST_STARTED_MS = 90_000;
@@ -55,12 +54,6 @@ export interface Moment {
   readonly monotonicMs: number;
   /** The present boot of a board. It is undefined for other devices. */
   readonly boot: number | undefined;
-}
-
-export interface Traits {
-  /** The device answers each write at once, and so is not asleep. */
-  readonly isPrompt: boolean;
-  readonly isLock: boolean;
 }
 
 export interface Timer extends Next {
@@ -141,13 +134,12 @@ export class Delivery {
   #movedMs: number | undefined;
   /** When a third-party device has restarted, until its next report. */
   #restartedMs: number | undefined;
-  /** Since when this node may have missed a report, until the next report or write. */
-  #unwatchedMs: number | undefined;
+  readonly #recheck: Recheck;
   readonly #traits: Traits;
 
   constructor(traits: Traits, monotonicMs: number) {
     this.#traits = traits;
-    this.#unwatchedMs = monotonicMs;
+    this.#recheck = new Recheck(traits, monotonicMs);
   }
 
   get hasMoved(): boolean {
@@ -191,7 +183,7 @@ export class Delivery {
         seen.timer === timerName(output, now.wallMs) || (!isBoard && seen.timer === undefined);
       // An older write may have reached the device since, and its report may be lost.
       if (isTimerRight && this.#unanswered.length === 0)
-        return isBoard ? Number.POSITIVE_INFINITY : this.#recheckMs(winner);
+        return isBoard ? Number.POSITIVE_INFINITY : this.#recheck.dueMs(winner);
     }
     if (this.hasMoved) return (this.#movedMs ?? 0) + STILL_MS;
     // Most devices keep their levels through a restart, and writing a level can switch a lamp on.
@@ -209,13 +201,13 @@ export class Delivery {
     this.sends += 1;
     this.#sentMs = monotonicMs;
     this.#since = "nothing";
-    this.#unwatchedMs = undefined;
+    this.#recheck.sent(monotonicMs);
   }
 
   /** Reports may be missed from now on. */
   lostSight(monotonicMs: number): void {
     this.isWatched = false;
-    this.#unwatchedMs = monotonicMs;
+    this.#recheck.lostSight(monotonicMs);
   }
 
   /** The device has connected again, so the last write may be lost. */
@@ -282,7 +274,7 @@ export class Delivery {
         : this.#interpret(output, winner, report, now);
     this.reported = report.value;
     this.isWatched = true;
-    this.#unwatchedMs = undefined;
+    this.#recheck.reported(now.monotonicMs);
     this.#restartedMs = undefined;
     return next;
   }
@@ -322,6 +314,9 @@ export class Delivery {
       if (!isAnswer) return output;
       if (now.boot !== undefined)
         return this.answered(output, value, !isNear && !(mayBeMeasured && winner.id === SLOTS.desired), now);
+      // The device had confirmed the winner, and has another value when that is repeated.
+      if (isHeld(winner) && isAnswered(output, undefined) && !isRefused && !isNear)
+        return this.#changed(output, winner, report, now);
       return this.#answerOfAdapter(output, winner, { value, isNear }, now);
     }
     // The state did not exist yet when it was written.
@@ -421,17 +416,6 @@ export class Delivery {
     const isGivenUp =
       source === "automation" && rank === "ordinary" && outcome === "withdrawn" && forMs === undefined;
     return isGivenUp && !this.isSafe(presentValue(winnerOf(output)));
-  }
-
-  /**
-   * A device may have been changed unseen, and may never say so. It therefore gets a held decision again.
-   * A level is left out unless an interlock holds it, because writing a level can switch a lamp on.
-   */
-  #recheckMs(winner: Decision): number {
-    const isRepeated = isHeld(winner) && (typeof winner.value === "boolean" || winner.rank === "interlock");
-    return isRepeated
-      ? (this.#unwatchedMs ?? Number.POSITIVE_INFINITY) + RECHECK_MS
-      : Number.POSITIVE_INFINITY;
   }
 
   #pauseMs(winner: Decision): number {

@@ -1,5 +1,5 @@
 // @module-tag slow
-/** Somebody changes a held output while the gateway is down, so that no report of it ever arrives. */
+/** Somebody changes an output while the gateway is down or its reports are lost. */
 import { expect, test } from "vitest";
 import type { Overrides } from "../../../../host/config/overrides.ts";
 import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
@@ -36,14 +36,31 @@ async function lamp(settings: Overrides) {
   return { site, state, writes, changeUnseen };
 }
 
-test("an interlock is sent again after a restart of the gateway, and only once", async () => {
+test("an interlock is sent again after a restart of the gateway", async () => {
   const { site, state, writes, changeUnseen } = await lamp({
     interlocks: [{ ...ALWAYS, device: LAMP, state: "state" }],
   });
   await changeUnseen({ state: "ON" });
   expect(state.state).toBe("OFF");
-  await site.pass(900);
+  await site.pass(100);
   expect([writes, site.openAlerts()]).toEqual([[{ state: "OFF" }], []]);
+});
+
+test("an interlock is repeated every three minutes, which undoes a change whose report was lost", async () => {
+  const { site, state, writes } = await lamp({ interlocks: [{ ...ALWAYS, device: LAMP, state: "state" }] });
+  state.state = "ON";
+  writes.length = 0;
+  await site.pass(180);
+  expect(state.state).toBe("OFF");
+  await site.pass(720);
+  expect([writes.length, site.openAlerts()]).toEqual([5, []]);
+});
+
+test("an alert names a relay that a repeated interlock finds stuck", async () => {
+  const { site, state } = await lamp({ interlocks: [{ ...ALWAYS, device: LAMP, state: "state" }] });
+  Object.defineProperty(state, "state", { get: () => "ON", set: () => undefined });
+  await site.pass(270);
+  expect(site.openAlerts()).toEqual([expect.stringContaining("OUTPUT_DIFFERS")]);
 });
 
 test.each([true, false])("a desired off is sent again only if it is enforced: %s", async (enforce) => {
@@ -109,7 +126,7 @@ test.each([true, false])(
   },
 );
 
-test("a desired off is sent once although the last report says off", async () => {
+test("an off is sent although the last report says off, but only once to a device that may sleep", async () => {
   const site = await new AutomatedSite({
     "plain.rules": [{ family: "z", topic: "z/{device}/state", fields: [{ path: "open", state: "open" }] }],
     "plain.controls": [{ family: "z", state: "open", topic: "z/{device}/set", on: "1", off: "0" }],
@@ -122,8 +139,10 @@ test("a desired off is sent once although the last report says off", async () =>
   await site.pass(2);
   valve.publish("z/valve/state", { open: false });
   await site.pass(2);
-  await site.settle(site.request("shadow/set", { device: "z-valve", desired: { open: false } }));
-  await site.pass(60);
+  await site.settle(
+    site.request("shadow/set", { device: "z-valve", desired: { open: false }, enforce: true }),
+  );
+  await site.pass(600);
   expect([writes, site.gateway.outputs("z-valve")[0]?.status]).toEqual([["0"], "confirmed"]);
 });
 
