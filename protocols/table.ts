@@ -1828,7 +1828,8 @@ export const MESSAGES = [
     since: 8,
     doc:
       "Tells the device that the gateway cannot store messages, for example on a full disk. The device " +
-      "keeps its messages, and sends hello after the pause.",
+      "keeps its messages, and sends hello after the pause. From version 1.18 it can also answer a hello, " +
+      "and the device goes on reporting its shadow until its next hello.",
     fields: [uint(1, "ms", 60_000, "How long the device must wait before it sends hello again.")],
   },
   {

@@ -83,6 +83,7 @@ import {
   sessionLinkUp,
   sessionPoll,
   sessionSend,
+  sessionTakesStates,
   sessionWelcome,
 } from "./session";
 import { shadowAnnounce, shadowApply, shadowDeadline, shadowExpire, shadowSend } from "./shadow";
@@ -305,8 +306,10 @@ function dispatch(ptr: usize, length: i32): void {
   } else if (kind == <i32>KIND_WELCOME) {
     sessionWelcome(first, second, third, <u32>parseUint(4), <u32>parseUint(5));
   } else if (kind == <i32>KIND_HELLO_REQUEST) sessionHelloRequested();
-  else if (kind == <i32>KIND_HOLD) sessionHold(first);
-  else if (kind == <i32>KIND_LINK_RECEIPT) linkReceipt(first, second, third);
+  else if (kind == <i32>KIND_HOLD) {
+    sessionHold(first);
+    shadowAnnounce();
+  } else if (kind == <i32>KIND_LINK_RECEIPT) linkReceipt(first, second, third);
   else if (kind == <i32>KIND_SHADOW && first == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
@@ -410,9 +413,9 @@ function serveLink(now: u64): void {
     if (takesUpdates()) updateSend();
     if (!(hasBacklog() && backlogGoesFirst())) sessionSend(now);
     commandsSend();
-    shadowSend();
-    pinsSend(now);
   }
+  if (sessionTakesStates()) shadowSend();
+  if (sessionIsOpen()) pinsSend(now);
   linkPoll(now);
 }
 

@@ -5,6 +5,9 @@
  *                       |  ^                          |
  *                 refused  '--helloRequest, silence---'
  *
+ * A gateway that cannot store messages holds the session until the next hello. The board then reports only its
+ * states, so that interlocks and outputs still work.
+ *
  * At most `window` messages are in flight beyond the last durable acknowledgement. No progress within
  * RESEND_US sends them again; RESENDS_MAX times without progress starts over with hello, whose own repetition
  * backs off exponentially with jitter (Brooker, "Exponential backoff and jitter"), since a whole fleet greets
@@ -68,8 +71,9 @@ import { takesUpdates } from "./update/record";
 
 const DOWN: u32 = 0;
 const GREETING: u32 = 1;
-const OPEN: u32 = 2;
-const REFUSED: u32 = 3;
+const REFUSED: u32 = 2;
+const OPEN: u32 = 3;
+const HELD: u32 = 4;
 
 const HELLO_BASE_US: u32 = 1_000_000;
 const HELLO_CAP_US: u32 = 30_000_000;
@@ -99,6 +103,9 @@ let generation: u32 = 0;
 
 export function sessionIsOpen(): bool {
   return state == OPEN;
+}
+export function sessionTakesStates(): bool {
+  return state >= OPEN;
 }
 /** Returns true if the gateway has let an acknowledgement become overdue. */
 export function sessionIsStalled(): bool {
@@ -131,11 +138,11 @@ export function sessionHelloRequested(): void {
   greet();
 }
 
-/** The gateway has no room: as if it had refused the session, for so long. */
+/** Takes the message `hold`. If that answers a hello, the next hello keeps its growing pause. */
 export function sessionHold(ms: u32): void {
-  if (state != OPEN) return;
-  state = REFUSED;
-  wakeAt = hal_now_us() + <u64>ms * 1000;
+  if (state == OPEN) wakeAt = hal_now_us() + <u64>ms * 1000;
+  else if (state != GREETING) return;
+  state = HELD;
 }
 
 function greet(): void {

@@ -229,7 +229,7 @@ export function layersOf(
     opened: (device) => {
       if (ownership.serves(device)) features.greeted(device);
     },
-    unwelcomed: (device, boot) => features.unwelcomed(device, boot),
+    unwelcomed: (device, hello) => features.unwelcomed(device, hello),
     notify: (device, message) => features.message(device, message),
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),

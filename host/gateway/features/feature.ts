@@ -5,7 +5,7 @@
  */
 
 import type { TardigradeError } from "../../../protocols/error.ts";
-import type { Message } from "../../../protocols/messages.generated.ts";
+import type { Hello, Message } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Delivery, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { History } from "../../store/history/history.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
@@ -145,7 +145,7 @@ export interface OpenFeature extends Subscriptions {
   /** A device has greeted, and is served. */
   greeted?(device: string): void;
   /** A board has greeted, but the log is full, so it gets no session. */
-  unwelcomed?(device: string, boot: number): void;
+  unwelcomed?(device: string, hello: Hello): void;
   commanded?(device: string, name: string): void;
   /** Another gateway serves the device from now on. */
   handedOver?(device: string, error: TardigradeError): void;

@@ -13,6 +13,8 @@ const STRANGERS_MAX = 4096;
 export const HOLD_MS = 5000;
 /** Protocol 1.x that brought `hold`. */
 const HOLD_SINCE = 8;
+/** From this version on, a board that is held reports its states. */
+const HELD_STATES_SINCE = 18;
 
 export class DeviceRequests {
   readonly #clock: Clock;
@@ -47,6 +49,11 @@ export class DeviceRequests {
     if (session.minor < HOLD_SINCE || nowMs < session.heldUntilMs) return;
     session.heldUntilMs = nowMs + HOLD_MS;
     this.#send(session.device, { kind: "hold", ms: HOLD_MS });
+  }
+
+  /** Answers a hello that the log has refused, so that the board reports its states without a session. */
+  holdHello(device: string, { minor }: Hello): void {
+    if (minor >= HELD_STATES_SINCE) this.#send(device, { kind: "hold", ms: HOLD_MS });
   }
 
   met(device: string): void {

@@ -39,6 +39,8 @@ export interface HelloParts {
 }
 
 export class Hellos {
+  /** The known boards whose last hello the log has refused. */
+  readonly unwelcomed = new Set<string>();
   readonly #options: IngestOptions;
   readonly #parts: HelloParts;
 
@@ -96,8 +98,11 @@ export class Hellos {
       (one) => this.#options.stored(device, one)?.hasEnded === true,
     );
     const context = (): RecordContext => ({ life, clock: OTHER_CLOCK });
-    if (!this.#parts.append(body, { device, session: target, raw: payload, context }))
-      return this.#options.unwelcomed?.(device, hello.boot);
+    if (!this.#parts.append(body, { device, session: target, raw: payload, context })) {
+      if (session.known) this.#hold(device, hello);
+      return;
+    }
+    this.unwelcomed.delete(device);
     if (replaced) this.#parts.report(...replacedReport(session, hello));
     for (const gap of gaps)
       if (gap.reason !== "elsewhere") this.#parts.report("POSSIBLE_GAP", device, gapText(device, gap));
@@ -144,6 +149,12 @@ export class Hellos {
     this.#parts.sessions.set(device, session);
     this.#parts.boots.greeted(session, hello, namesInModel(model), false);
     this.#greet(session, hello, verdict);
+  }
+
+  #hold(device: string, hello: Hello): void {
+    this.unwelcomed.add(device);
+    this.#parts.requests.holdHello(device, hello);
+    this.#options.unwelcomed?.(device, hello);
   }
 
   /** Sends the welcome when the log is on two disks, because the device then deletes what it confirms. */

@@ -63,7 +63,7 @@ export interface IngestOptions extends UnsequencedParts {
   /** A session was opened. */
   readonly opened: (device: string, hello: Hello) => void;
   /** The log has refused a board's hello. */
-  readonly unwelcomed?: (device: string, boot: number) => void;
+  readonly unwelcomed?: (device: string, hello: Hello) => void;
 }
 
 export interface IngestTotals {

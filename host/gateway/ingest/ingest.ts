@@ -24,6 +24,7 @@ import type { AppendOptions, Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import { OTHER_CLOCK, type RecordContext } from "./record-context.ts";
 import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
+import { DEVICE_AHEAD_MS } from "./stamps.ts";
 import { mayWaitForSync } from "./sync-urgency.ts";
 import { UnheardBoots } from "./unheard-boots.ts";
 import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
@@ -116,6 +117,9 @@ export class Ingest {
     }
     const message = decoded.message;
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
+    // The log does not know the report's boot yet. The board repeats the report when it is welcomed.
+    if (message.kind === "shadow" && this.#hellos.unwelcomed.has(device))
+      return this.#options.notify(device, message);
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
     if (isTaken(message, "greeting")) return this.#hellos.ofBoard(device, message, payload);
     if (isTaken(message, "backlog")) return this.#backlog(device, message);
@@ -159,6 +163,7 @@ export class Ingest {
 
   /** Ends the session of a device that another node serves now. If it returns, it sends a new hello. */
   release(device: string): void {
+    this.#hellos.unwelcomed.delete(device);
     const session = this.sessions.get(device);
     if (session === undefined || !session.open) return;
     session.open = false;
@@ -279,7 +284,8 @@ export class Ingest {
   #drifted(device: string, stamp: bigint): void {
     if (this.#options.appender.isFromRestart(stamp)) return;
     const aheadMs = Math.ceil(Number(stamp >> 16n) - this.#options.clock.wallMs());
-    this.#options.monitor.report("CLOCK_DRIFT", driftReport(device, aheadMs));
+    // With a full disk, the gateway's own timestamps stand still, and so it refuses correct ones.
+    if (aheadMs > DEVICE_AHEAD_MS) this.#options.monitor.report("CLOCK_DRIFT", driftReport(device, aheadMs));
   }
 
   #overlap(session: Session, drop: Drop): void {

@@ -1,6 +1,7 @@
 /** The features of a running gateway. One that throws is reported, and the others go on. */
 
 import type { TardigradeError } from "../../../protocols/error.ts";
+import type { Hello } from "../../../protocols/messages.generated.ts";
 import type { Delivery } from "../../io/seams.ts";
 import type { Observation } from "../adapter-writes.ts";
 import type { DeviceState } from "../features/devices/types.ts";
@@ -57,8 +58,8 @@ export class OpenFeatures {
   greeted(device: string): void {
     this.#each((feature) => feature.greeted?.(device));
   }
-  unwelcomed(device: string, boot: number): void {
-    this.#each((feature) => feature.unwelcomed?.(device, boot));
+  unwelcomed(device: string, hello: Hello): void {
+    this.#each((feature) => feature.unwelcomed?.(device, hello));
   }
   commanded(device: string, name: string): void {
     this.#each((feature) => feature.commanded?.(device, name));

@@ -15,6 +15,8 @@ const JUMP_MS = 15_000;
 export interface ClockStep {
   /** How far this node's clock was set, or 0. */
   readonly stepMs: number;
+  /** The part of a step forwards that does not just undo a step back which the follower has seen. */
+  readonly gainedMs: number;
   /** The clock has jumped by more than JUMP_MS, because it was set or because the machine slept. */
   readonly hasJumped: boolean;
   /** A step of any node's clock has moved stored times, so copies of them are out of date. */
@@ -28,7 +30,7 @@ interface StoredTimes {
   readonly isSettled: () => boolean;
 }
 
-const NO_STEP: ClockStep = { stepMs: 0, hasJumped: false, hasMoved: false };
+const NO_STEP: ClockStep = { stepMs: 0, gainedMs: 0, hasJumped: false, hasMoved: false };
 
 export class GatewayTime {
   readonly #clock: Clock;
@@ -66,6 +68,7 @@ export class GatewayTime {
   follow(): TakeStep {
     const { moves } = this.#stored;
     let steppedMs = this.#look();
+    let furthestMs = steppedMs;
     let { sleptMs } = this.#steps;
     let { count } = moves;
     return () => {
@@ -77,7 +80,9 @@ export class GatewayTime {
       count = moves.count;
       // Two steps that undo each other can leave a small rest.
       const stepMs = Math.abs(sumMs) < STEP_MS_MIN ? 0 : sumMs;
-      return stepMs !== 0 || hasJumped || hasMoved ? { stepMs, hasJumped, hasMoved } : NO_STEP;
+      const gainedMs = Math.max(Math.min(steppedMs - furthestMs, stepMs), 0);
+      furthestMs = Math.max(furthestMs, steppedMs);
+      return stepMs !== 0 || hasJumped || hasMoved ? { stepMs, gainedMs, hasJumped, hasMoved } : NO_STEP;
     };
   }
 

@@ -1,6 +1,7 @@
 /** Bugs that leave an output in another state than the one that was last decided. */
 import type { Mutant } from "../table.ts";
 
+const CLOCK_STEPS = "test/host/gateway/outputs/clock-steps.test.ts";
 const UNSEEN = "test/host/gateway/outputs/unseen-changes.test.ts";
 const BETWEEN_OWNERS = "test/host/gateway/site/states-between-owners.test.ts";
 const FULL_DISK = "test/host/gateway/outputs/full-disk.test.ts";
@@ -9,7 +10,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: an interlock is not sent again after the gateway has missed reports",
     file: "host/gateway/features/outputs/delivery.ts",
-    find: "isBoard ? Number.POSITIVE_INFINITY : this.#recheckMs(winner)",
+    find: "isBoard ? Number.POSITIVE_INFINITY : this.#recheck.dueMs(winner)",
     replace: "Number.POSITIVE_INFINITY",
     test: UNSEEN,
   },
@@ -282,7 +283,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: a board that cannot report gets an older value",
     file: "host/gateway/features/outputs/device-reconciler.ts",
-    find: "this.#board.unwelcomedBoot !== undefined &&",
+    find: "this.#board.unwelcomed &&",
     replace: "false &&",
     test: FULL_DISK,
   },
@@ -355,5 +356,61 @@ export const ROWS: readonly Mutant[] = [
     find: "version == before &&",
     replace: "false &&",
     test: "test/boards/shadow-times.test.ts",
+  },
+  {
+    name: "decisions: a board without a session reports no states",
+    file: "firmware/system/session.ts",
+    find: "state >= OPEN",
+    replace: "state == OPEN",
+    test: FULL_DISK,
+  },
+  {
+    name: "decisions: a restarted board waits for a full disk",
+    file: "host/gateway/features/outputs/device-reconciler.ts",
+    find: " && !cannotWait",
+    replace: "",
+    test: FULL_DISK,
+  },
+  {
+    name: "decisions: a lost report defeats an interlock",
+    file: "host/gateway/features/outputs/recheck.ts",
+    find: "atMs + SILENT_MS",
+    replace: "NEVER",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a sleeping device gets its value every three minutes",
+    file: "host/gateway/features/outputs/recheck.ts",
+    find: " && this.#isAwake !== false",
+    replace: "",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: nobody is told of a relay that a repetition finds stuck",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "isAnswered(output, undefined)",
+    replace: "false",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a clock that is set back and forward shortens a run",
+    file: "host/gateway/time/gateway-time.ts",
+    find: "Math.min(steppedMs - furthestMs, stepMs)",
+    replace: "stepMs",
+    test: CLOCK_STEPS,
+  },
+  {
+    name: "decisions: a step forwards shortens a run without an alert",
+    file: "host/gateway/features/outputs/caution.ts",
+    find: "lostMs > CLOCK_TOLERANCE_MS",
+    replace: "false",
+    test: CLOCK_STEPS,
+  },
+  {
+    name: "decisions: a step forwards ends an override to off",
+    file: "host/gateway/features/outputs/caution.ts",
+    find: '(one.rank === "override" && isOff(one.value))',
+    replace: "false",
+    test: CLOCK_STEPS,
   },
 ];

@@ -3,9 +3,11 @@
  * version, and the board reports that version with its answer.
  */
 import { encodeMessage } from "../../../../protocols/message.ts";
-import type { Shadow } from "../../../../protocols/messages.generated.ts";
+import type { Hello, Shadow } from "../../../../protocols/messages.generated.ts";
 import { encodeTimers } from "../../../../protocols/shadow-times.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { DeviceUptime } from "../../ingest/device-uptime.ts";
+import type { Session } from "../../ingest/session.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { DesiredStore } from "../shadows/desired-store.ts";
@@ -22,8 +24,8 @@ const REPORT_MS = 2000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class BoardChannel {
-  /** The boot of a hello that the log could not take. Such a board obeys, but reports nothing. */
-  unwelcomedBoot: number | undefined;
+  /** Stands in for the session while the log refuses the board's hello. */
+  unwelcomed: Pick<Session, "helloBoot" | "uptime"> | undefined;
   readonly #host: GatewayHost;
   readonly #store: DesiredStore;
   #report:
@@ -38,8 +40,9 @@ export class BoardChannel {
     this.#store = store;
   }
 
-  greeted({ monotonicMs }: Moment): void {
-    this.unwelcomedBoot = undefined;
+  greeted({ monotonicMs }: Moment, refused: Hello | undefined): void {
+    this.unwelcomed = refused && { helloBoot: refused.boot, uptime: new DeviceUptime() };
+    if (refused !== undefined) this.unwelcomed?.uptime.begin(refused.uptimeUs, monotonicMs);
     this.#repeatMs = 0;
     this.#quietUntilMs = monotonicMs + REPORT_MS;
   }
@@ -59,7 +62,7 @@ export class BoardChannel {
    */
   send(row: DeviceRow, all: readonly Unsent[], isComplete: boolean, now: Moment): number {
     const { copies, appender } = this.#host;
-    if ((this.#host.openSession(row.id) ?? this.unwelcomedBoot) === undefined || this.#host.isGone(row.id))
+    if ((this.#host.openSession(row.id) ?? this.unwelcomed) === undefined || this.#host.isGone(row.id))
       return NEVER;
     // Its welcome waits for a second disk, and its report will follow that.
     if (this.#host.openSession(row.id)?.greeting !== undefined && appender.accepts)

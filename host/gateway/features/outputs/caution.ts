@@ -16,6 +16,8 @@ import {
   withdraw,
 } from "../../arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
+import type { ClockStep } from "../../time/gateway-time.ts";
+import { CLOCK_TOLERANCE_MS } from "../../time/wall-clock.ts";
 import { isEqualAnswer } from "../../value-answers.ts";
 import { BY_DEVICE } from "./delivery.ts";
 
@@ -33,6 +35,25 @@ export function withoutUntimable(output: Output, nowMs: number): Output {
   for (const one of output.decisions) {
     if (!Number.isFinite(deadlineOf(one)) || one.atMs <= nowMs + BEHIND_MS) continue;
     next = isOff(one.value) ? shift(next, one, nowMs - one.atMs, nowMs) : cutShort(next, one, nowMs);
+  }
+  return next;
+}
+
+/**
+ * Keeps the remaining time of each decision. But a step forwards may show how long the machine was off, so it
+ * shortens the decisions from before the start, with a doubt. An override to off is never shortened.
+ */
+export function afterClockStep(
+  output: Output,
+  { stepMs, gainedMs }: ClockStep,
+  isWitnessed: IsWitnessed,
+  nowMs: number,
+): Output {
+  let next = output;
+  for (const one of output.decisions) {
+    const lostMs = isWitnessed(one) || (one.rank === "override" && isOff(one.value)) ? 0 : gainedMs;
+    if (lostMs !== stepMs) next = shift(next, one, stepMs - lostMs, nowMs);
+    if (lostMs > CLOCK_TOLERANCE_MS && isRunning(one)) next = withDoubt(next, "cut-short", nowMs);
   }
   return next;
 }

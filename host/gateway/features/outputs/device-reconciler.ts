@@ -3,7 +3,7 @@
  * has confirmed, and sends the difference. A pass can be repeated at any time.
  */
 
-import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
 import { changesIn } from "../../../../protocols/shadow-times.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { Observation } from "../../adapter-writes.ts";
@@ -18,7 +18,6 @@ import {
   markApplied,
   ordinaryWinnerOf,
   presentValue,
-  shift,
   winnerOf,
 } from "../../arbiter/arbiter.ts";
 import type { Decision, Output, Outputs } from "../../arbiter/decisions.ts";
@@ -35,6 +34,7 @@ import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
 import type { Book } from "./book.ts";
 import {
+  afterClockStep,
   afterRemoval,
   type IsWitnessed,
   needsReport,
@@ -121,7 +121,7 @@ export class DeviceReconciler {
   get now(): Moment {
     const { host } = this.#parts;
     const boot = isBoard(host, this.row)
-      ? (this.#board.unwelcomedBoot ?? (host.openSession(this.id) ?? this.row).helloBoot)
+      ? (this.#board.unwelcomed ?? host.openSession(this.id) ?? this.row).helloBoot
       : undefined;
     return { wallMs: Math.floor(host.clock.wallMs()), monotonicMs: host.clock.monotonicMs(), boot };
   }
@@ -173,20 +173,15 @@ export class DeviceReconciler {
     this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
   }
 
-  greeted(): void {
+  /** `refused` is the hello of a board that gets no session, because the log is full. */
+  greeted(refused?: Hello): void {
     const { now } = this;
     this.#adapter.greeted();
     if (now.boot !== undefined) {
       this.lostSight();
-      this.#board.greeted(now);
+      this.#board.greeted(now, refused);
     }
     this.returned();
-  }
-
-  unwelcomed(boot: number): void {
-    this.#board.unwelcomedBoot = boot;
-    this.lostSight();
-    this.passSoon();
   }
 
   returned(): void {
@@ -197,7 +192,7 @@ export class DeviceReconciler {
   takeBoardReport(shadow: Shadow): void {
     const { host } = this.#parts;
     const { now, row } = this;
-    const session = host.openSession(this.id);
+    const session = this.#board.unwelcomed ?? host.openSession(this.id);
     if (session === undefined) return;
     const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
     const changes = changesIn(shadow);
@@ -361,12 +356,16 @@ export class DeviceReconciler {
       isLocked ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
     delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
+    // A device that has restarted would have to keep its default for as long as the disk is full.
+    const cannotWait =
+      host.log.state === "full" && output.seen !== undefined && output.seen.value === undefined;
     const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);
     return [winner ?? [], (winner?.rank ?? "ordinary") === "ordinary" ? actions : []]
       .flat()
       .flatMap((decision) => {
         const value = presentValue(decision);
-        if (value === undefined || isLocked || this.unstored.has(nameOf(state, decision))) return [];
+        if (value === undefined || isLocked) return [];
+        if (this.unstored.has(nameOf(state, decision)) && !cannotWait) return [];
         if (needsWriter(decision, isWitnessed) || (isCatchingUp && !isWitnessed(decision))) return [];
         const hasIt = delivery.isWatched && role === "owner" && isEqualAnswer(value, delivery.reported);
         if ((needsReport(decision, isWitnessed) && !hasIt) || deadlineOf(decision) <= now.wallMs) return [];
@@ -374,8 +373,8 @@ export class DeviceReconciler {
           delivery.isSafe(value) || decision.rank === "interlock" || decision.outcome === "ended";
         if (role === "stand-in" && (!isSafe || (delivery.sends >= BLIND_SENDS_MAX && !delivery.isWatched)))
           return [];
-        // Such a board cannot say what was changed at it meanwhile, and a write would wipe that out.
-        if (this.#board.unwelcomedBoot !== undefined && !isSafe && !isHeld(decision)) return [];
+        // Without a session, older firmware does not report its own changes, and a write would wipe them out.
+        if (this.#board.unwelcomed && !delivery.isWatched && !isSafe && !isHeld(decision)) return [];
         const dueMs = decision === winner ? delivery.dueMs(output, decision, now) : 0;
         return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs };
       });
@@ -426,14 +425,13 @@ export class DeviceReconciler {
     return this.#aged(state, next, nowMs);
   }
 
-  /** A step forwards may show how long the machine was off, so it shortens the decisions from before that. */
   #followClock(): void {
-    const { stepMs } = this.#takeStep();
-    if (stepMs === 0 || this.#parts.roleFor(this.id) === "none") return;
-    for (const [state, { decisions }] of Object.entries(this.outputs))
-      for (const decision of decisions)
-        if (stepMs < 0 || this.#witnessed.has(nameOf(state, decision)))
-          this.#parts.book.change(this.id, state, (output, nowMs) => shift(output, decision, stepMs, nowMs));
+    const step = this.#takeStep();
+    if (step.stepMs === 0 || this.#parts.roleFor(this.id) === "none") return;
+    for (const state of Object.keys(this.outputs))
+      this.#parts.book.change(this.id, state, (output, nowMs) =>
+        afterClockStep(output, step, (one) => this.#witnessed.has(nameOf(state, one)), nowMs),
+      );
   }
 
   #forgetPast(): void {

@@ -36,7 +36,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     },
     observed: (device, observation) => reconciler.driven(device)?.takeObservation(observation),
     greeted: (device) => reconciler.find(device)?.greeted(),
-    unwelcomed: (device, boot) => reconciler.driven(device)?.unwelcomed(boot),
+    unwelcomed: (device, hello) => reconciler.driven(device)?.greeted(hello),
     presence: (device, state) => {
       if (state === "online") reconciler.find(device)?.returned();
       else reconciler.find(device)?.lostSight();

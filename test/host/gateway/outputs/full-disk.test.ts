@@ -48,7 +48,7 @@ test.each([false, true])("a run undoes a later press only for a new leak: %s", a
   expect(plug.isOn).toBe(!isNewLeak);
 });
 
-test("an older value does not wipe out a knob that a full disk keeps a board from reporting", async () => {
+test("an older value does not wipe out the knob of a board that returns during a full disk", async () => {
   const { site, heat } = await rig();
   type Parts = { knob: { isPressed: boolean } };
   const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
@@ -63,3 +63,60 @@ test("an older value does not wipe out a knob that a full disk keeps a board fro
   await site.pass(540);
   expect(site.gateway.outputs("pump")).toMatchObject([{ reported: 1, decision: { source: "device" } }]);
 });
+
+test("older firmware, which cannot report without a session, gets only an off during a full disk", async () => {
+  const { site, heat } = await rig();
+  const board = site.board("pump", { minor: 17 });
+  Object.assign(board.reported, { target: 0, running: true });
+  await site.pass(5);
+  board.disconnect();
+  await site.settle(site.request("shadow/set", { device: "pump", desired: { target: 3, running: false } }));
+  site.inject("full disk");
+  await heat(1, 60);
+  const sent: unknown[] = [];
+  board.onDesired = ({ entries }) => void sent.push(entries);
+  board.connect();
+  await site.pass(10);
+  expect(sent[0]).toEqual([{ key: "running", value: false }]);
+});
+
+type Relay = { button: { isPressed: boolean }; relay: { isOn: boolean } };
+
+test("an interlock sees the state of a board that has connected while the disk is full", async () => {
+  const { site, plug, heat, set } = await rig({ interlocks: [{ ...LEAK, while: 'device("pump").running' }] });
+  const { button } = (await site.addBoard<Relay>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+  await site.pass(5);
+  await set(true);
+  site.inject("full disk");
+  await heat(1, 60);
+  site.inject("power cut", { at: "pump", for: "5s" });
+  await site.pass(60);
+  expect(plug.isOn).toBe(true);
+  button.isPressed = true;
+  await site.pass(0.1);
+  button.isPressed = false;
+  await site.pass(0.5);
+  expect(plug.isOn).toBe(false);
+});
+
+test.each([false, true])(
+  "a board that restarts during a full disk gets its value again, also if a request waits: %s",
+  async (isWaiting) => {
+    const { site, heat, alerts } = await rig();
+    const { relay } = (await site.addBoard<Relay>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+    const switchOn = () => site.request("shadow/set", { device: "pump", desired: { running: true } });
+    await site.pass(5);
+    await site.settle(switchOn());
+    await site.pass(5);
+    site.inject("full disk", { for: "200s" });
+    const request = isWaiting ? switchOn() : undefined;
+    await heat(1, 60);
+    site.inject("power cut", { at: "pump", for: "5s" });
+    await site.pass(15);
+    expect([relay.isOn, site.gateway.outputs("pump")[0]?.status]).toEqual([true, "confirmed"]);
+    await site.pass(200);
+    await request;
+    expect([relay.isOn, alerts()]).toEqual([true, []]);
+    expect(site.gateway.errors().map(({ code }) => code)).not.toContain("CLOCK_DRIFT");
+  },
+);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { GatewayTime } from "../../../../host/gateway/time/gateway-time.ts";
 import { SimulatedClock } from "../../../../host/world/clock.ts";
 
-const NOTHING = { stepMs: 0, hasJumped: false, hasMoved: false };
+const NOTHING = { stepMs: 0, gainedMs: 0, hasJumped: false, hasMoved: false };
 
 function open() {
   const clock = new SimulatedClock({ wallMs: 0 });
@@ -25,7 +25,7 @@ test("each follower gets the steps since it last asked, and none from before it 
   const takeRarely = time.follow();
   clock.setWallMs(60_000);
   expect(time.follow()()).toEqual(NOTHING);
-  expect(takeStep()).toEqual({ ...NOTHING, stepMs: 60_000, hasJumped: true });
+  expect(takeStep()).toEqual({ ...NOTHING, stepMs: 60_000, gainedMs: 60_000, hasJumped: true });
   clock.setWallMs(58_000);
   expect(takeStep()).toEqual({ ...NOTHING, stepMs: -2000 });
   expect(takeStep()).toEqual(NOTHING);

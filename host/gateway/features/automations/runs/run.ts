@@ -123,7 +123,7 @@ export class Run {
   async advance(): Promise<number | undefined> {
     if (this.#isAgeUnknown) this.#endLastWait();
     // A machine that has started with its last saved time learns only now how long it was off.
-    this.#originMs -= Math.max(this.#takeStep?.().stepMs ?? 0, 0);
+    this.#originMs -= this.#takeStep?.().gainedMs ?? 0;
     let pauseMs: number | undefined;
     let isOvertaking = false;
     /** A device of this list is being tried again, and only the list's other devices may go ahead. */

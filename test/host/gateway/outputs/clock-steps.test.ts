@@ -1,0 +1,45 @@
+// @module-tag slow
+/** The clock is set after a restart, when the gateway knows its timed decisions only from its disk. */
+import { expect, test } from "vitest";
+import { OFF, ON, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
+
+const MINUTE_MS = 60_000;
+
+async function restartDuringRun() {
+  const all = await rig(whenWet(ON, { waitSeconds: 600 }, OFF));
+  await all.wet(true, 10);
+  all.site.cutPower(10);
+  await all.site.pass(50);
+  return all;
+}
+
+test("a run keeps its length when the clock is set back and forward again", async () => {
+  const { site, plug, alerts } = await restartDuringRun();
+  site.stepClocks(-5 * MINUTE_MS);
+  await site.pass(30);
+  site.stepClocks(5 * MINUTE_MS);
+  await site.pass(500);
+  expect([plug.isOn, alerts()]).toEqual([true, []]);
+  await site.pass(20);
+  expect(plug.isOn).toBe(false);
+});
+
+test("an alert names an output whose run is shortened by a step forwards", async () => {
+  const { site, plug, alerts } = await restartDuringRun();
+  site.stepClocks(8 * MINUTE_MS);
+  await site.pass(100);
+  expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("OUTPUT_UNCERTAIN")]]);
+});
+
+test("a step forwards does not shorten an override to off", async () => {
+  const { site, plug, set, override } = await rig();
+  await set(true);
+  await override(false, 600);
+  site.cutPower(10);
+  await site.pass(60);
+  site.stepClocks(60 * MINUTE_MS);
+  await site.pass(500);
+  expect(plug.isOn).toBe(false);
+  await site.pass(60);
+  expect(plug.isOn).toBe(true);
+});
