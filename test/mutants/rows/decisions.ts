@@ -413,4 +413,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: CLOCK_STEPS,
   },
+  {
+    name: "decisions: a press after an overdue end counts as the automation's",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "expire(stored, wallMs, atMs)",
+    replace: "stored",
+    test: UNSEEN,
+  },
 ];

@@ -301,7 +301,7 @@ export class Delivery {
     const isNear = isNearAnswer(wanted, value, report.accepts);
     if (change !== undefined && !mayBeMeasured && change.uptimeMs !== seen?.changeUptimeMs) {
       if (isAnswer) this.#unanswered = [];
-      return this.#changed(output, winner, report, now);
+      return this.#changed(output, report, now);
     }
     // After a restore, a write would cancel the timer of a decision that the backup lacks.
     const mayHaveKept =
@@ -316,7 +316,7 @@ export class Delivery {
         return this.answered(output, value, !isNear && !(mayBeMeasured && winner.id === SLOTS.desired), now);
       // The device had confirmed the winner, and has another value when that is repeated.
       if (isHeld(winner) && isAnswered(output, undefined) && !isRefused && !isNear)
-        return this.#changed(output, winner, report, now);
+        return this.#changed(output, report, now);
       return this.#answerOfAdapter(output, winner, { value, isNear }, now);
     }
     // The state did not exist yet when it was written.
@@ -331,7 +331,7 @@ export class Delivery {
       return this.answered(early, value, false, now);
     if (this.#unconfirmedValues(output).some((one) => isEqualAnswer(one, value)))
       return withSeen(output, { value, boot: now.boot }, now.wallMs);
-    return this.#changed(output, winner, report, now);
+    return this.#changed(output, report, now);
   }
 
   #answerOfAdapter(
@@ -367,16 +367,19 @@ export class Delivery {
       : this.answered(output, value, true, now);
   }
 
-  #changed(output: Output, winner: Decision, { value, change }: Report, now: Moment): Output {
+  #changed(stored: Output, { value, change }: Report, now: Moment): Output {
     const { wallMs, monotonicMs, boot } = now;
+    const isUncertain = change === undefined && !this.isWatched;
+    const atMs = Math.min(change?.atMs ?? (isUncertain ? (stored.seen?.atMs ?? 0) : wallMs), wallMs);
+    // Just after a start, an end from before the change may still be waiting for its run.
+    const output = expire(stored, wallMs, atMs);
+    const winner = winnerOf(output);
     const seen = { value, boot, changeUptimeMs: change?.uptimeMs };
-    if (isHeld(winner)) {
+    if (winner !== undefined && isHeld(winner)) {
       this.#correctionsMs = [...this.#correctionsMs.slice(-CORRECTIONS_MAX.quick), monotonicMs];
       this.#reset();
       return withSeen(output, seen, wallMs);
     }
-    const isUncertain = change === undefined && !this.isWatched;
-    const atMs = Math.min(change?.atMs ?? (isUncertain ? (output.seen?.atMs ?? 0) : wallMs), wallMs);
     const proposal = { ...BY_DEVICE, value, atMs, ...(isUncertain && { isUncertain }) };
     const next = decide(output, proposal, wallMs, change?.later);
     const won = winnerOf(next) as Decision;
@@ -387,7 +390,7 @@ export class Delivery {
       { ...seen, answers: deliveryName(won), timer: output.seen?.timer },
       wallMs,
     );
-    return isUncertain && winner.source !== "device" ? withDoubt(answered, "unwatched", wallMs) : answered;
+    return isUncertain && winner?.source !== "device" ? withDoubt(answered, "unwatched", wallMs) : answered;
   }
 
   /** Returns the values that this node or another may have sent since the last report that counted. */

@@ -5,7 +5,7 @@ import type { Overrides } from "../../../../host/config/overrides.ts";
 import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import type { Reconciler } from "../../../../host/gateway/features/outputs/reconciler.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-import { OFF, ON, PLUG, rig } from "../../../support/outputs/plug-rig.ts";
+import { OFF, ON, PLUG, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
 
 const LAMP = "zigbee2mqtt-lamp";
 const ALWAYS = { name: "always", while: "true" };
@@ -212,4 +212,24 @@ test("a press is not taken for the end of a run that another run has outlasted",
   plug.press();
   await site.pass(30);
   expect(plug.isOn).toBe(false);
+});
+
+test("head office corrects a press that came after a run had ended without the gateway", async () => {
+  const set = (running: boolean) => ({ device: "pump", set: { running } });
+  const { site, wet } = await rig(whenWet(set(true), { waitSeconds: 30 }, set(false)));
+  type Parts = { button: { isPressed: boolean }; relay: { isOn: boolean } };
+  const { button, relay } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+  await site.pass(5);
+  await wet(true, 5);
+  site.inject("crash", { at: site.node, for: "60s" });
+  await site.pass(40);
+  button.isPressed = true;
+  await site.pass(0.1);
+  button.isPressed = false;
+  await site.pass(90);
+  expect(relay.isOn).toBe(true);
+  const request = { device: "pump", desired: { running: false }, yieldToAutomations: true };
+  await site.settle(site.request("shadow/set", request));
+  await site.pass(2);
+  expect(relay.isOn).toBe(false);
 });
