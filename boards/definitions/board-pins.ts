@@ -1,11 +1,24 @@
 /** What the build and the virtual board need to know about the pins of a board. */
 
+/** On an ESP32, each PWM output takes a channel, and each frequency takes a timer. */
+export interface PwmLimits {
+  readonly channels: number;
+  readonly timers: number;
+  /** An output has this frequency until the app sets another. */
+  readonly firstHz: number;
+}
+
 export interface BoardPins {
   /** Pins are numbered from 0. */
   readonly pins: number;
   /** Pins that the base or the board itself uses, and an app cannot. */
   readonly reservedPins: readonly number[];
   readonly inputOnlyPins?: readonly number[];
+  /** These pins have no pull-up and no pull-down. */
+  readonly unpulledPins?: readonly number[];
+  readonly pwm?: PwmLimits;
+  /** An estimate of the RAM that the vendor's SDK, the radio and TLS leave to the app. */
+  readonly spareRamBytes?: number;
   /** The pins that can end a power-down, on a chip where not all can. */
   readonly wakePins?: readonly number[];
   /** I2C and SPI work only on the pins of one of a Pico's controllers. */

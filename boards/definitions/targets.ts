@@ -2,7 +2,7 @@
  * What each target can do. The build's checks, the virtual board and docs/reference/targets.md all come from
  * these tables.
  */
-import type { BoardPins } from "./board-pins.ts";
+import type { BoardPins, PwmLimits } from "./board-pins.ts";
 
 export interface Feature {
   /** What an app's author has written. */
@@ -106,6 +106,10 @@ export interface WifiBoard extends BoardPins, Target {
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
+/** The numbers of channels and timers are those of ESP-IDF's soc_caps.h. */
+const ledController = (channels: number): PwmLimits => ({ channels, timers: 4, firstHz: 2000 });
+const KB = 1024;
+
 const RADIO = { hasPeripherals: true, lacks: ["secondUart"], enrols: true } as const;
 /** The reserved pins are those of the flash, of both consoles, and numbers that the chip skips. */
 const ESP32 = { ...RADIO, sdk: "esp-idf", hasUnknownPinout: true, dataBytes: 0x7_0000 } as const;
@@ -132,6 +136,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     pins: 22,
     reservedPins: range(11, 21),
     wakePins: range(0, 5),
+    pwm: ledController(6),
+    spareRamBytes: 96 * KB,
     adcChannels: 5,
     firstAdcPin: 0,
   },
@@ -145,6 +151,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     pins: 31,
     reservedPins: [12, 13, 16, 17, ...range(24, 30)],
     wakePins: range(0, 7),
+    pwm: ledController(6),
+    spareRamBytes: 192 * KB,
     adcChannels: 7,
     firstAdcPin: 0,
   },
@@ -157,6 +165,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     pins: 49,
     reservedPins: [19, 20, ...range(22, 32), 43, 44],
     wakePins: [...range(0, 18), 21],
+    pwm: ledController(8),
+    spareRamBytes: 192 * KB,
     adcChannels: 10,
     firstAdcPin: 1,
   },
@@ -169,10 +179,13 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     pins: 40,
     reservedPins: [1, 3, ...range(6, 11), 20, 24, ...range(28, 31)],
     inputOnlyPins: range(34, 39),
+    unpulledPins: range(34, 39),
     wakePins: [0, 2, 4, ...range(12, 15), ...range(25, 27)],
+    pwm: ledController(8),
+    spareRamBytes: 56 * KB,
     adcChannels: 8,
   },
-  { ...PICO_W, name: "pico-w", title: "a Pico W", sdkName: "pico_w", updates: "no" },
+  { ...PICO_W, name: "pico-w", title: "a Pico W", sdkName: "pico_w", updates: "no", spareRamBytes: 112 * KB },
   {
     ...PICO_W,
     name: "pico2-w",
@@ -180,6 +193,7 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     sdkName: "pico2_w",
     processor: "cortex-m4f",
     updates: "app",
+    spareRamBytes: 360 * KB,
   },
 ];
 export const WIFI_BOARD_NAMES: readonly string[] = WIFI_BOARDS.map(({ name }) => name);

@@ -69,6 +69,40 @@ test("each chip refuses the pins that it lacks, with their lines", async () => {
   expect(await lines("esp-idf")).toBeNull();
 });
 
+test("the build warns of a pull, an output and RAM that an ESP32 lacks", async () => {
+  const path = write([
+    'import { Input, PULL_UP, Spi, Uart } from "tardigrade/firmware";',
+    "const samples = new StaticArray<u8>(58_000); export function setup(): void { samples[0] = 1;",
+    "new Input(34, PULL_UP);",
+    "new Uart(35, 16, 9600);",
+    "new Spi(18, 23, 36, 5);",
+    "new Spi(14, 39, 12, 15); }",
+  ]);
+  expect((await buildFor("esp32", path)).warnings).toEqual([
+    expect.stringContaining("app.ts:3: Pin 34 of the board esp32 has no pull-up"),
+    expect.stringContaining("app.ts:4: Pin 35 of the board esp32 is only an input"),
+    expect.stringContaining("app.ts:6: Pin 39 of the board esp32 is only an input"),
+    expect.stringContaining("has only about 56 KB"),
+  ]);
+});
+
+test("an ESP32-C3 has six PWM outputs at four frequencies, in the build and on the virtual board", async () => {
+  const source = [
+    'import { metric, Pwm, sendBatch } from "tardigrade/firmware";',
+    'const status = metric("status", "1"); export function setup(): void {',
+    "for (let pin = 0; pin < 5; pin += 1) new Pwm(pin).setFrequency(pin < 3 ? 100 + pin : 2000);",
+    "status.record(new Pwm(5).setFrequency(50));",
+    "const seventh = new Pwm(6);",
+    "seventh.setFrequency(100); status.record(seventh.status); sendBatch(); }",
+  ];
+  const path = write(source, { board: "esp32-c3" });
+  expect((await buildFor("esp32-c3", path)).warnings).toEqual(
+    [4, 5].map((line) => expect.stringContaining(`app.ts:${line}: The board esp32-c3 has 6 PWM outputs`)),
+  );
+  const { gateway } = await (await buildFirmware(path)).start();
+  expect(gateway.values("status")).toEqual([-ERRORS.POOL_FULL.number, -ERRORS.POOL_FULL.number]);
+});
+
 test("the virtual board has the pins, the features and the deep sleep of the board in app.json", async () => {
   const source = [
     'import { every, metric, Output, Sleep, secondUart, sendBatch, wallMs } from "tardigrade/firmware";',

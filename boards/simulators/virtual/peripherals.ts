@@ -97,7 +97,9 @@ export class VirtualPeripherals {
       },
       hal_edge_take: () => this.#edges.shift() ?? 0n,
       hal_uart_open: (tx: number, rx: number, baud: number, format: number) =>
-        this.#uart.open({ tx, rx, baud, format }, pins.hasPicoPinout && this.#uart === this.#uarts[0]),
+        pins.canDrive(tx)
+          ? this.#uart.open({ tx, rx, baud, format }, pins.hasPicoPinout && this.#uart === this.#uarts[0])
+          : -ERRORS.PIN_INVALID.number,
       hal_uart_write: (ptr: number, length: number) => this.#uart.write(systemBytes(ptr, length)),
       hal_uart_read: (ptr: number, capacity: number) => this.#uart.read(systemBytes(ptr, capacity)),
       hal_uart_flush: () => {

@@ -24,7 +24,7 @@ export class VirtualPins {
   /** An input has another level. */
   onEdge: (pin: number, level: Level) => void = () => {};
   readonly #circuit: Circuit;
-  /** By slice, where it is not the first. */
+  /** The frequencies that the app has set, by #counterOf(). */
   #frequencies: number[] = [];
   readonly #count: number;
   #target: BoardPins | undefined;
@@ -41,9 +41,7 @@ export class VirtualPins {
     this.#circuit = options.circuit ?? new Circuit();
     this.#circuit.board.changed = (pin, level) => this.drive(pin, level);
     this.#circuit.board.pwm = (pin) =>
-      this.mode(pin) === "pwm"
-        ? { hz: this.#frequencies[sliceOf(pin)] ?? PWM_HZ, duty: this.level(pin) / 65_535 }
-        : undefined;
+      this.mode(pin) === "pwm" ? { hz: this.#frequencyOf(pin), duty: this.level(pin) / 65_535 } : undefined;
     this.#count = options.pinCount;
     this.#modes = new Array<PinMode>(options.pinCount).fill("off");
     this.#levels = new Uint16Array(options.pinCount);
@@ -59,7 +57,11 @@ export class VirtualPins {
     return this.#target?.hasUnknownPinout !== true;
   }
 
-  /** Turns every pin off, as a reset does. */
+  canDrive(pin: number): boolean {
+    return this.#target?.inputOnlyPins?.includes(pin) !== true;
+  }
+
+  /** Turns every pin off, as a reset does. On an ESP32, firmware/component/outputs.c does that. */
   reset(): void {
     this.#modes.fill("off");
     this.#levels.fill(0);
@@ -91,8 +93,9 @@ export class VirtualPins {
     const name = MODES[mode & ~BEGINS_HIGH];
     const isMissing = pin >= this.#count || this.#target?.reservedPins.includes(pin);
     const isChannelTaken = name === "pwm" && this.hasPicoPinout && this.mode(pin ^ PWM_TWIN) === "pwm";
-    const cannotDrive = (name === "output" || name === "pwm") && this.#target?.inputOnlyPins?.includes(pin);
+    const cannotDrive = (name === "output" || name === "pwm") && !this.canDrive(pin);
     if (isMissing || cannotDrive || name === undefined || isChannelTaken) return -ERRORS.PIN_INVALID.number;
+    if (name === "pwm" && !this.#hasRoomForPwm(pin, this.#frequencyOf(pin))) return -ERRORS.POOL_FULL.number;
     const isHigh = (mode & BEGINS_HIGH) !== 0;
     if (name !== "input" || this.mode(pin) !== "input" || isHigh !== this.#isPulledUp[pin])
       this.#levels[pin] = isHigh ? (name === "pwm" ? 65535 : 1) : 0;
@@ -108,7 +111,8 @@ export class VirtualPins {
       (isShared && this.hasPicoPinout && this.#frequencies[sliceOf(pin)] !== hz)
     )
       return -ERRORS.PIN_INVALID.number;
-    this.#frequencies[sliceOf(pin)] = hz;
+    if (!this.#hasRoomForPwm(pin, hz)) return -ERRORS.POOL_FULL.number;
+    this.#frequencies[this.#counterOf(pin)] = hz;
     return 0;
   }
   write(pin: number, value: number): number {
@@ -129,6 +133,21 @@ export class VirtualPins {
     const share = this.#analog(channel, uptimeUs);
     if (Number.isNaN(share)) return -ERRORS.PIN_INVALID.number;
     return Math.round(Math.min(1, Math.max(0, share)) * 65535);
+  }
+
+  #counterOf(pin: number): number {
+    return this.hasPicoPinout ? sliceOf(pin) : pin;
+  }
+  #frequencyOf(pin: number): number {
+    return this.#frequencies[this.#counterOf(pin)] ?? this.#target?.pwm?.firstHz ?? PWM_HZ;
+  }
+  #hasRoomForPwm(pin: number, hz: number): boolean {
+    const limits = this.#target?.pwm;
+    if (limits === undefined) return true;
+    const others = this.#modes.flatMap((mode, other) =>
+      mode === "pwm" && other !== pin ? this.#frequencyOf(other) : [],
+    );
+    return others.length < limits.channels && new Set([...others, hz]).size <= limits.timers;
   }
 
   /** Tells the pin's wire what the pin does; an input then has the wire's level. */

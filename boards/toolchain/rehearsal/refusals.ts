@@ -3,6 +3,7 @@ import { errorCodeOf } from "../../../protocols/error.ts";
 import { CAPABILITIES, ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import { appLimitsOf } from "../../definitions/app-limits.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
+import { chipWarningOf, inputOnlyWarningOf, MODE_PWM } from "./chip-limits.ts";
 
 export interface Problem {
   readonly text: string;
@@ -33,7 +34,6 @@ const MAX_ON_MS = 86_400_000;
 /** The highest of the levels LOW, HIGH and RELEASED. */
 const RELEASED = 2;
 const MODE_PULLED_DOWN = 1;
-const MODE_PWM = 3;
 const SHADOW_TEXT = 3;
 const PWM_TWIN = 16;
 const BUS_HZ_MIN = 10_000;
@@ -111,6 +111,11 @@ export function refusalOf(call: Declaration): Problem | undefined {
     call.name === "pin_output" || (call.name === "pin_claim" && DRIVEN_BUSES.includes(call.values[1] ?? 0));
   if (drives && call.board.inputOnlyPins?.includes(pin))
     return { text: `Pin ${pin} of the board ${call.board.name} is only an input. Choose another pin.` };
+  const warning = chipWarningOf(call);
+  if (warning !== undefined) return { text: warning, isWarning: true };
+  // The Pwm itself has been named already.
+  if (call.name === "pwm_frequency" && call.board.pwm && call.status === -ERRORS.PIN_INVALID.number)
+    return undefined;
   if (call.status >= 0) return weakPullDown(call);
   const code = errorCodeOf(-call.status);
   const reason = REASONS[call.name]?.({ ...call, code, values: call.values as Refused["values"] });
@@ -123,6 +128,10 @@ export function busProblem(
   claimed: readonly number[],
   board: Board,
 ): Problem | undefined {
+  // An Spi claims CS, MISO, SCK and MOSI.
+  const drivesSpi = capability === 1 << CAPABILITIES.spi && claimed.length % 4 !== 2;
+  const warning = drivesSpi ? inputOnlyWarningOf(claimed.slice(-1), board) : undefined;
+  if (warning !== undefined) return { text: warning, isWarning: true };
   if (!board.hasFixedBusPins) return undefined;
   const [sda = 0, scl = 0] = claimed.slice(-2);
   if (

@@ -12,6 +12,7 @@ import { HungApp } from "../../simulators/virtual/running-app.ts";
 import { failureOf, outOfRangeOf } from "../../simulators/virtual/traps.ts";
 import type { SourceFrame } from "../source-map.ts";
 import type { StoredNumber } from "../wear.ts";
+import { ramWarningsOf } from "./chip-limits.ts";
 import { FIRST_START, LATER_STARTS } from "./inputs.ts";
 import { type Run, runSetup, type Stage } from "./run.ts";
 
@@ -88,7 +89,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
     arenaBytes,
     stored: first.stored,
     refusals: told(false),
-    warnings: told(true),
+    warnings: [...told(true), ...ramWarningsOf(shown, arenaBytes, board)],
     allocationWarning:
       other < 0
         ? undefined

@@ -1,0 +1,54 @@
+/**
+ * Names what an app asks of a chip that lacks it: a pull resistor, a PWM channel, an output or RAM. Released
+ * versions built such apps, so these are warnings.
+ */
+import { ERRORS } from "../../../protocols/table.ts";
+import type { BoardPins } from "../../definitions/board-pins.ts";
+
+type Board = BoardPins & { readonly name: string };
+
+interface Call {
+  readonly name: string;
+  readonly values: readonly number[];
+  readonly status: number;
+  readonly board: Board;
+}
+
+/** These are the modes of firmware/system/pins.ts. */
+const INPUT_MODES = [1, 5];
+const EXPECTED = "// tardi-expect-refusal";
+export const MODE_PWM = 3;
+
+export function chipWarningOf({
+  name,
+  values: [pin = 0, mode = 0],
+  status,
+  board,
+}: Call): string | undefined {
+  const isPwm = name === "pwm_frequency" || (/^pin_(mode|output)$/.test(name) && mode === MODE_PWM);
+  if (isPwm && board.pwm !== undefined && status === -ERRORS.POOL_FULL.number) {
+    const { channels, timers, firstHz } = board.pwm;
+    return `The board ${board.name} has ${channels} PWM outputs with up to ${timers} frequencies, so this fails on pin ${pin}. Use fewer. Each new Pwm needs ${firstHz} Hz until you set its frequency.`;
+  }
+  if (name === "pin_mode" && INPUT_MODES.includes(mode) && board.unpulledPins?.includes(pin))
+    return `Pin ${pin} of the board ${board.name} has no pull-up or pull-down, so a contact there floats. Choose another pin. If a part drives the pin, or you have added a resistor, add ${EXPECTED} to this line.`;
+  return name === "uart_open" ? inputOnlyWarningOf([pin], board) : undefined;
+}
+
+export function inputOnlyWarningOf(driven: readonly number[], board: Board): string | undefined {
+  const pin = driven.find((one) => board.inputOnlyPins?.includes(one));
+  if (pin === undefined) return undefined;
+  return `Pin ${pin} of the board ${board.name} is only an input, so nothing can be sent on it. Choose another pin.`;
+}
+
+/** `shown` is the app's path. */
+export function ramWarningsOf(
+  shown: string,
+  bytes: number,
+  { name, spareRamBytes = bytes }: Board,
+): string[] {
+  if (bytes <= spareRamBytes) return [];
+  return [
+    `${shown}: The app needs ${Math.ceil(bytes / 1024)} KB of RAM, but the board ${name} has only about ${spareRamBytes / 1024} KB beside Wi-Fi and TLS. Its firmware may fail to link or to connect. Lower heapBytes in app.json, or use smaller arrays.`,
+  ];
+}
