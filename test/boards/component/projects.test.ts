@@ -10,6 +10,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { checkUf2, RP2040 } from "../../../boards/flashers/uf2-file.ts";
 import { runFirmwareCommand } from "../../../host/cli/boards/firmware-commands.ts";
+import { sdkWarningsOf } from "../../../host/develop/vendor/sdk-versions.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";
 import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
@@ -67,6 +68,11 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
   put("bin/idf.py", "echo 'main.c:3: error: oops'; exit 2");
   await prints(release, /esp32-c3: \d+ bytes/);
   await fails(`build ${APP} --board esp32-c3`, "main.c:3: error: oops");
+  vi.stubEnv("IDF_PATH", join(folder, "idf"));
+  put("idf/tools/cmake/version.cmake", "set(IDF_VERSION_MAJOR 6)\nset(IDF_VERSION_MINOR 0)");
+  expect(sdkWarningsOf(board)).toEqual([]);
+  put("idf/tools/cmake/version.cmake", "set(IDF_VERSION_MAJOR 6)\nset(IDF_VERSION_MINOR 2)");
+  await fails(`build ${APP} --board esp32-c3`, /oops\s+You have ESP-IDF 6.2.*only with 5.5 and 6.0/s);
 }, 120_000);
 
 test("the same app gets a project for a Pico W, once each missing tool is installed", async () => {
