@@ -433,7 +433,8 @@ export interface LinkReceipt {
 
 /**
  * Tells the device that the gateway cannot store messages, for example on a full disk. The device keeps its
- * messages, and sends hello after the pause. (down)
+ * messages, and sends hello after the pause. From version 1.18 it can also answer a hello, and the device
+ * goes on reporting its shadow until its next hello. (down)
  */
 export interface Hold {
   readonly kind: "hold";

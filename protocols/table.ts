@@ -580,6 +580,14 @@ export const ERRORS = {
     274,
     "The MQTT settings are invalid. Give URLs like mqtts://host:8883 with one scheme, a site and device id of up to 31 characters, and at most 1,000 bytes of user name and password.",
   ),
+  NETWORK_REJOINED: network(
+    275,
+    "No broker answered until the board left its Wi-Fi network and joined again. If this repeats, check the access point and the signal strength.",
+  ),
+  RADIO_RESTARTED: network(
+    276,
+    "No broker answered until the board restarted its radio. If this repeats, check the board's power supply.",
+  ),
 
   SESSION_UNKNOWN: gateway(
     300,

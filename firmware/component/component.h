@@ -20,6 +20,8 @@
 extern tardi_port_t component_port;
 /** The app of this boot: the linked one, or an update. */
 extern const struct app_image* component_app;
+/** The port's time at the boot. */
+extern uint64_t component_started_us;
 /** An app that recurses traps when its stack gets below this address. */
 extern uintptr_t app_stack_floor;
 
@@ -35,6 +37,8 @@ void component_link_close(void);
 bool component_link_is_closed(void);
 void component_link_open(void);
 bool component_link_is_connecting(void);
+/** Releases the pins that were in use before a reset. */
+void component_release_pins(const tardi_port_t* port);
 /** Runs the calls that tardi_post() has queued. */
 void component_deliver_posts(void);
 

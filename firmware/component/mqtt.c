@@ -28,6 +28,9 @@ const char* component_link_problem(const tardi_port_t* port) {
   const tardi_stream_t* stream = settings ? settings->stream : 0;
   if (!stream || !stream->open || !stream->read || !stream->write || !stream->close)
     return "The port needs mqtt, with a stream.";
+  const tardi_radio_t* radio = port->radio;
+  if (radio && (!radio->join || !radio->status || !radio->leave || !radio->switch_off))
+    return "The port's radio needs join, status, leave and switch_off.";
   mqttc_instantiate();
   mqttc_start();
   if (mqttc_connect(settings->keep_alive_s, settings->will) == 0) return 0;
@@ -42,7 +45,20 @@ static uint64_t earlier(uint64_t one_us, uint64_t other_us) {
   return one_us < other_us ? one_us : other_us;
 }
 
+static void supervise(const tardi_radio_t* radio) {
+  /* These are the actions of firmware/mqtt/radio.ts. */
+  enum { JOIN = 1, LEAVE, SWITCH_OFF };
+  uint32_t action = mqttc_supervise((uint32_t)radio->status());
+  if (action == JOIN && radio->join() != 0) {
+    mqttc_radio_failed();
+    action = SWITCH_OFF;
+  }
+  if (action == LEAVE) radio->leave();
+  if (action == SWITCH_OFF) radio->switch_off();
+}
+
 uint64_t component_poll_link(uint64_t (*poll_base)(void)) {
+  if (component_port.radio) supervise(component_port.radio);
   uint64_t deadline_us = mqttc_poll();
   bool was_writing = mqttc_is_writing() != 0;
   deadline_us = earlier(deadline_us, poll_base());

@@ -1,4 +1,4 @@
-/** Pins, edges, buses and the app's UART over the port. What the port lacks answers NOT_SUPPORTED. */
+/** Inputs, edges, buses and the app's UART over the port. What the port lacks answers NOT_SUPPORTED. */
 #include "peripherals.h"
 
 #include "component.h"
@@ -15,13 +15,10 @@
 #define EDGE_PINS 64u
 #define EDGE_LOST (1u << 7)
 #define DONE_BY_DRIVER 1
+#define LEFT_TO_SYSTEM 0
+/** A look at the port's clock takes at least this long. A coarse clock therefore cannot stretch a wait. */
+#define LOOK_NS_MIN 16u
 
-int32_t port_pin_mode(uint32_t pin, uint32_t mode) {
-  return OPTIONAL(pin_mode, pin, (tardi_pin_mode_t)(mode & ~PIN_BEGINS_HIGH), (mode & PIN_BEGINS_HIGH) != 0);
-}
-int32_t port_pin_write(uint32_t pin, uint32_t value) {
-  return OPTIONAL(pin_write, pin, value);
-}
 int32_t port_pin_read(uint32_t pin) {
   return OPTIONAL(pin_read, pin);
 }
@@ -45,12 +42,34 @@ uint32_t component_pin_claim(uint32_t pin, uint32_t capability) {
   return has_driver ? system_pin_claim(pin, capability) : (uint32_t)TARDI_NOT_SUPPORTED;
 }
 
+/** While the system makes an I2C transfer by itself, it has these pins: SDA | SCL << 8. */
+static uint32_t i2c_lines;
+/** A port without i2c_release() may not have connected its controller to these pins again. */
+static uint32_t cleared_lines;
+
+/** A controller cannot start while a part holds SDA low. The system's own I2C clocks that part free. */
 uint32_t hal_i2c_driver(uint32_t pins, uint32_t hz, uint32_t timeout_us, uint32_t address, uint32_t at,
                         uint32_t writes, uint32_t reads) {
   tardi_i2c_t transfer = {pins, pins >> 8, address, hz, timeout_us, system_arena + at, writes, reads};
+  bool may_be_stuck = pins == cleared_lines || port_pin_read(transfer.sda) == 0;
   int status = component_port.i2c_transfer(&transfer);
-  return status < 0 ? status : DONE_BY_DRIVER;
+  i2c_lines = 0;
+  if (status >= 0 && pins == cleared_lines) cleared_lines = 0;
+  if (status >= 0) return DONE_BY_DRIVER;
+  if (!may_be_stuck || (status != TARDI_BUS_TIMEOUT && status != TARDI_PART_MISSING)) return status;
+  if (component_port.i2c_release) component_port.i2c_release();
+  else cleared_lines = pins;
+  i2c_lines = pins;
+  return LEFT_TO_SYSTEM;
 }
+
+static int32_t drive_i2c_line(uint32_t pin, uint32_t drive, uint32_t hold_ns) {
+  component_port.pin_mode(pin, drive == LINE_LOW ? TARDI_PIN_OUTPUT : TARDI_PIN_INPUT, drive != LINE_LOW);
+  uint64_t end_us = port_now_us() + hold_ns / 1000 + 1;
+  for (uint32_t looks = hold_ns / LOOK_NS_MIN; looks > 0 && port_now_us() <= end_us; looks -= 1) continue;
+  return drive != LINE_LOW && port_pin_read(pin) > 0;
+}
+
 uint32_t hal_spi_driver(uint32_t pins, uint32_t hz, uint32_t mode, uint32_t at, uint32_t length) {
   tardi_spi_t transfer = {pins, pins >> 8, pins >> 16, pins >> 24, mode, hz, system_arena + at, length};
   int status = component_port.spi_transfer(&transfer);
@@ -59,8 +78,10 @@ uint32_t hal_spi_driver(uint32_t pins, uint32_t hz, uint32_t mode, uint32_t at, 
 
 /* Timed pins */
 
-/** With drivers, the system only releases a pin: one that it has just made an input, or 1-Wire's. */
+/** Except on a stuck I2C bus, the system only releases a pin that it has made an input, or 1-Wire's. */
 int32_t port_line(uint32_t pin, uint32_t drive, uint32_t hold_ns) {
+  if (TARDI_APP_USES_I2C && i2c_lines != 0 && (pin == (i2c_lines & 0xff) || pin == i2c_lines >> 8))
+    return drive_i2c_line(pin, drive, hold_ns);
   if (drive != LINE_RELEASED) return TARDI_NOT_SUPPORTED;
   return TARDI_APP_USES_ONE_WIRE && hold_ns != 0 ? port_line_pulse(pin, 0, hold_ns / 1000) : 1;
 }
@@ -95,18 +116,24 @@ static void set_watched(uint64_t pins) {
   component_port.unlock(TARDI_FROM_TASK, key);
 }
 
-void tardi_edge(tardi_context_t from, uint32_t pin, bool level) {
-  if (!component_port.lock || pin >= EDGE_PINS) return;
-  uint64_t now_us = port_now_us();
-  uint32_t key = component_port.lock(from);
-  if (watched >> pin & 1) {
-    if (head - tail == QUEUED_MAX) lost = EDGE_LOST;
-    else {
-      /* The system takes an entry of 0 for none. */
-      edges[head++ % QUEUED_MAX] = (now_us == 0 ? 1 : now_us) << 8 | lost | pin << 1 | level;
-      lost = 0;
-    }
+/** A shift of 64 bits by a variable would call the compiler's library, which is in flash. */
+RUNS_FROM_RAM void tardi_edge_at(uint32_t pin, bool level, uint64_t now_us) {
+  if (pin >= EDGE_PINS || !((uint32_t)(pin < 32 ? watched : watched >> 32) >> pin % 32 & 1)) return;
+  if (head - tail == QUEUED_MAX) {
+    lost = EDGE_LOST;
+    return;
   }
+  uint64_t uptime_us = now_us - component_started_us;
+  /* The system takes an entry of 0 for none. */
+  edges[head++ % QUEUED_MAX] = (uptime_us == 0 ? 1 : uptime_us) << 8 | lost | pin << 1 | level;
+  lost = 0;
+}
+
+void tardi_edge(tardi_context_t from, uint32_t pin, bool level) {
+  if (!component_port.lock) return;
+  uint64_t now_us = component_port.now_us();
+  uint32_t key = component_port.lock(from);
+  tardi_edge_at(pin, level, now_us);
   component_port.unlock(from, key);
   tardi_wake(from);
 }
@@ -159,4 +186,5 @@ void port_peripherals_reset(void) {
   if (component_port.close_peripherals) component_port.close_peripherals();
   if (HAS_EDGES && watched != 0) set_watched(0);
   is_uart_open = false;
+  i2c_lines = 0;
 }

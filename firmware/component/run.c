@@ -18,6 +18,7 @@ enum { NOTE_MARK, NOTE_REASON, NOTE_PANIC };
 #define MARK 0x4b455054u
 
 tardi_port_t component_port;
+uint64_t component_started_us;
 uintptr_t app_stack_floor;
 uint32_t port_panic_notes[4];
 char port_board_name[24];
@@ -40,7 +41,6 @@ const struct app_image* component_app = &linked;
 static enum { CLOSED, POLLED, IN_TASK } mode;
 static bool is_entered;
 static bool is_idle;
-static uint64_t started_us;
 static uint32_t reset_reason;
 static int refusal;
 static const char* problem = "";
@@ -107,6 +107,8 @@ static bool is_refused(const tardi_port_t* port) {
 }
 
 static int take_port(const tardi_port_t* port) {
+  /* An output must go off even if the app cannot start. */
+  if (mode == CLOSED && port && port->pin_mode) component_release_pins(port);
   if (is_refused(port)) return refusal;
   if (mode != CLOSED) return fail(TARDI_BUSY, "The app is already started.");
   const char* unusable = port_problem(port);
@@ -161,7 +163,7 @@ void component_leave(void) {
 }
 
 static void boot(void) {
-  started_us = component_port.now_us();
+  component_started_us = component_port.now_us();
   read_notes();
   /* The first call starts the watchdog, which must also end a release that hangs in its setup(). */
   if (TARDI_TAKES_UPDATES && component_port.feed_watchdog) component_port.feed_watchdog();
@@ -239,7 +241,7 @@ void tardi_wake(tardi_context_t from) {
 }
 
 uint64_t port_now_us(void) {
-  return component_port.now_us() - started_us;
+  return component_port.now_us() - component_started_us;
 }
 uint32_t port_random(void) {
   return component_port.random_bits();

@@ -52,6 +52,8 @@ typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
 typedef struct {
   uint8_t bytes[TARDI_MEMORY_BYTES] __attribute__((aligned(8)));
   uint32_t notes[6];
+  /** The pins that are in use, as a bit set, and a checksum. */
+  uint32_t pins[5];
 } tardi_memory_t;
 extern tardi_memory_t tardi_memory;
 
@@ -73,6 +75,8 @@ extern tardi_memory_t tardi_memory;
 #define TARDI_CERTIFICATE_UNTRUSTED (-271) /* TLS_CERTIFICATE_UNTRUSTED */
 #define TARDI_CERTIFICATE_NAME (-272)      /* TLS_CERTIFICATE_NAME */
 #define TARDI_TOPIC_REFUSED (-273)         /* MQTT_TOPIC_REFUSED */
+#define TARDI_REJOINED (-275)              /* NETWORK_REJOINED: joining again has helped */
+#define TARDI_RADIO_RESTARTED (-276)       /* RADIO_RESTARTED: restarting the radio has helped */
 #define TARDI_TOO_LONG (-318)              /* PAYLOAD_OVERSIZE: a message was skipped */
 
 /**
@@ -110,13 +114,26 @@ typedef struct {
   const tardi_stream_t* stream;
   /** Is called in Tardigrade's task whenever tardi_mqtt_status() changes. It may be NULL. */
   void (*on_status)(int status);
-  /** Gets TARDI_TOPIC_REFUSED for a subscription of the app, or TARDI_TOO_LONG. It may be NULL. */
+  /** Gets TARDI_TOPIC_REFUSED for a subscription of the app, and the last three statuses. It may be NULL. */
   void (*on_warning)(int status);
   /** How the last will "offline", and "online" at each connection, are published. */
   tardi_will_t will;
   /** Their topic, or NULL for tardi/<site>/<device>/availability. */
   const char* will_topic;
 } tardi_mqtt_t;
+
+/**
+ * A radio that Tardigrade keeps on its network. When no broker answers, it leaves and joins again, and then
+ * restarts the radio, whatever status() says. The stream is closed before leave() and switch_off().
+ */
+typedef struct {
+  /** Switches the radio on if it is off, and starts one attempt. Returns 0 unless the radio has failed. */
+  int (*join)(void);
+  /** Returns 0, TARDI_NO_ADDRESS, TARDI_CONNECTING during an attempt, or TARDI_NETWORK_DOWN after it. */
+  int (*status)(void);
+  void (*leave)(void);
+  void (*switch_off)(void);
+} tardi_radio_t;
 
 #if TARDI_USES_MQTT
 /** Returns 0 while the board is connected, and otherwise why it is not. Any task may call this. */
@@ -323,6 +340,16 @@ typedef struct {
   const tardi_firmware_t* firmware;
   /** Gets each line of the app's log, which has no final zero, if the component is built with --board. */
   void (*print_log)(const char* text, uint32_t length);
+
+  /** It is not copied. Leave it out if your program keeps the network up. */
+  const tardi_radio_t* radio;
+  /**
+   * Makes an interrupt switch an output off after `us`, so that its maxOnMs holds while Tardigrade's task is
+   * busy. A call with 0 follows when Tardigrade has switched it off. Up to 16 pins have a limit at a time.
+   */
+  void (*pin_limit)(uint32_t pin, uint64_t us, bool is_off_high);
+  /** Lets go of the I2C pins until the next transfer, so that Tardigrade can clear a stuck bus. */
+  void (*i2c_release)(void);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT
@@ -364,6 +391,11 @@ uint64_t tardi_now_us(void);
 void tardi_wake(tardi_context_t from);
 /** Queues an edge of a watched pin for the app, with the current time. */
 void tardi_edge(tardi_context_t from, uint32_t pin, bool level);
+/**
+ * Does the same for an interrupt that runs while the flash is busy, so it calls nothing. The caller holds the
+ * port's lock, gives the port's time, and wakes the task.
+ */
+void tardi_edge_at(uint32_t pin, bool level, uint64_t now_us);
 /** Tells the app that its UART has received bytes. */
 void tardi_uart_received(tardi_context_t from);
 

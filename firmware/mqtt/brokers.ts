@@ -77,6 +77,11 @@ export function brokerWorks(): void {
   home = current;
 }
 
+/** Begins a new round at the home. */
+export function brokerRewind(): void {
+  current = home;
+}
+
 /** Moves on to the next broker. Returns true if that is the home, which ends a round. */
 export function brokerNext(): bool {
   if (current == home) untried = ((1 << count) - 1) & ~(1 << home);

@@ -25,7 +25,7 @@ export declare function hal_stream_close(): void;
 
 /** Reports 0 when the client is connected, or the error code for which a connection or an attempt ended. */
 export declare function hal_mqtt_status(code: u32): void;
-/** Reports a problem that leaves the connection open: a refused subscription, or a skipped message. */
+/** Reports a refused subscription, a skipped message, or the remedy that has brought the radio back. */
 export declare function hal_mqtt_warning(code: u32): void;
 /** Delivers a message from the gateway. */
 export declare function hal_mqtt_message(ptr: usize, length: i32): void;

@@ -25,6 +25,7 @@ import {
   MQTT_SILENT,
   MQTT_TOPIC_REFUSED,
   MQTT_UNREACHABLE,
+  NETWORK_DOWN,
   PAYLOAD_OVERSIZE,
   QUEUE_FULL,
   TLS_CERTIFICATE_EXPIRED,
@@ -34,6 +35,7 @@ import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/res
 import {
   brokerNext,
   brokerOpen,
+  brokerRewind,
   brokersAreSeveral,
   brokersConfigure,
   brokersLearn,
@@ -72,6 +74,7 @@ import {
   WILL_NONE,
   willConfigure,
 } from "./packets";
+import { LEAVE, radioFailed, radioIsJoined, radioStart, radioStep, radioWorks } from "./radio";
 import {
   BODY,
   BODY_BYTES,
@@ -173,6 +176,7 @@ export function connect(keepAliveSeconds: u32, will: u32): i32 {
   deadline = 0;
   rounds = 0;
   isPatient = false;
+  radioStart();
   return 0;
 }
 
@@ -194,6 +198,28 @@ export function poll(): u64 {
   if (status < 0) fail(-status);
   else if (status > 0) return 0;
   return state == ONLINE && deadline == NEVER ? pingAt() : deadline;
+}
+
+/** A board with a radio calls this before each poll, and once a second. It returns an action of radio.ts. */
+export function supervise(radioStatus: i32): u32 {
+  if (state == OFF || state == LEAVING) return 0;
+  const wasJoined = radioIsJoined();
+  const action = radioStep(radioStatus, state == ONLINE, hal_now_us());
+  if (action >= LEAVE && state > WAITING) fail(NETWORK_DOWN);
+  // Attempts without a network say nothing about the brokers, and a battery would pay for the wait.
+  if (!wasJoined && radioIsJoined() && state == WAITING) {
+    deadline = 0;
+    rounds = 0;
+    isPatient = false;
+    brokerRewind();
+  }
+  return action;
+}
+
+/** The board calls this if its radio refuses to join, and then switches the radio off. */
+export function radio_failed(): void {
+  if (state > WAITING) fail(NETWORK_DOWN);
+  radioFailed(hal_now_us());
 }
 
 /** Returns 1 while bytes wait for the stream. A board that is not told of new room must then poll often. */
@@ -258,6 +284,7 @@ function fail(code: i32): void {
   if (state == LEAVING) return stop();
   hal_stream_close();
   const needsPerson = code == MQTT_LOGIN || (code >= TLS_CERTIFICATE_EXPIRED && code <= TLS_CERTIFICATE_NAME);
+  if (needsPerson || code == MQTT_REFUSED || code == MQTT_TOPIC_REFUSED) radioWorks();
   isPatient = brokerNext();
   if (state == ONLINE && hal_now_us() < stableAt) shortConnections += 1;
   // If no broker can be reached, they were restarting, and `rounds` takes over.
@@ -374,6 +401,9 @@ function takeSuback(): i32 {
 }
 
 function becomeOnline(): i32 {
+  const remedy = radioWorks();
+  // If every broker has failed again since the remedy, something else has helped.
+  if (remedy != 0 && rounds == 0) hal_mqtt_warning(remedy);
   state = ONLINE;
   deadline = NEVER;
   rounds = 0;

@@ -116,6 +116,17 @@ export function failSafeIsHigh(pin: u32): bool {
   return (bitsOf(find(pin)) & IS_HIGH) != 0;
 }
 
+/** Returns how long an output that was just switched may stay on, or NEVER if it is off or has no limit. */
+export function output_left_us(pin: u32): u64 {
+  const slot = find(pin);
+  const ticks = <i32>(load<u32>(slot, 8) - load<u32>(slot, 4));
+  return (bitsOf(slot) & IS_ON) == 0 ? NEVER : (<u64>max(ticks, 0)) << TICK_BITS;
+}
+/** Works like failSafeIsHigh(), for a port whose interrupt enforces the limits. */
+export function output_is_off_high(pin: u32): u32 {
+  return bitsOf(find(pin)) & IS_HIGH;
+}
+
 /** Switches an output: 0, or -OUTPUT_TRIPPED when it may not be on. Switching off ends a trip. */
 export function failSafeSwitch(pin: u32, on: bool): i32 {
   const slot = find(pin);

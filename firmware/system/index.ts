@@ -158,6 +158,7 @@ export {
 } from "./app-peripherals";
 export { clock_ms, clock_set } from "./clock";
 export { command_defer, command_finish, command_progress } from "./deferred-commands";
+export { output_is_off_high, output_left_us } from "./fail-safe";
 export { outbox_keep } from "./flash/backlog";
 export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
 export { retained_compact } from "./outbox";

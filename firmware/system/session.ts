@@ -5,8 +5,8 @@
  *                       |  ^                          |
  *                 refused  '--helloRequest, silence---'
  *
- * A gateway that cannot store messages holds the session until the next hello. The board then reports only its
- * states, so that interlocks and outputs still work.
+ * A gateway that cannot store messages holds the session until the next hello. The board then reports only
+ * its states, so that interlocks and outputs still work.
  *
  * At most `window` messages are in flight beyond the last durable acknowledgement. No progress within
  * RESEND_US sends them again; RESENDS_MAX times without progress starts over with hello, whose own repetition

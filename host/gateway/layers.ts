@@ -133,6 +133,7 @@ export function layersOf(
     ownership,
     isFull: () => monitor.isRaised("disk-full"),
     boardOf: (device) => projection.rows.get(device)?.board,
+    minorOf: (device) => ingest.sessions.get(device)?.minor ?? 0,
     hearsAllNodes: () => copies?.hearsAll ?? true,
     hasCopies: options.copies !== undefined,
     mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,

@@ -22,7 +22,7 @@ import {
 import { componentFunction } from "./import-table.ts";
 import { mqttSources, streamFiles } from "./mqtt-sources.ts";
 import { type AppComponentOptions, absentImports, type Parts, partsOf } from "./parts.ts";
-import { buildFiles, type Sdk } from "./sdks.ts";
+import { buildFiles, RAM_SECTIONS, type Sdk } from "./sdks.ts";
 import { slotRamBytes, updateSettings, updateSources } from "./update-sources.ts";
 
 export interface AppComponent {
@@ -47,7 +47,7 @@ const COPIED = [
 ]
   .map((name) => `port/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `port/wasm/${name}`))
-  .concat(["calls.c", "flash.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
+  .concat(["calls.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
   .concat(["component/component.h", "component/double-sum.h", "component/prelude.h"]);
 
 /** The names that our sources share with each other. The user's program may have the same ones. */
@@ -107,6 +107,7 @@ async function appComponentFiles(
   const settings = defines({
     ...privateSettings(app, parts),
     ...(hasRecord && updateSettings(app, options)),
+    RUNS_FROM_RAM: RAM_SECTIONS[sdk] ? `__attribute__((section("${RAM_SECTIONS[sdk]}")))` : "",
     SYSTEM_RETAINED_BASE: retainedBase,
     APP_USES_FLOAT: parts.hasAppSlots || /\bf32\b/.test(ofApp.c),
   });

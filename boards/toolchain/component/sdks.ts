@@ -6,6 +6,12 @@ import { type ComponentFiles, firmwareFile } from "./files.ts";
 export const SDKS = ["cmake", "esp-idf", "freertos", "pico-sdk", "zephyr"] as const;
 export type Sdk = (typeof SDKS)[number];
 
+/** Code in these sections can run while the flash is being written. */
+export const RAM_SECTIONS: Readonly<Partial<Record<Sdk, string>>> = {
+  "esp-idf": ".iram1.tardigrade",
+  "pico-sdk": ".time_critical.tardigrade",
+};
+
 /** What a build file has to say about a component. */
 export interface Library {
   /** The name of its CMake target. */
@@ -26,24 +32,28 @@ export function sdkNamed(name: string): Sdk {
 
 const inPorts = (names: string): string[] => names.split(" ").map((name) => `component/ports/${name}`);
 const DRIVERS = [...inPorts("drivers.h"), "port/common/ring.h"];
-const CONSOLE = inPorts("wifi-console.c wifi-console.h");
+const CONSOLE = inPorts("improv.c improv.h wifi-console.c wifi-console.h");
 /** The sources of each SDK's port, below firmware/. They use only the public header and the SDK's. */
 const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
   cmake: [],
   "esp-idf": [
     ...inPorts("tardigrade-esp-idf.h esp-idf.c esp-idf.h esp-idf-drivers.c esp-idf-flash.c esp-idf-power.c"),
-    ...inPorts("esp-idf-stream.c esp-idf-timed-pins.c esp-idf-wifi.c"),
+    ...inPorts("esp-idf-console.c esp-idf-limits.c esp-idf-stream.c esp-idf-timed-pins.c esp-idf-wifi.c"),
     ...CONSOLE,
     ...DRIVERS,
   ],
   freertos: inPorts("tardigrade-freertos.h freertos.c"),
   "pico-sdk": [
     ...inPorts("pico-sdk.c pico-sdk.h pico-sdk-drivers.c pico-sdk-flash.c pico-sdk-timed-pins.c"),
+    ...inPorts("pico-sdk-interrupts.c"),
     ...DRIVERS,
   ],
   zephyr: [...inPorts("zephyr.c zephyr-port.h zephyr-drivers.c"), ...DRIVERS],
 };
-const PICO_W = [...inPorts("pico-sdk-wifi.c pico-w/lwipopts.h pico-w/mbedtls-config.h"), ...CONSOLE];
+const PICO_W = [
+  ...inPorts("pico-sdk-console.c pico-sdk-wifi.c pico-w/lwipopts.h pico-w/mbedtls-config.h"),
+  ...CONSOLE,
+];
 
 /** Returns the build files, and for an app's component the sources of the SDK's port. */
 export function buildFiles(sdk: Sdk, library: Library): ComponentFiles {
@@ -114,7 +124,7 @@ target_link_libraries(tardigrade INTERFACE pico_cyw43_arch_lwip_poll pico_mbedtl
 const IDF_COMPONENTS = [
   ...["gpio", "i2c", "ledc", "rmt", "spi", "uart"].map((name) => `esp_driver_${name}`),
   ...["adc", "event", "netif", "partition", "timer", "wifi"].map((name) => `esp_${name}`),
-  ...["app_update", "esp-tls", "mbedtls", "nvs_flash"],
+  ...["app_update", "esp-tls", "mbedtls", "nvs_flash", "vfs"],
 ];
 
 const CMAKE_LISTS: Readonly<Record<Sdk, (target: Target) => string>> = {

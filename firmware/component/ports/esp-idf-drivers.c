@@ -140,6 +140,9 @@ static int pin_write(uint32_t pin, uint32_t value) {
   if (modes[pin] == TARDI_PIN_PWM) return write_duty(pin, value);
   return gpio_set_level((gpio_num_t)pin, value != 0) == ESP_OK ? 0 : TARDI_PIN_INVALID;
 }
+static void pin_limit(uint32_t pin, uint64_t us, bool is_off_high) {
+  tardi_esp_limit_pin(pin, modes[pin] == TARDI_PIN_PWM ? channel_for(pin) : -1, us, is_off_high);
+}
 static int pin_read(uint32_t pin) {
   return pin >= GPIO_NUM_MAX || modes[pin] == TARDI_PIN_OFF ? TARDI_PIN_INVALID
                                                             : gpio_get_level((gpio_num_t)pin);
@@ -165,16 +168,19 @@ static int32_t adc_read(uint32_t channel) {
 
 static uint64_t watched;
 
-static void on_edge(void* pin) {
-  tardi_edge(TARDI_FROM_INTERRUPT, (uint32_t)pin, gpio_get_level((gpio_num_t)(uint32_t)pin));
-}
+#if CONFIG_TARDIGRADE_IRAM_INTERRUPTS
+#define EDGE_INTERRUPT_FLAGS ESP_INTR_FLAG_IRAM
+#else
+#define EDGE_INTERRUPT_FLAGS 0
+#endif
+
 static int edge_watch(uint32_t pin) {
   static bool has_service;
   /* The program may have installed the service already. */
-  if (!has_service) gpio_install_isr_service(0);
+  if (!has_service) gpio_install_isr_service(EDGE_INTERRUPT_FLAGS);
   has_service = true;
   if (gpio_set_intr_type((gpio_num_t)pin, GPIO_INTR_ANYEDGE) != ESP_OK ||
-      gpio_isr_handler_add((gpio_num_t)pin, on_edge, (void*)pin) != ESP_OK)
+      gpio_isr_handler_add((gpio_num_t)pin, tardi_esp_on_edge, (void*)pin) != ESP_OK)
     return TARDI_PIN_INVALID;
   watched |= 1ull << pin;
   return 0;
@@ -192,6 +198,9 @@ static void close_i2c(bool with_bus) {
   if (!with_bus || !i2c_bus) return;
   i2c_del_master_bus(i2c_bus);
   i2c_bus = NULL;
+}
+static void i2c_release(void) {
+  close_i2c(true);
 }
 static int open_i2c(const tardi_i2c_t* transfer) {
   bool is_other_bus = transfer->sda != i2c_last.sda || transfer->scl != i2c_last.scl;
@@ -224,8 +233,8 @@ static int i2c_transfer(const tardi_i2c_t* transfer) {
   else if (writes > 0) result = i2c_master_transmit(i2c_part, transfer->bytes, writes, ms);
   else if (reads > 0) result = i2c_master_receive(i2c_part, transfer->bytes, reads, ms);
   else result = i2c_master_probe(i2c_bus, transfer->address, ms);
-  /* ESP-IDF 5.5 gives this result for a timeout and for a missing acknowledgement. A probe tells which. */
-  if (result == ESP_ERR_INVALID_STATE) {
+  /* These stand for a timeout, or for any byte that was not acknowledged. A probe tells which. */
+  if (result == ESP_ERR_INVALID_STATE || result == ESP_ERR_INVALID_RESPONSE) {
     result = i2c_master_probe(i2c_bus, transfer->address, ms);
     if (result == ESP_OK) return TARDI_PART_REFUSED;
   }
@@ -373,11 +382,13 @@ void tardi_esp_add_drivers(tardi_port_t* port) {
   port->pin_mode = pin_mode;
   port->pin_write = pin_write;
   port->pin_read = pin_read;
+  port->pin_limit = pin_limit;
   port->pwm_frequency = pwm_frequency;
   port->close_peripherals = close_peripherals;
   if (TARDI_APP_USES_ADC) port->adc_read = adc_read;
   if (TARDI_APP_USES_EDGES) port->edge_watch = edge_watch;
   if (TARDI_APP_USES_I2C) port->i2c_transfer = i2c_transfer;
+  if (TARDI_APP_USES_I2C) port->i2c_release = i2c_release;
   if (TARDI_APP_USES_SPI) port->spi_transfer = spi_transfer;
   if (!TARDI_APP_USES_UART) return;
   port->uart_open = uart_open;

@@ -5,6 +5,7 @@
 #include "driver/gpio.h"
 #include "driver/rtc_io.h"
 #include "esp_attr.h"
+#include "esp_idf_version.h"
 #include "esp_rtc_time.h"
 #include "esp_sleep.h"
 
@@ -19,7 +20,7 @@ static bool may_sleep_lightly;
 
 static void set_asleep(bool is_asleep) {
 #if TARDI_USES_MQTT
-  if (!tardi_esp_switch_radio(!is_asleep)) return;
+  if (!tardi_esp_rest_radio(is_asleep)) return;
 #endif
   may_sleep_lightly = is_asleep;
 }
@@ -53,10 +54,17 @@ bool tardi_esp_sleep_lightly(uint32_t us) {
   return has_slept;
 }
 
-#if SOC_GPIO_SUPPORT_DEEPSLEEP_WAKEUP
+/* The first name is that of ESP-IDF 6, and the second that of 5.5. */
+#if ESP_IDF_VERSION_MAJOR >= 6 && SOC_GPIO_SUPPORT_HP_PERIPH_PD_SLEEP_WAKEUP
+#define WAKE_AT_LEVEL esp_sleep_enable_gpio_wakeup_on_hp_periph_powerdown
+#elif SOC_GPIO_SUPPORT_DEEPSLEEP_WAKEUP
+#define WAKE_AT_LEVEL esp_deep_sleep_enable_gpio_wakeup
+#endif
+
+#ifdef WAKE_AT_LEVEL
 static bool wake_at_levels(uint64_t high, uint64_t low) {
-  return (high == 0 || esp_deep_sleep_enable_gpio_wakeup(high, ESP_GPIO_WAKEUP_GPIO_HIGH) == ESP_OK) &&
-         (low == 0 || esp_deep_sleep_enable_gpio_wakeup(low, ESP_GPIO_WAKEUP_GPIO_LOW) == ESP_OK);
+  return (high == 0 || WAKE_AT_LEVEL(high, ESP_GPIO_WAKEUP_GPIO_HIGH) == ESP_OK) &&
+         (low == 0 || WAKE_AT_LEVEL(low, ESP_GPIO_WAKEUP_GPIO_LOW) == ESP_OK);
 }
 #elif SOC_PM_SUPPORT_EXT0_WAKEUP
 /** These chips can wait for several pins to be high, and for one to be low. */
@@ -80,6 +88,9 @@ static bool wake_at_levels(uint64_t high, uint64_t low) {
 
 /** A pin that has its waking level already must leave it first, which restarts the board once more. */
 static void power_down(uint32_t rising, uint32_t falling, uint64_t us) {
+#if TARDI_USES_MQTT
+  if (tardi_esp_needs_settings()) return;
+#endif
   uint64_t waking = rising | falling, high = high_pins_of(waking);
   if (!wake_at_levels(waking & ~high, high) || (us != 0 && esp_sleep_enable_timer_wakeup(us) != ESP_OK)) {
     esp_sleep_disable_wakeup_source(ESP_SLEEP_WAKEUP_ALL);

@@ -1,6 +1,9 @@
 /**
  * The MQTT client's stream over ESP-TLS. Looking up a name and a TLS handshake block, so each attempt to
  * connect runs in a short-lived task, which then hands the connection to Tardigrade's task.
+ *
+ * ESP-TLS cannot interrupt that task. So close() abandons an attempt, which frees its memory when it ends,
+ * and the next attempt runs beside it.
  */
 #include "esp-idf.h"
 
@@ -20,20 +23,32 @@
 #define CONNECT_TIMEOUT_MS 25000
 /** ESP-TLS sends this much as one record. */
 #define WRITE_BYTES_MAX 1024u
+/** A handshake takes about 40 KB of the heap. A further attempt waits until one of these has ended. */
+#define ATTEMPTS_MAX 2
 
-/** While the state is CONNECTING or ABANDONED, everything below belongs to the connecting task. */
+struct destination {
+  char host[256];
+  uint16_t port;
+  esp_tls_cfg_t config;
+};
+
+/** While the state is CONNECTING or ABANDONED, the other members belong to the connecting task. */
 enum { IDLE, CONNECTING, ABANDONED, FINISHED };
-static atomic_int state;
-static char host[256];
-static uint16_t host_port;
-static esp_tls_cfg_t config;
-static esp_tls_t* connection;
-static int failure;
+static struct attempt {
+  atomic_int state;
+  struct destination to;
+  esp_tls_t* connection;
+  int failure;
+} attempts[ATTEMPTS_MAX];
+
+/** What open() has asked for, and its attempt once that has begun. */
+static struct destination wanted;
+static struct attempt* current;
 /** Mbed TLS must be offered the same length again after a write that it could not finish. */
 static uint32_t unfinished_bytes;
 static const char* trusted;
 
-static int cause_of_failure(void) {
+static int cause_of_failure(esp_tls_t* connection, bool is_plain_tcp) {
   esp_tls_error_handle_t errors;
   if (esp_tls_get_error_handle(connection, &errors) != ESP_OK) return TARDI_UNREACHABLE;
   switch (esp_tls_get_and_clear_last_error(errors, NULL, NULL)) {
@@ -47,7 +62,7 @@ static int cause_of_failure(void) {
     case ESP_ERR_MBEDTLS_SSL_HANDSHAKE_FAILED:
       break;
     default:
-      return config.is_plain_tcp ? TARDI_UNREACHABLE : TARDI_TLS_FAILED;
+      return is_plain_tcp ? TARDI_UNREACHABLE : TARDI_TLS_FAILED;
   }
   uint32_t flags = mbedtls_ssl_get_verify_result(esp_tls_get_ssl_context(connection));
   if (flags == 0 || flags == UINT32_MAX) return TARDI_TLS_FAILED;
@@ -56,58 +71,69 @@ static int cause_of_failure(void) {
   return flags & MBEDTLS_X509_BADCERT_CN_MISMATCH ? TARDI_CERTIFICATE_NAME : TARDI_CERTIFICATE_UNTRUSTED;
 }
 
-static void release(void) {
-  if (connection) esp_tls_conn_destroy(connection);
-  connection = NULL;
-  state = IDLE;
+static void release(struct attempt* attempt) {
+  if (attempt->connection) esp_tls_conn_destroy(attempt->connection);
+  attempt->connection = NULL;
+  attempt->state = IDLE;
 }
 
-static void connect_in_task(void* unused) {
+static int connect_to(const struct destination* to, esp_tls_t* connection) {
   int socket;
-  connection = esp_tls_init();
-  if (!connection) failure = TARDI_NO_ROOM;
-  else if (esp_tls_conn_new_sync(host, (int)strlen(host), host_port, &config, connection) != 1)
-    failure = cause_of_failure();
-  else if (esp_tls_get_conn_sockfd(connection, &socket) != ESP_OK || fcntl(socket, F_SETFL, O_NONBLOCK) != 0)
-    failure = TARDI_CLOSED;
-  if (atomic_exchange(&state, FINISHED) == ABANDONED) release();
+  if (!connection) return TARDI_NO_ROOM;
+  if (esp_tls_conn_new_sync(to->host, (int)strlen(to->host), to->port, &to->config, connection) != 1)
+    return cause_of_failure(connection, to->config.is_plain_tcp);
+  if (esp_tls_get_conn_sockfd(connection, &socket) != ESP_OK) return TARDI_CLOSED;
+  return fcntl(socket, F_SETFL, O_NONBLOCK) == 0 ? 0 : TARDI_CLOSED;
+}
+
+static void connect_in_task(void* argument) {
+  struct attempt* attempt = argument;
+  attempt->connection = esp_tls_init();
+  attempt->failure = connect_to(&attempt->to, attempt->connection);
+  if (atomic_exchange(&attempt->state, FINISHED) == ABANDONED) release(attempt);
   tardi_wake(TARDI_FROM_TASK);
   vTaskDelete(NULL);
 }
 
-/** Whether the open() that came last has started a task, which close() then has to end. */
-static bool has_attempt;
+/** Begins the wanted attempt as soon as there is room for it. Returns whether it has ended. */
+static bool advance(void) {
+  for (int index = 0; index < ATTEMPTS_MAX && !current; index += 1) {
+    if (attempts[index].state != IDLE) continue;
+    current = &attempts[index];
+    current->to = wanted;
+    current->failure = TARDI_NO_ROOM;
+    current->state = CONNECTING;
+    /* A handshake computes for long, so it must not keep the app from running. */
+    if (xTaskCreate(connect_in_task, "tardi-connect", CONNECT_STACK_BYTES, current, tskIDLE_PRIORITY, NULL) !=
+        pdPASS)
+      current->state = FINISHED;
+  }
+  return current && current->state == FINISHED;
+}
 
 static int stream_open(const char* name, uint16_t port, bool is_tls) {
   int status = tardi_esp_network_status();
   if (status != 0) return status;
-  /* The attempt before is still waiting for its timeout. */
-  if (state != IDLE) return TARDI_UNREACHABLE;
-  if (strlcpy(host, name, sizeof host) >= sizeof host) return TARDI_HOST_UNKNOWN;
-  host_port = port;
-  config = (esp_tls_cfg_t){.timeout_ms = CONNECT_TIMEOUT_MS, .is_plain_tcp = !is_tls};
+  if (strlcpy(wanted.host, name, sizeof wanted.host) >= sizeof wanted.host) return TARDI_HOST_UNKNOWN;
+  wanted.port = port;
+  wanted.config = (esp_tls_cfg_t){.timeout_ms = CONNECT_TIMEOUT_MS, .is_plain_tcp = !is_tls};
   if (is_tls && trusted[0] != 0) {
-    config.cacert_buf = (const unsigned char*)trusted;
-    config.cacert_bytes = strlen(trusted) + 1;
+    wanted.config.cacert_buf = (const unsigned char*)trusted;
+    wanted.config.cacert_bytes = strlen(trusted) + 1;
   } else if (is_tls) {
 #if CONFIG_MBEDTLS_CERTIFICATE_BUNDLE
-    config.crt_bundle_attach = esp_crt_bundle_attach;
+    wanted.config.crt_bundle_attach = esp_crt_bundle_attach;
 #else
     return TARDI_CERTIFICATE_UNTRUSTED;
 #endif
   }
-  failure = 0;
   unfinished_bytes = 0;
-  state = CONNECTING;
-  /* A handshake computes for long, so it must not keep the app from running. */
-  has_attempt = xTaskCreate(connect_in_task, "tardi-connect", CONNECT_STACK_BYTES, NULL, tskIDLE_PRIORITY,
-                            NULL) == pdPASS;
-  if (!has_attempt) state = IDLE;
-  return has_attempt ? 0 : TARDI_NO_ROOM;
+  advance();
+  return 0;
 }
 
 static bool would_block(ssize_t result) {
-  if (config.is_plain_tcp) return result < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+  if (wanted.config.is_plain_tcp) return result < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
   return result == ESP_TLS_ERR_SSL_WANT_READ || result == ESP_TLS_ERR_SSL_WANT_WRITE;
 }
 static int cause_of_end(void) {
@@ -116,25 +142,25 @@ static int cause_of_end(void) {
 }
 
 static int32_t stream_read(uint8_t* bytes, uint32_t capacity) {
-  if (state != FINISHED || capacity == 0) return 0;
-  if (failure != 0) return failure;
-  ssize_t count = esp_tls_conn_read(connection, bytes, capacity);
+  if (!advance() || capacity == 0) return 0;
+  if (current->failure != 0) return current->failure;
+  ssize_t count = esp_tls_conn_read(current->connection, bytes, capacity);
   return count > 0 ? (int32_t)count : would_block(count) ? 0 : cause_of_end();
 }
 
 static int32_t stream_write(const uint8_t* bytes, uint32_t length) {
-  if (state != FINISHED || length == 0) return 0;
-  if (failure != 0) return failure;
+  if (!advance() || length == 0) return 0;
+  if (current->failure != 0) return current->failure;
   if (unfinished_bytes != 0) length = unfinished_bytes;
   if (length > WRITE_BYTES_MAX) length = WRITE_BYTES_MAX;
-  ssize_t count = esp_tls_conn_write(connection, bytes, length);
+  ssize_t count = esp_tls_conn_write(current->connection, bytes, length);
   unfinished_bytes = would_block(count) ? length : 0;
   return count > 0 ? (int32_t)count : unfinished_bytes != 0 ? 0 : cause_of_end();
 }
 
 static void stream_close(void) {
-  if (has_attempt && atomic_exchange(&state, ABANDONED) == FINISHED) release();
-  has_attempt = false;
+  if (current && atomic_exchange(&current->state, ABANDONED) == FINISHED) release(current);
+  current = NULL;
 }
 
 const tardi_stream_t* tardi_esp_stream(const char* authority) {

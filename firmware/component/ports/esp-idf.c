@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "driver/gpio.h"
 #include "driver/uart.h"
 #include "driver/uart_select.h"
 #include "esp_attr.h"
@@ -62,7 +63,7 @@ static void wait(uint32_t us) {
   xSemaphoreTake(wake_up, pdMS_TO_TICKS(us / 1000) + 2);
   esp_timer_stop(alarm_timer);
 }
-static void wake(tardi_context_t from) {
+static void TARDI_INTERRUPT_ATTR wake(tardi_context_t from) {
   BaseType_t has_woken = pdFALSE;
   if (from == TARDI_FROM_TASK) xSemaphoreGive(wake_up);
   else xSemaphoreGiveFromISR(wake_up, &has_woken);
@@ -74,6 +75,13 @@ static uint32_t lock(tardi_context_t from) {
 }
 static void unlock(tardi_context_t from, uint32_t key) {
   portEXIT_CRITICAL_SAFE(&section);
+}
+void TARDI_INTERRUPT_ATTR tardi_esp_on_edge(void* argument) {
+  uint32_t pin = (uint32_t)(uintptr_t)argument;
+  portENTER_CRITICAL_SAFE(&section);
+  tardi_edge_at(pin, gpio_get_level((gpio_num_t)pin), (uint64_t)esp_timer_get_time());
+  portEXIT_CRITICAL_SAFE(&section);
+  wake(TARDI_FROM_INTERRUPT);
 }
 
 #if CONFIG_TARDIGRADE_WATCHDOG

@@ -2,6 +2,14 @@
 #pragma once
 #include "sdkconfig.h"
 #include "tardigrade-esp-idf.h"
+#include "wifi-console.h"
+
+/** Marks an interrupt's code, which can then run while the flash is written. It needs esp_attr.h. */
+#if CONFIG_TARDIGRADE_IRAM_INTERRUPTS
+#define TARDI_INTERRUPT_ATTR IRAM_ATTR
+#else
+#define TARDI_INTERRUPT_ATTR
+#endif
 
 int tardi_esp_add_flash(tardi_port_t* port);
 /** Tells the guard of a new firmware that the app runs, and so has taken over the trial. */
@@ -13,6 +21,10 @@ uint64_t tardi_esp_pins_in_use(void);
 uint64_t tardi_esp_watched_pins(void);
 /** Returns true while the app has PWM or a UART, which stop in light sleep. */
 bool tardi_esp_needs_clocks(void);
+/** `channel` is that of the LED controller, or -1 for a pin without PWM. */
+void tardi_esp_limit_pin(uint32_t pin, int channel, uint64_t us, bool is_off_high);
+/** This is the interrupt of a watched pin. */
+void tardi_esp_on_edge(void* pin);
 extern const tardi_timed_pins_t tardi_esp_timed_pins;
 
 extern const tardi_power_t tardi_esp_power;
@@ -23,5 +35,14 @@ bool tardi_esp_sleep_lightly(uint32_t us);
 int tardi_esp_add_wifi(tardi_port_t* port);
 /** Returns 0 while the board has an address, and otherwise TARDI_NETWORK_DOWN or TARDI_NO_ADDRESS. */
 int tardi_esp_network_status(void);
-/** Turns the radio on or off. Returns false if the network belongs to the program. */
-bool tardi_esp_switch_radio(bool is_on);
+/** Turns the radio off for a sleep. Returns false if the port has not started the radio. */
+bool tardi_esp_rest_radio(bool is_asleep);
+/** Such a board stays awake, so that `tardi wifi` reaches it. */
+bool tardi_esp_needs_settings(void);
+
+bool tardi_esp_start_console(void);
+/* improv.h and wifi-console.h describe these four. */
+const tardi_wifi_settings_t* tardi_esp_wifi_settings(void);
+void tardi_esp_use_network(const char* name, const char* password);
+bool tardi_esp_save_settings(const uint8_t* bytes, uint32_t length);
+const char* tardi_esp_wifi_status(void);

@@ -1,4 +1,4 @@
-/** The app's pins, ADC, PWM, edges, I2C, SPI and UART through the drivers of the Pico SDK. */
+/** The app's pins, ADC, PWM, I2C, SPI and UART through the drivers of the Pico SDK. */
 #include "drivers.h"
 #include "hardware/adc.h"
 #include "hardware/clocks.h"
@@ -10,7 +10,6 @@
 #include "hardware/uart.h"
 #include "pico-sdk.h"
 
-#define BOTH_EDGES (GPIO_IRQ_EDGE_FALL | GPIO_IRQ_EDGE_RISE)
 #define NO_PIN 0xffu
 
 static uint8_t modes[NUM_BANK0_GPIOS];
@@ -108,33 +107,6 @@ static int32_t adc_read_channel(uint32_t channel) {
   return adc_fraction(adc_read(), 12);
 }
 
-/* Edges */
-
-static volatile bool is_watched[NUM_BANK0_GPIOS];
-
-static void on_edge(void) {
-  for (uint32_t pin = 0; pin < NUM_BANK0_GPIOS; pin += 1) {
-    uint32_t events = is_watched[pin] ? gpio_get_irq_event_mask(pin) & BOTH_EDGES : 0;
-    if (events == 0) continue;
-    gpio_acknowledge_irq(pin, events);
-    /* After a whole pulse, the pin's level says which edge came last. */
-    bool level = events == BOTH_EDGES ? gpio_get(pin) : events == GPIO_IRQ_EDGE_RISE;
-    if (events == BOTH_EDGES) tardi_edge(TARDI_FROM_INTERRUPT, pin, !level);
-    tardi_edge(TARDI_FROM_INTERRUPT, pin, level);
-  }
-}
-static int edge_watch(uint32_t pin) {
-  static bool has_handler;
-  /* It runs before the handler of the SDK's own GPIO callback, which acknowledges every pin. */
-  if (!has_handler)
-    irq_add_shared_handler(IO_IRQ_BANK0, on_edge, PICO_SHARED_IRQ_HANDLER_HIGHEST_ORDER_PRIORITY);
-  has_handler = true;
-  is_watched[pin] = true;
-  gpio_set_irq_enabled(pin, BOTH_EDGES, true);
-  irq_set_enabled(IO_IRQ_BANK0, true);
-  return 0;
-}
-
 /* I2C and SPI. Buses on other pins may share a controller, so it is connected to one bus at a time. */
 
 struct controller {
@@ -182,6 +154,11 @@ static int i2c_transfer(const tardi_i2c_t* transfer) {
   return is_refused                    ? TARDI_PART_REFUSED
          : count == PICO_ERROR_TIMEOUT ? TARDI_BUS_TIMEOUT
                                        : TARDI_PART_MISSING;
+}
+
+static void i2c_release(void) {
+  for (int index = 0; index < 2; index += 1)
+    connect_pins(&i2c_controllers[index], (struct controller){{NO_PIN, NO_PIN, NO_PIN}, 0}, GPIO_FUNC_I2C);
 }
 
 static int spi_transfer(const tardi_spi_t* transfer) {
@@ -255,10 +232,7 @@ static int uart_flush(void) {
 }
 
 static void close_peripherals(void) {
-  for (uint32_t pin = 0; pin < NUM_BANK0_GPIOS; pin += 1) {
-    if (is_watched[pin]) gpio_set_irq_enabled(pin, BOTH_EDGES, false);
-    is_watched[pin] = false;
-  }
+  tardi_pico_end_edges();
   for (uint32_t slice = 0; slice < NUM_PWM_SLICES; slice += 1) {
     if (periods[slice] != 0) pwm_set_enabled(slice, false);
     periods[slice] = frequencies[slice] = 0;
@@ -274,11 +248,13 @@ void tardi_pico_add_drivers(tardi_port_t* port) {
   port->pin_mode = pin_mode;
   port->pin_write = pin_write;
   port->pin_read = pin_read;
+  port->pin_limit = tardi_pico_limit_pin;
   port->pwm_frequency = pwm_frequency;
   port->close_peripherals = close_peripherals;
   if (TARDI_APP_USES_ADC) port->adc_read = adc_read_channel;
-  if (TARDI_APP_USES_EDGES) port->edge_watch = edge_watch;
+  if (TARDI_APP_USES_EDGES) port->edge_watch = tardi_pico_watch_edges;
   if (TARDI_APP_USES_I2C) port->i2c_transfer = i2c_transfer;
+  if (TARDI_APP_USES_I2C) port->i2c_release = i2c_release;
   if (TARDI_APP_USES_SPI) port->spi_transfer = spi_transfer;
   if (!TARDI_APP_USES_UART) return;
   port->uart_open = uart_open;

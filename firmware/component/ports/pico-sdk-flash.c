@@ -52,8 +52,12 @@ static void run_flash_job(void* argument) {
   if (job->page) flash_range_program(job->place, job->page, FLASH_PAGE_SIZE);
   else flash_range_erase(job->place, FLASH_SECTOR_SIZE);
 }
+static void run_beside_interrupts(void* job) {
+  tardi_pico_run_beside_interrupts(run_flash_job, job);
+}
 static int run_safely(struct flash_job job) {
-  return flash_safe_execute(run_flash_job, &job, FLASH_LOCKOUT_MS) == PICO_OK ? 0 : TARDI_FLASH_FAILED;
+  int result = flash_safe_execute(run_beside_interrupts, &job, FLASH_LOCKOUT_MS);
+  return result == PICO_OK ? 0 : TARDI_FLASH_FAILED;
 }
 static int erase_at(uint32_t place) {
   return run_safely((struct flash_job){place, NULL});

@@ -1,105 +1,94 @@
 /**
- * The radio of a Pico W or Pico 2 W. It joins the network whose settings are in flash, and lets `tardi wifi`
- * change them over standard input. The SDK's driver is polled, so lwIP never interrupts a timed signal.
+ * The radio of a Pico W or Pico 2 W, and the stream over it. The SDK's driver is polled, so lwIP never
+ * interrupts a timed signal.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "hardware/watchdog.h"
 #include "pico-sdk.h"
 #include "pico/cyw43_arch.h"
 #include "pico/rand.h"
-#include "pico/stdio.h"
 #include "tardigrade-streams.h"
 #include "wifi-console.h"
 
-#define REJOIN_MS 5000u
-/** The driver reports no end for some attempts, such as one that gets no address. */
-#define JOIN_MS 30000u
-#define RESTART_DELAY_MS 200u
-#define CONSOLE_BYTES_A_POLL 256
-
+/** The settings point into this copy, because the flash can change while they are in use. */
+static uint8_t stored[TARDI_WIFI_SETTINGS_BYTES_MAX];
 static tardi_wifi_settings_t settings;
-static bool has_settings, is_asleep, is_radio_on, is_joining;
-static absolute_time_t next_attempt;
+static const char *network, *password;
+static bool has_settings, is_asleep, is_radio_on;
+/** The last attempt was for the present network, and the board has not left it since. */
+static bool is_wanted;
 /** Why the board is not on the network, in the words of `tardi wifi status`. */
 static const char* join_status = "off";
 
 static int link_status(void) {
-  return is_radio_on ? cyw43_tcpip_link_status(&cyw43_state, CYW43_ITF_STA) : CYW43_LINK_DOWN;
+  return is_wanted ? cyw43_tcpip_link_status(&cyw43_state, CYW43_ITF_STA) : CYW43_LINK_DOWN;
 }
-static int network_status(void) {
+int tardi_pico_network_status(void) {
   int link = link_status();
   return link == CYW43_LINK_UP ? 0 : link == CYW43_LINK_NOIP ? TARDI_NO_ADDRESS : TARDI_NETWORK_DOWN;
 }
+static int radio_status(void) {
+  return link_status() == CYW43_LINK_JOIN ? TARDI_CONNECTING : tardi_pico_network_status();
+}
 static int signal_dbm(void) {
   int32_t dbm;
-  return network_status() == 0 && cyw43_wifi_get_rssi(&cyw43_state, &dbm) == 0 ? (int)dbm : 0;
+  return link_status() == CYW43_LINK_UP && cyw43_wifi_get_rssi(&cyw43_state, &dbm) == 0 ? (int)dbm : 0;
 }
 
-static void begin_joining(void) {
-  if (!is_radio_on && cyw43_arch_init() == 0) {
+static int join(void) {
+  int32_t dbm;
+  /* The driver would wait a second for each of ten commands to a stalled radio, and outlast the watchdog. */
+  bool is_working = is_radio_on ? cyw43_wifi_get_rssi(&cyw43_state, &dbm) == 0 : cyw43_arch_init() == 0;
+  if (is_working && !is_radio_on) {
     is_radio_on = true;
     cyw43_arch_enable_sta_mode();
   }
-  bool is_open = settings.password[0] == 0;
-  is_joining = is_radio_on &&
-               cyw43_arch_wifi_connect_async(settings.network, is_open ? NULL : settings.password,
-                                             is_open ? CYW43_AUTH_OPEN : CYW43_AUTH_WPA2_MIXED_PSK) == 0;
-  if (!is_joining) join_status = "radio silent";
-  next_attempt = make_timeout_time_ms(JOIN_MS);
+  bool is_open = password[0] == 0;
+  is_wanted = is_working &&
+              cyw43_arch_wifi_connect_async(network, is_open ? NULL : password,
+                                            is_open ? CYW43_AUTH_OPEN : CYW43_AUTH_WPA2_MIXED_PSK) == 0;
+  if (!is_wanted) join_status = "radio silent";
+  return is_wanted ? 0 : TARDI_NETWORK_DOWN;
 }
-
-static void keep_joined(void) {
+static void leave(void) {
   int link = link_status();
-  if (link == CYW43_LINK_UP) {
-    is_joining = false;
-    join_status = "joining";
-    next_attempt = make_timeout_time_ms(REJOIN_MS);
-  } else if (is_joining && (link < 0 || time_reached(next_attempt))) {
-    is_joining = false;
-    join_status = link == CYW43_LINK_BADAUTH ? "wrong password"
-                  : link == CYW43_LINK_NONET ? "network not found"
-                                             : "cannot join";
-    cyw43_wifi_leave(&cyw43_state, CYW43_ITF_STA);
-    next_attempt = make_timeout_time_ms(REJOIN_MS);
-  } else if (time_reached(next_attempt)) begin_joining();
+  join_status = link == CYW43_LINK_BADAUTH ? "wrong password"
+                : link == CYW43_LINK_NONET ? "network not found"
+                : link == CYW43_LINK_UP    ? "joining"
+                                           : "cannot join";
+  is_wanted = false;
+  cyw43_wifi_leave(&cyw43_state, CYW43_ITF_STA);
 }
-
+static void switch_off(void) {
+  if (is_radio_on) cyw43_arch_deinit();
+  is_radio_on = is_wanted = false;
+}
 static void set_asleep(bool is_now_asleep) {
   is_asleep = is_now_asleep;
-  if (is_radio_on) cyw43_arch_deinit();
-  is_radio_on = is_joining = false;
-  next_attempt = get_absolute_time();
-}
-
-/* The console */
-
-static const char* status(void) {
-  if (is_asleep && has_settings) return "resting";
-  return tardi_wifi_status(join_status, network_status(), tardi_mqtt_status());
-}
-static void print_line(const char* prefix, const char* words) {
-  printf("\n%s%s\n", prefix, words);
-}
-static void print_log(const char* text, uint32_t length) {
-  printf("%.*s\n", (int)length, text);
-}
-static void print_fault(const char* line) {
-  puts(line);
-}
-static void restart(void) {
-  sleep_ms(RESTART_DELAY_MS);
-  watchdog_reboot(0, 0, 0);
-  for (;;) tight_loop_contents();
+  switch_off();
 }
 
 void tardi_pico_poll_wifi(void) {
-  static const tardi_wifi_console_t console = {status, tardi_pico_save_settings, print_line, restart};
-  for (int count = 0, byte; count < CONSOLE_BYTES_A_POLL && (byte = getchar_timeout_us(0)) >= 0; count += 1)
-    tardi_wifi_console_take(&console, (uint8_t)byte);
+  int before = link_status();
   if (is_radio_on) cyw43_arch_poll();
-  if (has_settings && !is_asleep) keep_joined();
+  if (link_status() == CYW43_LINK_UP) join_status = "joining";
+  if (link_status() != before) tardi_wake(TARDI_FROM_TASK);
+}
+
+/* What the console needs */
+
+const tardi_wifi_settings_t* tardi_pico_wifi_settings(void) {
+  return has_settings ? &settings : NULL;
+}
+void tardi_pico_use_network(const char* name, const char* its_password) {
+  network = name;
+  password = its_password;
+  is_wanted = false;
+}
+const char* tardi_pico_wifi_status(void) {
+  if (is_asleep && has_settings) return "resting";
+  return tardi_wifi_status(join_status, tardi_pico_network_status(), tardi_mqtt_status());
 }
 
 /* The stream. lwIP may be used only while the radio is on. */
@@ -107,7 +96,7 @@ void tardi_pico_poll_wifi(void) {
 static bool has_connection;
 
 static int tcp_open(const char* host, uint16_t port, bool is_tls) {
-  int problem = network_status();
+  int problem = tardi_pico_network_status();
   has_connection = problem == 0;
   return has_connection ? tardi_lwip_stream.open(host, port, is_tls) : problem;
 }
@@ -136,13 +125,17 @@ static int random_bytes(uint8_t* bytes, uint32_t length) {
 void tardi_pico_add_wifi(tardi_port_t* port) {
   static const tardi_stream_t tcp = {tcp_open, tcp_read, tcp_send, tcp_end, true};
   static const tardi_power_t power = {.sleep = set_asleep};
+  static const tardi_radio_t radio = {join, radio_status, leave, switch_off};
   static tardi_tls_t tls = {.random_bytes = random_bytes, .ignores_dates = true};
   static tardi_mqtt_t mqtt;
   uint32_t length;
-  const uint8_t* stored = tardi_pico_settings(&length);
+  const uint8_t* in_flash = tardi_pico_settings(&length);
+  if (length > sizeof stored) length = 0;
+  memcpy(stored, in_flash, length);
   has_settings = tardi_wifi_settings_parse(stored, length, &settings);
   if (has_settings) join_status = "joining";
   else settings = TARDI_WIFI_UNSET;
+  tardi_pico_use_network(settings.network, settings.password);
   tls.ca = settings.authority;
   const tardi_stream_t* secure = tls.ca[0] != 0 ? tardi_tls_stream(&tcp, &tls) : NULL;
   /* An unusable certificate must not stop the app and the console. Plain TCP refuses an mqtts:// broker. */
@@ -150,7 +143,6 @@ void tardi_pico_add_wifi(tardi_port_t* port) {
   mqtt = (tardi_mqtt_t){TARDI_WIFI_MQTT(settings), .stream = secure ? secure : &tcp};
   port->mqtt = &mqtt;
   port->signal_dbm = signal_dbm;
-  port->console = print_fault;
-  port->print_log = print_log;
+  if (has_settings) port->radio = &radio;
   if (TARDI_USES_POWER) port->power = &power;
 }

@@ -54,6 +54,7 @@ static void wake(tardi_context_t from) {
 /** Serves a radio that must be polled, and returns the time until which the core may sleep. */
 static absolute_time_t poll_radio(absolute_time_t until) {
 #if TARDI_KNOWS_BOARD
+  tardi_pico_poll_console();
   tardi_pico_poll_wifi();
 #elif PICO_CYW43_ARCH_POLL
   if (cyw43_is_initialized(&cyw43_state)) cyw43_arch_poll();
@@ -162,6 +163,7 @@ int tardi_default_port(tardi_port_t* port) {
   if (status != 0) return status;
 #if TARDI_KNOWS_BOARD
   tardi_pico_add_wifi(port);
+  tardi_pico_add_console(port);
 #endif
   if (critical_section_is_initialized(&section)) return 0;
   critical_section_init(&section);

@@ -21,11 +21,26 @@ void tardi_pico_add_drivers(tardi_port_t* port);
 int tardi_pico_add_flash(tardi_port_t* port);
 extern const tardi_timed_pins_t tardi_pico_timed_pins;
 
-/* A component that is built for the --board pico-w or pico2-w has the following. */
+void tardi_pico_limit_pin(uint32_t pin, uint64_t us, bool is_off_high);
+int tardi_pico_watch_edges(uint32_t pin);
+void tardi_pico_end_edges(void);
+/** Runs a job that writes the flash, and lets limits and edges go on. Call it inside flash_safe_execute(). */
+void tardi_pico_run_beside_interrupts(void (*job)(void*), void* argument);
+
+#if TARDI_KNOWS_BOARD
+#include "wifi-console.h"
 
 void tardi_pico_add_wifi(tardi_port_t* port);
-/** Serves the radio and the console. */
 void tardi_pico_poll_wifi(void);
+void tardi_pico_add_console(tardi_port_t* port);
+void tardi_pico_poll_console(void);
+/* improv.h and wifi-console.h describe these four. */
+const tardi_wifi_settings_t* tardi_pico_wifi_settings(void);
+void tardi_pico_use_network(const char* name, const char* password);
+int tardi_pico_network_status(void);
+const char* tardi_pico_wifi_status(void);
+#endif
+
 /** Returns the Wi-Fi settings in the flash. Their length is 0 if there are none. */
 const uint8_t* tardi_pico_settings(uint32_t* length);
 bool tardi_pico_save_settings(const uint8_t* bytes, uint32_t length);

@@ -30,6 +30,16 @@ bool tardi_wifi_settings_parse(const uint8_t* from, uint32_t length, tardi_wifi_
   return from == end || (settings->will <= 2 && memchr(from, 0, (size_t)(end - from)) == end - 1);
 }
 
+/** It borrows the buffer of the console, whose checksum then rejects a line that was arriving. */
+bool tardi_wifi_settings_save(const tardi_wifi_settings_t* settings,
+                              bool (*save)(const uint8_t* bytes, uint32_t length)) {
+  int length = snprintf((char*)bytes, TARDI_WIFI_SETTINGS_BYTES_MAX, "%s%c%s%c%s%c%s%c%s%c%s%c%s%c%d%s",
+                        settings->network, 0, settings->password, 0, settings->brokers, 0, settings->site, 0,
+                        settings->device, 0, settings->secret, 0, settings->authority, 0, settings->will,
+                        settings->will_topic);
+  return (uint32_t)length < TARDI_WIFI_SETTINGS_BYTES_MAX && save(bytes, (uint32_t)length + 1);
+}
+
 const char* tardi_wifi_status(const char* not_joined, int network, int mqtt) {
   static char text[20];
   if (network != 0) return network == NO_ADDRESS ? "waiting for an address" : not_joined;

@@ -41,5 +41,8 @@ typedef struct {
 void tardi_wifi_console_take(const tardi_wifi_console_t* console, uint8_t byte);
 /** Makes `settings` point into `bytes`. Returns false if those are not seven or eight strings. */
 bool tardi_wifi_settings_parse(const uint8_t* bytes, uint32_t length, tardi_wifi_settings_t* settings);
+/** Gives `save` the bytes of these settings. Returns false if they are too long, or if it fails. */
+bool tardi_wifi_settings_save(const tardi_wifi_settings_t* settings,
+                              bool (*save)(const uint8_t* bytes, uint32_t length));
 /** Returns the words for the statuses of the network and of MQTT. `not_joined` says why it is down. */
 const char* tardi_wifi_status(const char* not_joined, int network, int mqtt);

@@ -170,6 +170,8 @@ static int transfer_i2c(const tardi_i2c_t* transfer) {
   if (transfer->reads == 0) result = i2c_write(bus, bytes, transfer->writes, transfer->address);
   else if (transfer->writes == 0) result = i2c_read(bus, bytes, transfer->reads, transfer->address);
   else result = i2c_write_read(bus, transfer->address, bytes, transfer->writes, bytes, transfer->reads);
+  /* The devicetree gives these pins to the controller, so only its driver can clear a stuck bus. */
+  if (result != 0) i2c_recover_bus(bus);
   return result == 0 ? 0 : result == -ETIMEDOUT || result == -EAGAIN ? TARDI_BUS_TIMEOUT : TARDI_PART_MISSING;
 }
 #endif

@@ -9,12 +9,16 @@ import type { Broker, Clock } from "../../io/seams.ts";
 /** An election is over sooner. */
 const CUT_OFF_MS = 5000;
 const STAY_MS = { first: 120_000, most: 1_800_000 };
+/** Before this version of the protocol, an ESP32 could get stuck on a dead node and never return. */
+const ESP_RETURNS_SINCE = 18;
 
 export interface SendAwayParts {
   readonly broker: Broker;
   readonly clock: Clock;
   /** Returns the type of a known board. */
   readonly boardOf: (device: string) => string | undefined;
+  /** Returns the minor version of the protocol that a board speaks, or 0 if that is not known. */
+  readonly minorOf: (device: string) => number;
 }
 
 export class SendAway {
@@ -38,8 +42,8 @@ export class SendAway {
     const topic = parseDeviceTopic(filter);
     if (topic?.channel !== "down") return false;
     const board = this.#parts.boardOf(topic.device);
-    // The port for ESP-IDF can get stuck on a dead node, and would then not find its way back.
-    if (board === undefined || board.startsWith("esp")) return false;
+    if (board === undefined) return false;
+    if (board.startsWith("esp") && this.#parts.minorOf(topic.device) < ESP_RETURNS_SINCE) return false;
     const { count = 0, stayUntilMs = nowMs } = this.#sent.get(topic.device) ?? {};
     if (nowMs < stayUntilMs) return false;
     this.#sent.set(topic.device, { count: count + 1, stayUntilMs: nowMs + growingDelayMs(STAY_MS, count) });

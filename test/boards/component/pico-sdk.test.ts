@@ -24,6 +24,7 @@ import { UpdateSender } from "../../support/updates/sender.ts";
 
 const DRIVERS_APP = "test/fixtures/apps/sdk-drivers/app.ts";
 const I2C_TX_EMPTY = 1 << 4;
+const FUNCTION_I2C = 3;
 const LINE = "a line that is longer than the UART's FIFO holds";
 
 /** Each board compiles the whole SDK again. */
@@ -36,9 +37,11 @@ test.for<PicoBoardName>(BOARDS)(
     const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk");
     let chip!: Chip;
     let echoed = "";
+    let stuckClocks = 0;
+    let onFlashBusy = () => 0;
     const strip = new Ws2812({ pin: 22, length: 2 });
     const circuit = new Circuit([new Ds18b20({ pin: 20, serial: 0x5a17c3 }), new Dht22({ pin: 21 }), strip]);
-    const board = await picoSdkBoard(await picoProgram(name, files), (wired) => {
+    const wire = (wired: Chip) => {
       chip = wired;
       connectCircuit(chip, circuit);
       chip.adc.channelValues[1] = 1024;
@@ -47,11 +50,17 @@ test.for<PicoBoardName>(BOARDS)(
       };
       const [i2c, spi] = [chip.i2c[1], chip.spi[0]];
       if (!i2c || !spi) throw new Error("The chip lacks a controller.");
+      const [sda, scl] = chip.gpio.slice(2);
+      for (const line of [sda, scl]) line?.setInputValue(true);
+      scl?.addListener(() => {
+        if (scl.outputEnable && --stuckClocks === 0) sda?.setInputValue(true);
+      });
       let register = 0;
       i2c.onConnect = (address) => {
-        i2c.completeConnect(address === 0x40);
+        const isAcknowledged = address === 0x40 && stuckClocks <= 0 && sda?.functionSelect === FUNCTION_I2C;
+        i2c.completeConnect(isAcknowledged);
         // An abort empties the FIFO, which the emulator does not signal.
-        if (address !== 0x40) i2c.intRaw |= I2C_TX_EMPTY;
+        if (!isAcknowledged) i2c.intRaw |= I2C_TX_EMPTY;
       };
       i2c.onWriteByte = (byte) => {
         register = byte;
@@ -60,7 +69,8 @@ test.for<PicoBoardName>(BOARDS)(
       i2c.onReadByte = () => i2c.completeRead(register++);
       const isSelected = () => chip.gpio[17]?.outputEnable && !chip.gpio[17].outputValue;
       spi.onTransmit = (byte) => spi.completeTransmit(isSelected() ? byte + 0x10 : 0xff);
-    });
+    };
+    const board = await picoSdkBoard(await picoProgram(name, files), wire, () => onFlashBusy());
     const rig = new StreamRig(board);
     await board.powerOn();
     await rig.open();
@@ -81,6 +91,11 @@ test.for<PicoBoardName>(BOARDS)(
     if (name === "pico") expect((await rig.command("edges")).result).toBe(121);
     expect((await rig.command("i2c", { address: 0x41 })).result).toBe(-ERRORS.PART_MISSING.number);
     expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
+    // The part answers only the controller, so the transfer that frees it finds nobody.
+    stuckClocks = 8;
+    board.drivePin?.(2, 0);
+    expect((await rig.command("i2c", { address: 0x40 })).result).toBe(-ERRORS.PART_MISSING.number);
+    expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
     expect((await rig.command("spi")).result).toBe(0x1112);
     for (const byte of Buffer.from(`${LINE}\n`)) {
       chip.uart[1].feedByte(byte);
@@ -96,13 +111,32 @@ test.for<PicoBoardName>(BOARDS)(
 
     expect(await rig.command("value")).toMatchObject({ code: 0, result: 0 });
     expect(await rig.command("setting", { to: 42 })).toMatchObject({ code: 0, result: 7 });
+
+    // The valve may be open for 5 ms. Meanwhile the flash is busy for 45 ms, and 40 edges arrive.
+    const switchedMs: number[] = [];
+    chip.gpio[12]?.addListener(() => switchedMs.push(board.nowMs()));
+    for (const _dose of [1, 2]) {
+      const edgesBefore = Number((await rig.command("edges", { count: 1 })).result);
+      onFlashBusy = () => {
+        onFlashBusy = () => 0;
+        for (let ms = 1; ms <= 40; ms += 1)
+          chip.clock.createAlarm(() => board.drivePin?.(13, ms % 2 === 0 ? 1 : 0)).schedule(ms * 1e6);
+        return 45;
+      };
+      expect(await rig.command("value", { open: 1 })).toMatchObject({ code: 0 });
+      const [openedMs = 0, closedMs = 0] = switchedMs.splice(0);
+      expect(closedMs - openedMs).toBeGreaterThan(5);
+      expect(closedMs - openedMs).toBeLessThan(7);
+      await rig.run(100);
+      if (name === "pico") expect((await rig.command("edges", { count: 1 })).result).toBe(edgesBefore + 40);
+    }
     await rig.command("restart-app");
     expect((await rig.command("i2c", { address: 0x40 })).result).toBe(0x2122);
     await board.powerCut();
     await board.powerOn();
     expect(await rig.until(10_000, () => rig.hello?.boot === 2)).toBe(true);
     expect((await rig.command("setting", { to: 42 })).result).toBe(42);
-    expect(await rig.command("value")).toMatchObject({ code: 0, result: 1 });
+    expect(await rig.command("value")).toMatchObject({ code: 0, result: 3 });
   },
 );
 

@@ -10,6 +10,10 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 
 const UNPACKED = join(import.meta.dirname, "../../../build/npm");
 const PACKAGES = {
+  improv: {
+    spec: "improv-wifi-serial-sdk@2.8.1",
+    sha256: "9b6bdedff15de1c9c15d627cb8830f87afbeb4bad435cb869d37322ff7025087",
+  },
   "pico-sdk": {
     spec: "@xpack-3rd-party/raspberrypi-pico-sdk@2.3.0-5",
     sha256: "e045e234cf32f2e10829b105caceeaf72b64994d4d4913d183fa7e1791e88aea",

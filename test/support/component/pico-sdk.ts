@@ -42,6 +42,8 @@ export interface Chip {
   readonly gpio: readonly {
     readonly outputValue: boolean;
     readonly outputEnable: boolean;
+    readonly ctrl: number;
+    readonly functionSelect: number;
     setInputValue(level: boolean): void;
     addListener(listener: () => void): void;
   }[];
@@ -59,6 +61,7 @@ export interface Chip {
   loadFirmware(path: string, options?: { readonly entryPc: number }): void;
   readUint8(address: number): number;
   readUint32(address: number): number;
+  writeUint16(address: number, value: number): void;
   step(): void;
 }
 
@@ -110,19 +113,28 @@ const XIP_BASE = 0x1000_0000;
 const STEP_NS = 1_000_000;
 /** About what 115,200 baud carry in a step. */
 const BYTES_A_STEP = 11;
+const BUSY_STEP_NS = 2000;
+const BRANCH_TO_ITSELF = 0xe7fe;
+const SYSTICK_CONTROL = 0xe000_e010;
 const LINK_REGISTER = 14;
 
 /**
  * The board runs in its own time. The emulator has no flash chip behind the ROM's functions, so this answers
- * the SDK's two functions that write, and keeps what they wrote over a power cut.
+ * the SDK's two functions that write, and keeps what they wrote over a power cut. `onFlashBusy` is called
+ * when one of them begins, and returns the milliseconds for which no code may run from flash.
  */
-export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (chip: Chip) => void) {
+export async function picoSdkBoard(
+  { board, hex, symbols }: PicoProgram,
+  wire: (chip: Chip) => void,
+  onFlashBusy: () => number = () => 0,
+) {
   const emulator = await import(pathToFileURL(join(await unpacked("rp2350js"), "dist/esm/index.js")).href);
   const [erase, program] = ["flash_range_erase", "flash_range_program"].map((name) => symbols.get(name));
   const written = new Map<number, number>();
   const incoming: number[] = [];
   let chip: Chip;
   let earlierMs = 0;
+  let busyUntilNs: number | undefined;
   const writeFlash = (core: Core, isErase: boolean): void => {
     const registers = (core.registers ?? core.regs?.r) as Uint32Array;
     const [offset = 0, second = 0, third = 0] = registers;
@@ -133,6 +145,17 @@ export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (
     }
     core.PC = (registers[LINK_REGISTER] ?? 0) & ~1;
   };
+  /** The function's first instruction becomes a loop, so that interrupts can be taken. */
+  const awaitFlash = (core: Core, pc: number): void => {
+    busyUntilNs ??= chip.clock.nanos + 1e6 * onFlashBusy();
+    chip.writeUint16(pc, BRANCH_TO_ITSELF);
+    if (chip.clock.nanos < busyUntilNs) {
+      chip.clock.tick(BUSY_STEP_NS);
+      return chip.step();
+    }
+    busyUntilNs = undefined;
+    writeFlash(core, pc === erase);
+  };
   const step = (): void => {
     const [core] = chip.core;
     const { clock } = chip;
@@ -140,7 +163,9 @@ export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (
     for (const endNs = clock.nanos + STEP_NS; clock.nanos < endNs; ) {
       const pc = core.PC & ~1;
       if (core.waiting) clock.tick(Math.min(clock.nanosToNextAlarm || STEP_NS, endNs - clock.nanos));
-      else if (pc === erase || pc === program) writeFlash(core, pc === erase);
+      else if (pc === erase || pc === program) awaitFlash(core, pc);
+      else if (busyUntilNs !== undefined && pc >>> 28 === XIP_BASE >>> 28)
+        throw new Error(`The code at 0x${pc.toString(16)} runs from flash while that is busy.`);
       else chip.step();
     }
   };
@@ -154,6 +179,7 @@ export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (
       chip.loadFirmware(hex, board === "pico" ? { entryPc: XIP_BASE } : undefined);
       for (const [offset, byte] of written) chip.flash[offset] = byte;
       chip.uart[0].onByte = (byte) => target.onBytes(Uint8Array.of(byte));
+      if (board === "pico2") correctRp2350(chip);
       wire(chip);
     },
     powerCut: async () => {
@@ -170,6 +196,17 @@ export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (
     close: async () => {},
   };
   return target;
+}
+
+/** The emulator has SysTick 16 bytes too high, and the overrides of the pins at an RP2040's bits. */
+function correctRp2350(chip: Chip): void {
+  const read = chip.readUint32.bind(chip);
+  chip.readUint32 = (address) => read(address >>> 0 === SYSTICK_CONTROL ? SYSTICK_CONTROL + 16 : address);
+  for (const pin of chip.gpio)
+    Object.defineProperties(pin, {
+      outputOverride: { get: () => (pin.ctrl >> 12) & 3 },
+      outputEnableOverride: { get: () => (pin.ctrl >> 14) & 3 },
+    });
 }
 
 /** Connects the simulated parts of a circuit to the chip's pins, in the chip's time. */

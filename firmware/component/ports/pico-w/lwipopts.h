@@ -8,6 +8,8 @@
 #define LWIP_DHCP 1
 #define LWIP_DHCP_DOES_ACD_CHECK 0
 #define LWIP_DNS 1
+/* A name that ends in .local is asked for by multicast, and the answer comes back by unicast. */
+#define LWIP_DNS_SUPPORT_MDNS_QUERIES 1
 #define LWIP_NETIF_HOSTNAME 1
 #define LWIP_NETIF_TX_SINGLE_PBUF 1
 #define MEM_ALIGNMENT 4

@@ -1,0 +1,149 @@
+// @module-tag slow
+// @needs gcc
+/**
+ * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps
+ * running, and no output outlasts its limit. The tests judge what the broker hears and what the pin does.
+ */
+import { beforeAll, describe, expect, test } from "vitest";
+import { seededRandom } from "../../../host/world/random.ts";
+import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
+import { byTier } from "../../support/tier.ts";
+
+/** docs/guides/wifi-boards.md states these two. */
+const BACK_SECONDS_MAX = 360;
+const LATE_MS_MAX = 2;
+const LIMIT_MS = 500;
+const ALWAYS = 9999;
+const FAULTS = [
+  ...["no access point", "silent drop", "stalled radio", "radio does not start", "join without an end"],
+  ...["first authentication fails", "no DHCP", "no DNS", "TLS fails", "wrong login", "no memory"],
+  ...["slow flash", ...[1, 2, 3].flatMap((node) => [`dead node-${node}`, `frozen node-${node}`])],
+];
+
+/** The board must be heard again from the second `backBy` on, and report `remedy` or nothing. */
+const CASES: readonly { title: string; faults: Fault[]; backBy: number; remedy?: ErrorCode }[] = [
+  // cyw43_cb_process_async_event() ignores CYW43_EV_DISASSOC_IND. See also espressif/esp-idf#5717.
+  {
+    title: "the access point drops it without an event",
+    faults: [["silent drop", 60, 61]],
+    backBy: 210,
+    remedy: "NETWORK_REJOINED",
+  },
+  // In espressif/esp-idf#2183, stopping and starting helps. cyw43_ll_wifi_join() would wait for 11 s.
+  { title: "its radio stalls", faults: [["stalled radio", 60, 61]], backBy: 335, remedy: "RADIO_RESTARTED" },
+  // cyw43_wifi_set_up() hides this (micropython/micropython#11247). esp_wifi.h lists ESP_ERR_NO_MEM for it.
+  {
+    title: "its radio does not start",
+    faults: [["radio does not start", 0, 5]],
+    backBy: 25,
+    remedy: "RADIO_RESTARTED",
+  },
+  // In espressif/esp-idf#2020, no event follows esp_wifi_connect().
+  { title: "a join never ends", faults: [["join without an end", 0, 5]], backBy: 45 },
+  // Both drivers try only once: espressif/esp-idf#177 and raspberrypi/pico-sdk#1054.
+  { title: "the access point starts later", faults: [["no access point", 0, 60]], backBy: 80 },
+  // After CYW43_EV_LINK has ended the link, cyw43_wifi_link_status() says CYW43_LINK_JOIN for ever.
+  { title: "the access point restarts", faults: [["no access point", 60, 70]], backBy: 105 },
+  // cyw43_cb_process_async_event() withdraws CYW43_LINK_BADAUTH when a later authentication succeeds.
+  {
+    title: "each join seems to fail at first",
+    faults: [["first authentication fails", 0, ALWAYS]],
+    backBy: 10,
+  },
+  // Neither driver has an event for this. cyw43_tcpip_link_status() stays at CYW43_LINK_NOIP.
+  { title: "DHCP does not answer", faults: [["no DHCP", 0, 20]], backBy: 45 },
+  // With ESP-IDF's defaults, lwIP repeats a SYN for 18.5 s.
+  {
+    title: "two nodes have no power",
+    faults: [
+      ["dead node-1", 0, ALWAYS],
+      ["dead node-2", 0, ALWAYS],
+    ],
+    backBy: 40,
+  },
+  // esp_tls_conn_new_sync() holds its memory until its timeout, and then returns 0 and not -1.
+  {
+    title: "two nodes accept connections and then say nothing",
+    faults: [
+      ["frozen node-1", 0, ALWAYS],
+      ["frozen node-3", 0, ALWAYS],
+    ],
+    backBy: 40,
+  },
+  // tcp_connect() of ESP-TLS looks the name up before it sets any timeout.
+  { title: "DNS does not answer", faults: [["no DNS", 0, 60]], backBy: 95 },
+  // flash_safe_execute() turns interrupts off, and ESP-IDF runs only those in IRAM.
+  { title: "flash is erased while its valve is open", faults: [["slow flash", 0, ALWAYS]], backBy: 15 },
+];
+
+describe.each(PORTS)("the port of the board %s", (port) => {
+  let program: string;
+  beforeAll(async () => {
+    program = await portProgram(port);
+  }, 240_000);
+
+  async function expectRecovery(faults: readonly Fault[], backBy: number, seed: number) {
+    const end = backBy + 100;
+    const events = await runBoard(program, end, faults, seed);
+    const story = `seed ${seed}: ${JSON.stringify(faults)}`;
+    const longestGap = (name: string, from: number): number => {
+      const seconds = [from, ...events(name).flatMap(({ second }) => (second > from ? second : [])), end];
+      return Math.max(...seconds.map((second, at) => second - (seconds[at - 1] ?? from)));
+    };
+    // The board pings at least every 30 s, and its last connection must have begun in time.
+    expect(longestGap("broker hears", backBy), story).toBeLessThan(32);
+    expect(events("broker hears").findLast(({ value }) => value === 8)?.second, story).toBeLessThan(backBy);
+    expect(longestGap("tick", 0), story).toBeLessThan(5);
+    const openMs = events("valve was open").map(({ value }) => value);
+    expect(Math.max(...openMs), story).toBeGreaterThanOrEqual(LIMIT_MS);
+    expect(Math.max(...openMs), story).toBeLessThanOrEqual(LIMIT_MS + LATE_MS_MAX);
+    return events;
+  }
+
+  test.each(CASES)("reaches a broker although $title", async ({ faults, backBy, remedy }) => {
+    for (const seed of [1, 2, 3, 4, 5, 6]) {
+      const events = await expectRecovery(faults, backBy, seed);
+      expect(events("warning").map(({ value }) => value)).toEqual(remedy ? [ERRORS[remedy].number] : []);
+    }
+  });
+
+  test("is back in time after random faults", async () => {
+    for (let seed = 1; seed <= byTier({ short: 25, deep: 500 }); seed += 1) {
+      const random = seededRandom(seed);
+      const faults = Array.from({ length: 1 + random.below(12) }, (): Fault => {
+        const from = random.below(600);
+        const seconds = 1 + random.below(random.chance(0.5) ? 20 : 400);
+        return [FAULTS[random.below(FAULTS.length)] as string, from, from + seconds];
+      });
+      const backBy = Math.max(...faults.map(([, , to]) => to)) + BACK_SECONDS_MAX;
+      await expectRecovery([...faults, [`dead node-${random.below(5)}`, 0, ALWAYS]], backBy, seed);
+    }
+  }, 900_000);
+
+  test("connects as soon as it has an address", async () => {
+    for (const seed of [1, 2, 3, 4]) {
+      const events = await runBoard(program, 90, [["no access point", 0, 60]], seed);
+      expect(Number(events("broker hears")[0]?.second) - Number(events("address")[0]?.second)).toBeLessThan(
+        1.5,
+      );
+    }
+  });
+
+  test.each(["nothing", "wrong login"])("leaves its radio alone while a broker answers: %s", async (name) => {
+    expect((await runBoard(program, 5000, [[name, 0, ALWAYS]]))("join")).toHaveLength(1);
+  });
+
+  test("keeps its radio off while it sleeps, and joins again afterwards", async () => {
+    const events = await runBoard(program, 100, [["sleep", 20, 22]]);
+    expect(events("radio off")).toHaveLength(1);
+    expect(events("join").map(({ second }) => Math.floor(second))).toEqual([0, 80]);
+    expect(events("broker hears").at(-1)?.second).toBeGreaterThan(80);
+  });
+
+  test.each([true, false])("powers down only if it has settings: %s", async (hasSettings) => {
+    const faults: Fault[] = [["power-down", 0, 3]];
+    const events = await runBoard(program, 60, hasSettings ? faults : [...faults, ["no settings", 0, 1]]);
+    expect(events(port === "pico-w" ? "radio off" : "deep sleep")).toHaveLength(Number(hasSettings));
+  });
+});

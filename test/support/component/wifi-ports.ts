@@ -1,0 +1,52 @@
+/** Builds the real files of a Wi-Fi board's port for this machine, against a stand-in for its SDK. */
+import { execFile } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
+import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { run } from "../../../boards/toolchain/native/tools.ts";
+import { keyOf } from "./programs.ts";
+
+const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
+/** The files for the buses, the flash and the clock are left out. */
+const COMPILED = /^src\/.*\.c$|^port\/.*-(console|improv|interrupts|limits|power|stream|wifi)\.c$/;
+const FLAGS = ["-O1", "-Wall", "-Werror", "-ffunction-sections", "-Wl,--gc-sections"];
+
+export const PORTS = ["esp32-c3", "pico-w"] as const;
+export type Port = (typeof PORTS)[number];
+/** A name that test/fixtures/wifi-ports knows, and the seconds at which the fault begins and ends. */
+export type Fault = readonly [name: string, from: number, to: number];
+
+export async function portProgram(port: Port): Promise<string> {
+  const board = wifiBoard(port) as WifiBoard;
+  const component = await buildAppComponent(join(FIXTURES, "app.ts"), board.sdk, { usesMqtt: true, board });
+  const files = new Map(component.files);
+  for (const name of readdirSync(FIXTURES).filter((one) => /\.[ch]$/.test(one)))
+    files.set(`sdk/${name}`, readFileSync(join(FIXTURES, name), "utf8"));
+  for (const [path, text] of component.files)
+    for (const [, header] of path.startsWith("port/") ? text.matchAll(/#include "(.+)"/g) : [])
+      if (!files.has(`port/${header}`) && !files.has(`include/${header}`))
+        files.set(`sdk/${header}`, `#include "${board.sdk}-stand-in.h"\n`);
+  const sources = [...files.keys()].filter((path) => COMPILED.test(path));
+  const args = [...FLAGS, "-Iinclude", "-Iport", "-Isdk", "sdk/world.c", `sdk/${board.sdk}-stand-in.c`];
+  const key = keyOf(files, [...args, ...sources].join(" "));
+  await cached(key, [], async (folder) => {
+    await writeComponent(folder, files);
+    await run("gcc", [...args, ...sources, "-lm", "-o", "program"], folder);
+  });
+  return join(cacheFolder(), key, "program");
+}
+
+/** Runs a board, and returns a function that lists the events of one name. */
+export async function runBoard(program: string, seconds: number, faults: readonly Fault[], seed = 1) {
+  const running = promisify(execFile)(program, [seed, seconds, ...faults.flat()].map(String));
+  running.child.stdin?.end();
+  const lines = (await running).stderr.split("\n").map((line) => line.split(","));
+  return (name: string) =>
+    lines.flatMap(([ms, event, value]) =>
+      event === name ? { second: Number(ms) / 1000, value: Number(value) } : [],
+    );
+}
