@@ -367,7 +367,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: a restarted board waits for a full disk",
     file: "host/gateway/features/outputs/device-reconciler.ts",
-    find: " && !cannotWait",
+    find: ' && host.log.state !== "full"',
     replace: "",
     test: FULL_DISK,
   },

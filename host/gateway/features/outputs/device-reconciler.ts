@@ -84,7 +84,7 @@ export class DeviceReconciler {
   isIdle = false;
   /** They are called after each pass. */
   readonly listeners = new Set<() => void>();
-  /** The decisions that must be on disk before they are sent, by nameOf(). */
+  /** The decisions that wait for the disk before they are sent, by nameOf(). */
   readonly unstored = new Set<string>();
   /** The key is the writer and the state, with a space between them. */
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
@@ -356,16 +356,14 @@ export class DeviceReconciler {
       isLocked ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
     delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
-    // A device that has restarted would have to keep its default for as long as the disk is full.
-    const cannotWait =
-      host.log.state === "full" && output.seen !== undefined && output.seen.value === undefined;
     const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);
     return [winner ?? [], (winner?.rank ?? "ordinary") === "ordinary" ? actions : []]
       .flat()
       .flatMap((decision) => {
         const value = presentValue(decision);
         if (value === undefined || isLocked) return [];
-        if (this.unstored.has(nameOf(state, decision)) && !cannotWait) return [];
+        // It has replaced the last decision already, so it cannot wait for as long as the disk is full.
+        if (this.unstored.has(nameOf(state, decision)) && host.log.state !== "full") return [];
         if (needsWriter(decision, isWitnessed) || (isCatchingUp && !isWitnessed(decision))) return [];
         const hasIt = delivery.isWatched && role === "owner" && isEqualAnswer(value, delivery.reported);
         if ((needsReport(decision, isWitnessed) && !hasIt) || deadlineOf(decision) <= now.wallMs) return [];

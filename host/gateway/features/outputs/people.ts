@@ -232,7 +232,7 @@ function openFor(reconciler: Reconciler, id: string, values: Patch): DeviceRecon
   return device;
 }
 
-/** Sends "off" at once, and any other value when it is on disk. */
+/** Sends "off" at once, and any other value when it is on disk or the disk turns out to be full. */
 async function storeAndSend(
   { host, book }: Reconciler,
   device: DeviceReconciler,

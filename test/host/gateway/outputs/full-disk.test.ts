@@ -1,7 +1,7 @@
 // @module-tag slow
 /** What outputs do at the moments when a disk becomes full, and when it has room again. */
 import { expect, test } from "vitest";
-import { LEAK, OFF, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
+import { LEAK, OFF, PLUG, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
 
 test("an interlock acts at once on the very message that finds the disk full", async () => {
   const { site, plug, wet, set } = await rig({ interlocks: [LEAK] });
@@ -78,6 +78,20 @@ test("older firmware, which cannot report without a session, gets only an off du
   board.connect();
   await site.pass(10);
   expect(sent[0]).toEqual([{ key: "running", value: false }]);
+});
+
+test("a value whose own record finds the disk full is sent, and acknowledged when it is stored", async () => {
+  const { site, plug, set } = await rig();
+  await set(false);
+  await site.pass(5);
+  site.inject("full disk", { for: "60s" });
+  let isAcknowledged = false;
+  const request = site.request("shadow/set", { device: PLUG, desired: { power: true } });
+  void request.then(() => (isAcknowledged = true));
+  await site.pass(12);
+  expect([plug.isOn, isAcknowledged]).toEqual([true, false]);
+  await site.pass(60);
+  expect(isAcknowledged).toBe(true);
 });
 
 type Relay = { button: { isPressed: boolean }; relay: { isOn: boolean } };
