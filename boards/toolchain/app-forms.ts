@@ -3,7 +3,7 @@ import * as assemblyScript from "assemblyscript";
 import { type LocatedProgram, moveLibraryLinesToCallers } from "./caller-lines.ts";
 import type { Compiled, CompileOptions } from "./compile.ts";
 import { Pitfalls } from "./pitfalls.ts";
-import { type Binaryen, type BinaryenModule, emitRehearsal } from "./rehearsal/form.ts";
+import { type Binaryen, type BinaryenModule, emitRehearsal, functionNamesIn } from "./rehearsal/form.ts";
 import { watchedForm } from "./watched/form.ts";
 
 export class AppForms {
@@ -16,13 +16,13 @@ export class AppForms {
     this.#isDraft = isDraft;
   }
 
-  beforeCompile(program: object): void {
+  beforeCompile(program: object, isGenerated = false): void {
     this.#program = program;
-    this.#pitfalls = new Pitfalls(assemblyScript, program);
+    if (!isGenerated) this.#pitfalls = new Pitfalls(assemblyScript, program);
   }
 
   beforeOptimize(module: unknown, binaryen: unknown, text: string): void {
-    this.#rehearsal = emitRehearsal(module as BinaryenModule, binaryen as Binaryen, text);
+    this.#rehearsal = emitRehearsal(module as BinaryenModule, binaryen as Binaryen, functionNamesIn(text));
     if (!this.#isDraft) moveLibraryLinesToCallers(this.#program as LocatedProgram, text);
   }
 

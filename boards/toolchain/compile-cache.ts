@@ -23,6 +23,8 @@ export interface Cacheable<Result> {
   /** Files of an entry, as `decode` gets them. */
   readonly names: readonly string[];
   readonly isKept: (result: Result) => boolean;
+  /** The cache is neither read nor written. */
+  readonly isBypassed?: boolean;
 }
 
 export async function fromCache<Result>(options: Cacheable<Result>): Promise<Result> {
@@ -35,6 +37,7 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
     if (!texts.has(file)) texts.set(file, options.read(file));
     return texts.get(file) ?? null;
   };
+  if (options.isBypassed) return options.make(read);
   const entryOf = (paths: readonly string[]): string =>
     digestOf([key, ...paths.flatMap((path) => [path, read(path) ?? "\0absent"])]);
   const known = pathsIn(index);

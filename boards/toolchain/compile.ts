@@ -10,8 +10,17 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
+import type { LastBuild } from "./incremental/last-build.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
-import { type Declared, isOwn, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
+import {
+  type AscInstances,
+  type AscRange,
+  declaredFunctions,
+  isOwn,
+  MAP_URL,
+  type SourceLines,
+  withoutMapUrl,
+} from "./source-map.ts";
 import type { StackUse } from "./watched/form.ts";
 import { UnsignedWordLoads } from "./word-loads.ts";
 
@@ -36,8 +45,10 @@ export interface Compiled {
   readonly rehearsal: RehearsalForm;
   /** Warnings about arithmetic that differs from TypeScript's (pitfalls.ts). They come with `watched`. */
   readonly pitfalls: readonly string[];
-  /** Text before optimization, with every function's own name: which call-graph.ts walks. */
+  /** The text before optimization, which call-graph.ts walks. An incremental build has none. */
   readonly text: string;
+  /** The address at which the static data ends, or 0 if nothing allocates. */
+  readonly dataEnd: number;
   /** Names of the functions by index, imports first, as they are after optimization. */
   readonly names: readonly string[];
   readonly diagnostics: readonly Diagnostic[];
@@ -86,21 +97,12 @@ interface AscDiagnostic {
   readonly range: AscRange | null;
 }
 
-interface AscRange {
-  readonly start: number;
-  readonly end: number;
-  readonly source: { readonly normalizedPath: string; lineAt(position: number): number };
-}
-
 interface AscProgram {
   readonly elementsByName: ReadonlyMap<
     string,
     { setType?(type: unknown): void; constantIntegerValue?: unknown }
   >;
-  readonly instancesByName: ReadonlyMap<
-    string,
-    { readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
-  >;
+  readonly instancesByName: AscInstances;
 }
 
 const CATEGORY_ERROR = 3;
@@ -153,6 +155,8 @@ export interface EditOptions {
   readonly isDebug?: boolean;
   /** Is called with each file outside this package that the compiler looks for. */
   readonly beforeRead?: (path: string) => void;
+  /** A draft of an app in TypeScript takes from this what the edits have not changed, and updates it. */
+  readonly lastBuild?: LastBuild | undefined;
 }
 
 /** A draft whose files are watched is not cached, so that the compiler is loaded before the first save. */
@@ -181,6 +185,8 @@ export interface CompileOptions extends EditOptions {
   readonly isOwnFunction?: (name: string) => boolean;
   /** Returns a section to append to the module, from the names of its functions. */
   readonly sectionOf?: (names: readonly string[]) => Uint8Array;
+  /** No person wrote the entry, so it is not searched for pitfalls. */
+  readonly isGenerated?: boolean;
   readonly isWatched?: boolean;
   /** Says what the watched form must count. */
   readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
@@ -223,6 +229,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
+    isBypassed: options.lastBuild !== undefined,
     make: (read) => compileAnew({ ...options, flags }, read),
     names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm", "rehearsal.wasm"] : [])],
     encode: ({ wasm, watched, rehearsal, ...rest }) =>
@@ -258,7 +265,8 @@ async function compileAnew(
   const forms = options.isWatched
     ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
     : undefined;
-  const { root } = options;
+  const { root, lastBuild } = options;
+  const open = lastBuild && (await import("./incremental/open-module.ts"));
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
     const found = read(path);
@@ -294,11 +302,12 @@ async function compileAnew(
         UnsignedWordLoads,
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
+          declare readonly program: AscProgram;
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
             if (options.hasDeviceMath) chooseSmallMath(program);
             instances = program.instancesByName;
-            forms?.beforeCompile(program);
+            forms?.beforeCompile(program, options.isGenerated);
           }
           afterCompile(module: {
             emitText(): string;
@@ -309,6 +318,13 @@ async function compileAnew(
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
             forms?.beforeOptimize(module, this.binaryen, text);
+            if (lastBuild && open)
+              lastBuild.module = new open.OpenModule(
+                this.program,
+                module,
+                this.binaryen,
+                relative(root, options.entry),
+              );
             for (const pattern of options.isDraft ? [] : neverInlined(options, [...instances.keys()])) {
               this.binaryen.setPassArgument("no-inline", pattern);
               module.runPasses(["no-inline"]);
@@ -345,6 +361,7 @@ async function compileAnew(
     rehearsal: { wasm: new Uint8Array(0), names: [] },
     pitfalls: [],
     text,
+    dataEnd: Number(/\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)/.exec(text)?.[1] ?? 0),
     names,
     diagnostics,
     bindings: `${outputs.get("out.js") ?? ""}`,
@@ -357,14 +374,6 @@ async function compileAnew(
 function neverInlined(options: CompileOptions, names: readonly string[]): readonly string[] {
   const kept = options.keepsFunctions ? names.filter(options.isOwnFunction ?? isOwn) : [];
   return [...(options.neverInlined ?? []), ...kept];
-}
-
-function declaredFunctions(instances: AscProgram["instancesByName"]): readonly Declared[] {
-  return [...instances].flatMap(([name, { declaration }]) => {
-    if (!declaration?.body) return [];
-    const { source, start, end } = declaration.range;
-    return { name, file: source.normalizedPath, first: source.lineAt(start), last: source.lineAt(end) };
-  });
 }
 
 /**

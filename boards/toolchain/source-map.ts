@@ -20,6 +20,17 @@ export interface SourceFrame {
   readonly place?: { readonly file: string; readonly line: number };
 }
 
+export interface AscRange {
+  readonly start: number;
+  readonly end: number;
+  readonly source: { readonly normalizedPath: string; lineAt(position: number): number };
+}
+/** The functions and classes that AssemblyScript has compiled, by their names. */
+export type AscInstances = ReadonlyMap<
+  string,
+  { readonly name: string; readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
+>;
+
 export const MAP_URL = "map";
 const URL_SECTION = Buffer.from(`\x00\x15\x10sourceMappingURL\x03${MAP_URL}`);
 
@@ -28,6 +39,31 @@ export function withoutMapUrl(wasm: Uint8Array): Uint8Array {
   return URL_SECTION.equals(wasm.subarray(-URL_SECTION.length))
     ? wasm.subarray(0, -URL_SECTION.length)
     : wasm;
+}
+
+/** Makes the mappings when they are first read. Most drafts are replaced before anything asks for a line. */
+export function lazyLines(
+  files: readonly string[],
+  functions: readonly Declared[],
+  make: () => string,
+): SourceLines {
+  let mappings: string | undefined;
+  return {
+    files,
+    functions,
+    get mappings() {
+      mappings ??= make();
+      return mappings;
+    },
+  };
+}
+
+export function declaredFunctions(instances: AscInstances): readonly Declared[] {
+  return [...instances].flatMap(([name, { declaration }]) => {
+    if (!declaration?.body) return [];
+    const { source, start, end } = declaration.range;
+    return { name, file: source.normalizedPath, first: source.lineAt(start), last: source.lineAt(end) };
+  });
 }
 
 /** Whether the app's author wrote a file or a function. The compiler puts all packages under `~lib/`. */
@@ -43,14 +79,19 @@ export function fileLocator(lines: SourceLines | undefined): (at: number) => str
 
 /** Gives the frames of an instruction, innermost first: two where the optimizer has inlined a function. */
 export function locator(app: { readonly names: readonly string[]; readonly lines?: SourceLines }) {
-  const { files = [], mappings = "", functions = [] } = app.lines ?? {};
-  const map = new SourceMap({ version: 3, sources: [...files], mappings } as SourceMapPayload);
+  const { files = [], functions = [] } = app.lines ?? {};
+  let map: SourceMap | undefined;
   const byFile = Map.groupBy(
     functions.toSorted((a, b) => a.last - a.first - (b.last - b.first)),
     ({ file }) => file,
   );
   return (functionIndex: number, at: number): readonly SourceFrame[] => {
     const name = app.names[functionIndex] ?? "";
+    map ??= new SourceMap({
+      version: 3,
+      sources: [...files],
+      mappings: app.lines?.mappings ?? "",
+    } as SourceMapPayload);
     const entry = map.findEntry(0, at);
     if (!("originalSource" in entry) || entry.originalSource === undefined) return [{ name }];
     const place = { file: entry.originalSource, line: entry.originalLine + 1 };

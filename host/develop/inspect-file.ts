@@ -45,7 +45,7 @@ async function appIn(path: string): Promise<Inspectable> {
     form: { wasm: watchedForm({ wasm, names }), names },
     board: boardNamed("pico"),
     system: (await buildSystem()).wasm,
-    listing: "",
+    dataEnd: 0,
     shown: path,
   });
   return { wasm, arenaBytes, names, manifest: { name, version } };

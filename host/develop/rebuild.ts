@@ -1,10 +1,11 @@
 /**
  * Builds an app for a new simulated board at each save. The compiler stays loaded, and for a virtual board
- * it does not optimize.
+ * it does not optimize, and compiles only what has changed.
  */
 import { dirname, resolve } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { debugForm } from "../../boards/toolchain/debug-form.ts";
+import { LastBuild } from "../../boards/toolchain/incremental/last-build.ts";
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import { collectGarbageEarly } from "../io/machine/small-heap.ts";
@@ -34,10 +35,12 @@ export async function* rebuilds(
 ): AsyncGenerator<Rebuild> {
   collectGarbageEarly();
   const watch = new SourceWatch();
+  // The facts for a debugger are made in one piece.
+  const lastBuild = options.board === "virtual" && !options.inspect ? new LastBuild() : undefined;
   try {
     for (let isFirst = true; !ending.isOver; isFirst = false) {
       const beganMs = systemClock().monotonicMs();
-      yield await built(path, watch, options).then(
+      yield await built(path, watch, lastBuild, options).then(
         (board) => ({ isFirst, beganMs, board }),
         (error: unknown) => {
           if (!isTardigradeError(error) || (isFirst && error.code === "FILE_UNREADABLE")) throw error;
@@ -48,6 +51,7 @@ export async function* rebuilds(
     }
   } finally {
     watch.clear();
+    lastBuild?.close();
   }
 }
 
@@ -55,18 +59,22 @@ export async function* rebuilds(
 async function built(
   path: string,
   watch: SourceWatch,
+  lastBuild: LastBuild | undefined,
   { board, inspect = false, onWarning }: RebuildOptions,
 ): Promise<LocalBoard> {
   watch.clear();
   watch.add(resolve(path));
   for (const name of BESIDE) watch.add(resolve(dirname(path), name));
-  const app = await buildApp({
-    path,
-    board,
-    isDraft: board === "virtual",
-    isDebug: inspect,
-    beforeRead: watch.add,
-  });
+  const build = () =>
+    buildApp({
+      path,
+      board,
+      isDraft: board === "virtual",
+      isDebug: inspect,
+      beforeRead: watch.add,
+      lastBuild,
+    });
+  const app = await (lastBuild?.run(build) ?? build());
   for (const warning of app.warnings) onWarning(warning);
   return localBoard(inspect ? { ...app, watched: debugForm(app) } : app, path);
 }

@@ -38,8 +38,28 @@ export const HEAP_GROWS = 0;
 export const ANNOUNCE = "~lib/tardigrade/firmware/sdk/announce/announce";
 const GROW_HEAP = "~lib/rt/stub/maybeGrowMemory";
 
-/** Changes the module, emits it, and changes it back. `text` is its listing. */
-export function emitRehearsal(module: BinaryenModule, binaryen: Binaryen, text: string) {
+/** The names of a module's functions, in their order. */
+export type FunctionNames = Record<"imported" | "defined", readonly string[]>;
+
+export function functionNamesIn(listing: string): FunctionNames {
+  const named = (pattern: RegExp) => [...listing.matchAll(pattern)].map(([, name]) => name as string);
+  return {
+    imported: named(/^ \(import .*\(func \$([^\s)]+)/gm),
+    defined: named(/^ \(func \$("[^"]+"|[^\s)]+)/gm),
+  };
+}
+
+/** A draft without announcements is its own rehearsal form. */
+export function hasAnnouncements(module: BinaryenModule): boolean {
+  return [ANNOUNCE, GROW_HEAP].some((name) => module.getFunction(name) !== 0);
+}
+
+/** Changes the module, emits it, and changes it back. */
+export function emitRehearsal(
+  module: BinaryenModule,
+  binaryen: Binaryen,
+  { imported, defined }: FunctionNames,
+) {
   const { none, i32, Function: functions } = binaryen;
   const parameters = binaryen.createType([i32, i32]);
   const isAnnounced = module.getFunction(ANNOUNCE) !== 0;
@@ -53,15 +73,10 @@ export function emitRehearsal(module: BinaryenModule, binaryen: Binaryen, text: 
   if (grow) functions.setBody(grow, growBody);
   module.removeFunction(ANNOUNCE);
   if (isAnnounced) module.addFunction(ANNOUNCE, parameters, none, [], module.nop());
-  const named = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name as string);
   const { sources: files, mappings } = JSON.parse(sourceMap) as { sources: string[]; mappings: string };
   return {
-    wasm: Uint8Array.from(withoutMapUrl(binary)),
-    names: [
-      ...named(/^ \(import .*\(func \$([^\s)]+)/gm),
-      ANNOUNCE,
-      ...named(/^ \(func \$("[^"]+"|[^\s)]+)/gm).filter((name) => name !== ANNOUNCE),
-    ],
+    wasm: new Uint8Array(withoutMapUrl(binary)),
+    names: [...imported, ANNOUNCE, ...defined.filter((name) => name !== ANNOUNCE)],
     lines: { files, mappings, functions: [] },
   };
 }

@@ -17,8 +17,8 @@ import { type Run, runSetup, type Stage } from "./run.ts";
 
 export interface RehearsalOptions extends Pick<Stage, "form" | "board"> {
   readonly system: Uint8Array<ArrayBuffer>;
-  /** The compiler's text, which says where the static data ends. */
-  readonly listing: string;
+  /** The address at which the static data ends. */
+  readonly dataEnd: number;
   /** The app's path, for a message without a line. */
   readonly shown: string;
   readonly layout?: LayoutName | undefined;
@@ -45,7 +45,7 @@ const count = (value: number): string => value.toLocaleString("en");
 
 /** Throws BUILD_FAILED if setup() traps or hangs, and BUILD_SIZE if it needs too much memory. */
 export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
-  const { form, board, listing, shown, layout } = options;
+  const { form, board, dataEnd, shown, layout } = options;
   const app = await WebAssembly.compile(form.wasm);
   if (!WebAssembly.Module.exports(app).some(({ name, kind }) => name === "setup" && kind === "function"))
     throw failed(
@@ -75,11 +75,8 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
   const most = Math.max(first.heapEnd, ...later.map(({ heapEnd }) => heapEnd));
   const other = later.findIndex((run) => isDifferent(run, first));
   const spareBytes = other < 0 ? 0 : Math.max(SPARE_BYTES_MIN, most - first.heapEnd);
-  const heapBase = Number(
-    /\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)/.exec(listing)?.[1] ?? 0,
-  );
   const end = Math.max(
-    heapBase,
+    dataEnd,
     first.heapEnd,
     Math.min(most + spareBytes, appMemoryBytes(layout) - GLOBALS_BYTES),
   );

@@ -20,6 +20,7 @@ import {
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
+import type { LastBuild } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
@@ -64,21 +65,25 @@ export async function compileTypeScript(
   }
   const { entry, root } = options;
   const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
-  const compiled = await compile({
-    ...options,
-    virtual: new Map([[entry, translation.text]]),
-    addedFlags: [
-      ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
-      FLAGS,
-      ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
-    ].flat(),
-    hasDeviceMath: true,
-    sectionOf: (names) => hintSections(names, translation),
-    neverInlined: NEVER_INLINED,
-    isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
-  });
+  const compiled =
+    updated(options.lastBuild, translation) ??
+    (await compile({
+      ...options,
+      virtual: new Map([[entry, translation.text]]),
+      addedFlags: [
+        ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
+        FLAGS,
+        ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
+      ].flat(),
+      isGenerated: true,
+      hasDeviceMath: true,
+      sectionOf: (names) => hintSections(names, translation),
+      neverInlined: NEVER_INLINED,
+      isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
+    }));
   const error = compiled.diagnostics.find(({ isError }) => isError);
   if (error !== undefined) {
+    options.lastBuild?.close();
     const [file = relative(root, options.path), line = 0] = translation.origins[error.line - 1] ?? [];
     const message = `${file}:${line + 1}: the compiler could not translate this code, which is a bug in Tardigrade. Please report it.`;
     throw new TardigradeError(
@@ -107,6 +112,16 @@ export async function compileTypeScript(
   };
 }
 
+/** Compiles only the functions that have changed, if that is possible. */
+function updated(last: LastBuild | undefined, { text }: Translation): Compiled | undefined {
+  if (last === undefined) return undefined;
+  // A new world gives its functions other names.
+  const compiled = last.reused.types ? last.module?.update(text) : undefined;
+  if (compiled === undefined) last.closeModule();
+  else last.reused.code = true;
+  return compiled;
+}
+
 function hintSections(names: readonly string[], { growing, wantsSpareStack }: Translation): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
@@ -132,7 +147,9 @@ function translated({
     isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),
   };
+  edit.lastBuild?.requireSettings(JSON.stringify([root, path, settings]));
   return fromCache<Translation>({
+    isBypassed: edit.lastBuild !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],
     root,
     read: (file) => {
@@ -142,7 +159,10 @@ function translated({
         : null;
     },
     make: async (read) =>
-      (await import("./translate.ts")).translate({ ...settings, entry: path, root, supportFolder, read }),
+      (await import("./translate.ts")).translate(
+        { ...settings, entry: path, root, supportFolder, read },
+        edit.lastBuild,
+      ),
     names: ["translation.json"],
     encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
     decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,

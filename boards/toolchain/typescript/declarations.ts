@@ -35,6 +35,13 @@ export class Declarations {
     this.#files = files;
   }
 
+  /** Takes over what an earlier build found out about the files that no edit has reached. */
+  adopt(earlier: Declarations, reached: ReadonlySet<ts.SourceFile>): void {
+    for (const [name, declaration] of earlier.#byName)
+      if (!reached.has(name.getSourceFile())) this.#byName.set(name, declaration);
+    for (const [text, name] of earlier.#undeclared) this.#undeclared.set(text, name);
+  }
+
   ofName(name: ts.Node): ts.Declaration | undefined {
     if (!this.#byName.has(name)) this.#byName.set(name, undefined).set(name, this.#find(name));
     return this.#byName.get(name);

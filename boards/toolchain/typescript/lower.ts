@@ -1,5 +1,7 @@
 /** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
 import ts from "typescript";
+import type { LastBuild } from "../incremental/last-build.ts";
+import { revise } from "../incremental/revision.ts";
 import { assertType } from "./assertions.ts";
 import { Body, GENERATED, type Lowering } from "./body.ts";
 import { callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
@@ -38,6 +40,8 @@ export interface Lowered {
   readonly risks: readonly Problem[];
 }
 
+type Entries = Pick<Lowered, "world" | "start" | "setup" | "afterCallback">;
+
 const UNSOUND_TYPE =
   "This value may not be of the type that TypeScript gives it, and using it then throws a TypeError. " +
   "Test it again after a call that changes it, or declare all that it can hold.";
@@ -61,9 +65,25 @@ const LOWERING: Lowering = {
 };
 
 /** `setup` is the declaration of what the app exports under that name. */
-export function lowerProgram(program: Program, setup: ts.Declaration, checksInference: boolean): Lowered {
-  const lower = (trustsTypes: boolean, hidesNewerFeatures = false): Lowered =>
-    lowerInto(new World(program, { trustsTypes, checksInference, hidesNewerFeatures }), setup);
+export function lowerProgram(
+  program: Program,
+  setup: ts.Declaration,
+  checksInference: boolean,
+  last?: LastBuild,
+): Lowered {
+  // A world that this build does not use misses its edits.
+  const earlier = new Map(last?.lowerings);
+  last?.lowerings.clear();
+  const lower = (trustsTypes: boolean, hidesNewerFeatures = false): Lowered => {
+    const options = { trustsTypes, checksInference, hidesNewerFeatures, isKept: last !== undefined };
+    const key = JSON.stringify(options);
+    const before = earlier.get(key);
+    earlier.delete(key);
+    const revised = before && last && lowerEdits(before, program, setup, last);
+    const lowered = revised ?? lowerPending(entriesOf(new World(program, options), setup));
+    if (lowered.problems.length === 0) last?.lowerings.set(key, lowered);
+    return lowered;
+  };
   // A package must work as in Node even where its declarations, or TypeScript's guesses about it, are wrong.
   const first = lower(!program.hasUntypedCode);
   if (first.problems.length > 0 && first.world.usesNewerFeatures && program.modules.some(isJavaScript)) {
@@ -79,11 +99,30 @@ export function lowerProgram(program: Program, setup: ts.Declaration, checksInfe
   return { ...first, warnings: [...first.warnings, problemAt(unsound, UNSOUND_TYPE)] };
 }
 
-function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
-  const { program } = world;
-  world.setup = ts.isVariableDeclaration(setupDeclaration) ? setupDeclaration.initializer : setupDeclaration;
+function lowerEdits(
+  before: Lowered,
+  program: Program,
+  setup: ts.Declaration,
+  { reused }: LastBuild,
+): Lowered | undefined {
+  if (before.world.setup !== functionOf(setup)) return undefined;
+  const wasReused = reused.types;
+  // This is set first, so that an exception leads to a whole build too.
+  reused.types = true;
+  const revised = revise(before, program, (mayLower) => lowerPending(before, mayLower));
+  if (revised?.problems.length === 0) return revised;
+  reused.types = wasReused;
+  return undefined;
+}
+
+function functionOf(declaration: ts.Declaration): ts.Node | undefined {
+  return ts.isVariableDeclaration(declaration) ? declaration.initializer : declaration;
+}
+
+function entriesOf(world: World, setupDeclaration: ts.Declaration): Entries {
+  world.setup = functionOf(setupDeclaration);
   const entry = (title: string, lower: (body: Body) => void): Unit => {
-    const unit = world.newUnit(`~lib/${title}`, program.library[0] as ts.Node);
+    const unit = world.newUnit(`~lib/${title}`, world.program.library[0] as ts.Node);
     GENERATED.set(unit, (body) => outermost(body, () => lower(body)));
     world.reach(unit);
     return unit;
@@ -91,8 +130,8 @@ function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
   const runJobs = (body: Body): unknown => body.isSet(world.hasJobs) && body.library("runJobs");
   const start = entry("start", (body) => {
     for (const declaration of [...world.globals.keys()].filter(ts.isVariableDeclaration))
-      if (program.originOf(declaration) === "library") lowerDeclaration(body, declaration);
-    for (const file of program.imported) runModule(body, file);
+      if (world.program.originOf(declaration) === "library") lowerDeclaration(body, declaration);
+    for (const file of world.program.imported) runModule(body, file);
   });
   const setup = entry("setup", (body) => {
     const callee = ts.isFunctionDeclaration(setupDeclaration)
@@ -101,10 +140,17 @@ function lowerInto(world: World, setupDeclaration: ts.Declaration): Lowered {
     callValue(body, callee, { given: [] }, "setup");
     runJobs(body);
   });
-  const afterCallback = entry("afterCallback", runJobs);
+  return { world, start, setup, afterCallback: entry("afterCallback", runJobs) };
+}
+
+function lowerPending(
+  { world, start, setup, afterCallback }: Entries,
+  mayLower: (unit: Unit) => boolean = () => true,
+): Lowered {
+  const { program } = world;
   const budget = new PackageBudget();
   world.settle((unit) => {
-    if (budget.problem !== undefined) return;
+    if (budget.problem !== undefined || !mayLower(unit)) return;
     unit.output = emptyOutput();
     (GENERATED.get(unit) ?? lowerFunction)(new Body(world, unit, LOWERING));
     budget.count(unit);

@@ -11,7 +11,7 @@ import { layOut } from "./layout.ts";
 import type { Lowered } from "./lower.ts";
 import { packageOf } from "./resolution.ts";
 
-import type { Unit } from "./unit.ts";
+import type { Output, Unit } from "./unit.ts";
 import { codeAs, MACHINE_TYPES, stringValue, UNDEFINED_VALUE } from "./values.ts";
 import { UNSET } from "./variables.ts";
 import type { World } from "./world.ts";
@@ -33,15 +33,14 @@ type Emit = (text: string, node?: ts.Node) => void;
 /** An error record has 24 bytes for a file's name, a colon and a line's number. */
 const FILE_NAME_BYTES_MAX = 18;
 
+/** The next build prints only the functions that have other code. */
+const printedUnits = new WeakMap<Output, Printed>();
+
 export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes: number): Printed {
   const { world, units, needsHeap } = lowered;
-  const lines: string[] = [];
-  const origins: (ts.Node | undefined)[] = [];
-  const emit: Emit = (text, node) => {
-    for (const line of text.split("\n")) {
-      lines.push(line);
-      origins.push(node);
-    }
+  const parts: Printed[] = [];
+  const emit = (text: string): void => {
+    parts.push({ text, origins: text.split("\n").map(() => undefined) });
   };
   emit('import * as $ from "tardigrade/firmware/runtime";');
   emit('import * as $dispatch from "tardigrade/firmware/sdk/dispatch";');
@@ -54,13 +53,32 @@ export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes:
   emit(`@global @inline function layouts(): u32 { return $layouts; }`);
   emit(`@lazy const $layouts: u32 = u32(memory.data<u32>([${table.join(", ")}]));`);
   emit(globals(world));
-  for (const unit of units) printUnit(unit, emit);
+  for (const unit of units) parts.push(printedUnit(unit));
   emit(entryPoints(lowered));
-  return { text: `${lines.join("\n")}\n`, origins };
+  return {
+    text: `${parts.map(({ text }) => text).join("\n")}\n`,
+    origins: parts.flatMap(({ origins }) => origins),
+  };
+}
+
+function printedUnit(unit: Unit): Printed {
+  const known = printedUnits.get(unit.output);
+  if (known !== undefined) return known;
+  const lines: string[] = [];
+  const origins: (ts.Node | undefined)[] = [];
+  printUnit(unit, (text, node) => {
+    for (const line of text.split("\n")) {
+      lines.push(line);
+      origins.push(node);
+    }
+  });
+  const printed = { text: lines.join("\n"), origins };
+  printedUnits.set(unit.output, printed);
+  return printed;
 }
 
 function settings(
-  { linesBefore, catches, program }: World,
+  { linesBefore, catches, program, isKept }: World,
   options: PrintOptions,
   rootBytes: number,
 ): string {
@@ -76,8 +94,9 @@ function settings(
     const short = owner ? `${owner}/${name}`.slice(0, FILE_NAME_BYTES_MAX) : name.slice(-FILE_NAME_BYTES_MAX);
     return stringValue(short.replace(/[^ -~]/g, "_")).code;
   };
+  // A variable can get another value in the next build, although the runtime is not compiled again.
   return `@global @lazy @inline const HEAP_BYTES: u32 = ${options.heapBytes};
-@global @lazy @inline const ROOT_BYTES: u32 = ${rootBytes};
+@global @lazy ${isKept ? "let" : "@inline const"} ROOT_BYTES: u32 = ${rootBytes};
 @global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};
 @global @lazy @inline const COLLECTS_ALWAYS: bool = ${options.collectsAlways};

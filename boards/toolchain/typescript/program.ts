@@ -1,10 +1,11 @@
 /** The first pass: TypeScript parses the app, resolves its imports and checks its types. */
 import ts from "typescript";
+import type { Edits, KeptSources } from "../incremental/kept-sources.ts";
 import { withAdvice } from "./advice.ts";
 import { Declarations } from "./declarations.ts";
 import { isCommonJs, isJavaScript, moduleNameOf } from "./module-syntax.ts";
 import type { Problem } from "./problems.ts";
-import { type Resolved, resolveProgram } from "./resolution.ts";
+import { type Resolved, resolveProgram, type TreeOf } from "./resolution.ts";
 
 export interface Program {
   readonly checker: ts.TypeChecker;
@@ -21,6 +22,8 @@ export interface Program {
   readonly standard: readonly ts.SourceFile[];
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
+  /** What has changed since an earlier build, if this one can go on from there. */
+  readonly edits: Edits | undefined;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
@@ -48,11 +51,13 @@ export interface ProgramOptions {
 const MISSING_MODULE = [2307, 2882];
 const IMPLICIT_ANY = [7006, 7019, 7031];
 
-export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Program {
+export function loadProgram({ entry, supportFolder, read }: ProgramOptions, kept?: KeptSources): Program {
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
-  const code = resolveProgram(roots, read, "code");
+  const treeOf: TreeOf = (path, text, parse) =>
+    /(?<!\.d)\.ts$/.test(path) && !path.startsWith(folder) ? kept?.treeOf(path, text, parse) : undefined;
+  const code = resolveProgram(roots, read, "code", treeOf);
   const { program, files } = code;
   const checker = program.getTypeChecker();
   const originOfFile = (file: ts.SourceFile): Origin => {
@@ -66,15 +71,18 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
     const file = node.getSourceFile();
     return origins.get(file) ?? originOfFile(file);
   };
-  const declarations = new Declarations(checker, files);
+  const { edits, declarations = new Declarations(checker, files) } = kept?.compare(code) ?? {};
   const index = program.getSourceFile(libraryIndex) as ts.SourceFile;
   const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(index) as ts.Symbol);
-  const library = new Map(exported.map((symbol) => [symbol.name, symbol]));
+  const library = new Map(exported.map((symbol) => [symbol.name, declarations.ofSymbol(symbol)]));
   const entryFile = program.getSourceFile(entry) as ts.SourceFile;
   const isCode = (file: ts.SourceFile): boolean => !file.isDeclarationFile && originOf(file) === "app";
   const imported = importedBy(entryFile, files, isCode);
   const required = program.getSourceFiles().filter((file) => isCommonJs(file) && !imported.includes(file));
   const modules = [...required, ...imported];
+  const withDeclarations = (): ts.Program => resolveProgram(roots, read, "types", treeOf).program;
+  const checked = checkTypes(code, { modules, imported, edits }, withDeclarations);
+  if (checked.problems.length === 0) kept?.accept(code, declarations);
   return {
     checker,
     entry: entryFile,
@@ -85,7 +93,8 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
     hasUntypedCode: modules.some(
       (file) => isJavaScript(file) && program.isSourceFileFromExternalLibrary(file),
     ),
-    ...checkTypes(code, { modules, imported }, () => resolveProgram(roots, read, "types").program),
+    ...checked,
+    edits,
     originOf,
     fileOf: (name) => files.get(name),
     declarationOf: (name) => declarations.ofName(name),
@@ -101,7 +110,7 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
       const module = checker.getSymbolAtLocation(entryFile);
       return declarations.ofSymbol(module && checker.tryGetMemberInModuleExports(name, module));
     },
-    libraryExport: (name) => declarations.ofSymbol(library.get(name)),
+    libraryExport: (name) => library.get(name),
   };
 }
 
@@ -129,17 +138,18 @@ function importedBy(
 /** Checks the app against the declarations of its packages. Their own types were checked by their authors. */
 function checkTypes(
   { program, files }: Resolved,
-  { modules, imported }: Pick<Program, "modules" | "imported">,
+  { modules, imported, edits }: Pick<Program, "modules" | "imported" | "edits">,
   withDeclarations: () => ts.Program,
 ): Pick<Program, "problems" | "warnings"> {
   const syntax = modules.flatMap((file) => problemsOf(file, program.getSyntacticDiagnostics(file)));
   if (syntax.length > 0) return { problems: syntax, warnings: [] };
   const own = modules.filter((file) => !program.isSourceFileFromExternalLibrary(file));
-  const check = (checked: ts.Program): readonly Problem[] =>
+  const check = (checked: ts.Program, only?: Edits["files"]): readonly Problem[] =>
     own
+      .filter((file) => only?.has(file) ?? true)
       .filter((file) => checked.getSourceFile(file.fileName) === file)
       .flatMap((file) => problemsOf(file, checked.getSemanticDiagnostics(file)));
-  if (!modules.some(isJavaScript)) return { problems: check(program), warnings: [] };
+  if (!modules.some(isJavaScript)) return { problems: check(program, edits?.files), warnings: [] };
   const isUntypedImport = ({ file, position, code = 0 }: Problem): boolean =>
     MISSING_MODULE.includes(code) &&
     [...files.keys()].some((name) => name.getSourceFile() === file && name.getStart() === position);

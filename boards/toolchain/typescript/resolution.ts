@@ -5,6 +5,8 @@ import { dirname, join } from "node:path";
 import ts from "typescript";
 
 export type Read = (path: string) => string | null;
+/** Returns the syntax tree of a file that the caller keeps itself. */
+export type TreeOf = (path: string, text: string, parse: () => ts.SourceFile) => ts.SourceFile | undefined;
 
 export interface Resolved {
   readonly program: ts.Program;
@@ -34,8 +36,13 @@ const UNRESOLVED = { resolvedModule: undefined };
 const parsed = new Map<string, ts.SourceFile>();
 
 /** For "types", a package without declarations stays unresolved, so that its exports have the type `any`. */
-export function resolveProgram(roots: readonly string[], read: Read, wanted: "code" | "types"): Resolved {
-  const host = hostOf(read);
+export function resolveProgram(
+  roots: readonly string[],
+  read: Read,
+  wanted: "code" | "types",
+  treeOf?: TreeOf,
+): Resolved {
+  const host = hostOf(read, treeOf);
   const codeHost = (isRequire: boolean) => ({
     ...host,
     readFile: (path: string) => manifestForCode(path, read, isRequire),
@@ -84,7 +91,7 @@ function manifestForCode(path: string, read: Read, isRequire: boolean): string |
   return JSON.stringify({ ...config, typesVersions: undefined, ...(isPresent && { main: module }) });
 }
 
-function hostOf(read: Read): ts.CompilerHost {
+function hostOf(read: Read, treeOf: TreeOf | undefined): ts.CompilerHost {
   const standardFolder = dirname(ts.getDefaultLibFilePath(OPTIONS));
   const isStandard = (path: string): boolean => dirname(path) === standardFolder;
   return {
@@ -99,7 +106,10 @@ function hostOf(read: Read): ts.CompilerHost {
       if (known !== undefined && isStandard(path)) return known;
       const text = isStandard(path) ? ts.sys.readFile(path) : read(path);
       if (text === null || text === undefined) return undefined;
-      const file = known?.text === text ? known : ts.createSourceFile(path, text, version, true);
+      const parse = (): ts.SourceFile => ts.createSourceFile(path, text, version, true);
+      const kept = treeOf?.(path, text, parse);
+      if (kept !== undefined) return kept;
+      const file = known?.text === text ? known : parse();
       parsed.set(path, file);
       return file;
     },

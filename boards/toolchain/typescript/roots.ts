@@ -29,14 +29,19 @@ interface RootSlot {
 type IsSafepoint = (statement: Statement) => boolean;
 type CallGraph = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Rewrites the functions, and returns the size of the root stack that they need. */
-export function addRoots(units: readonly Unit[], heapBytes: number, hasLargeStack = false): number {
+/** Rewrites the functions that `begin` accepts, and returns the size of the root stack that all need. */
+export function addRoots(
+  units: readonly Unit[],
+  heapBytes: number,
+  hasLargeStack: boolean | undefined,
+  begin: (unit: Unit, collecting: ReadonlySet<string>) => boolean,
+): number {
   const graph = callGraphOf(units);
   const collecting = new Set(["allocator", "rare allocator"]);
   for (const callee of collecting)
     for (const [caller, callees] of graph) if (callees.has(callee)) collecting.add(caller);
   for (const unit of units)
-    if (collecting.has(unit.name))
+    if (begin(unit, collecting) && collecting.has(unit.name))
       addFrame(unit, (statement) => statement.kind === "line" && collecting.has(statement.callee ?? ""));
   const frameBytes = new Map(units.map(({ name, output }) => [name, output.rootFrame?.bytes ?? 0]));
   const depths = new Map<string, number | undefined>();

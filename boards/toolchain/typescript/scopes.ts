@@ -56,6 +56,28 @@ export class Scopes {
     if (this.#program.originOf(node) === "library" && !ts.isSourceFile(node)) this.#analyse(outermost(node));
   }
 
+  /** Whether the app's variables that `isKept` accepts live where they did, and its functions are called alike. */
+  agreesWith(earlier: Scopes, isKept: (node: ts.Node) => boolean): boolean {
+    const isCompared = (node: ts.Node): boolean => isKept(node) && this.#program.originOf(node) === "app";
+    const before = earlier.#decisions();
+    return this.#decisions().every((nodes, at) => {
+      const others = before[at] as ReadonlySet<ts.Node>;
+      return [...nodes, ...others].every((node) => nodes.has(node) === others.has(node) || !isCompared(node));
+    });
+  }
+
+  #decisions(): readonly ReadonlySet<ts.Node>[] {
+    return [
+      this.#reassigned,
+      this.#usedEarly,
+      this.#undefinedAtFirst,
+      this.#usesThis,
+      new Set(this.#captures.keys()),
+      new Set([...this.#captured].filter((variable) => this.needsCell(variable))),
+      new Set([...this.#used].filter(ts.isIdentifier)),
+    ];
+  }
+
   isConstant(variable: ts.Node): boolean {
     // The library's functions are analysed late, so the assignments to its globals may not be known yet.
     if (this.#program.originOf(variable) === "library" && isGlobal(variable))

@@ -1,6 +1,6 @@
 /** Rewrites what AssemblyScript says about the translation, so that it speaks of the app's own source. */
 import { decode, encode, type SourceMapSegment } from "@jridgewell/sourcemap-codec";
-import type { SourceLines } from "../source-map.ts";
+import { lazyLines, type SourceLines } from "../source-map.ts";
 import type { Translation } from "./translate.ts";
 
 export interface Generated {
@@ -24,16 +24,20 @@ export function originalNames(names: readonly string[], { file, translation }: G
 export function originalLines(lines: SourceLines, { file, translation }: Generated): SourceLines {
   const generatedAt = lines.files.indexOf(file);
   const files = lines.files.map((one) => (one === file ? GENERATED_FILE : one));
+  const indexes = new Map(files.map((path, at) => [path, at]));
+  for (const origin of translation.origins)
+    if (origin && !indexes.has(origin[0])) indexes.set(origin[0], files.push(origin[0]) - 1);
   const moved = (segment: SourceMapSegment): SourceMapSegment => {
     const origin = segment[1] === generatedAt ? translation.origins[segment[2] as number] : undefined;
     if (!origin) return segment;
     const [path, line, column] = origin;
-    return [segment[0], files.includes(path) ? files.indexOf(path) : files.push(path) - 1, line, column];
+    return [segment[0], indexes.get(path) as number, line, column];
   };
-  const mappings = encode(decode(lines.mappings).map((segments) => segments.map(moved)));
   const functions = [
     ...lines.functions.filter((one) => one.file !== file),
     ...Object.values(translation.functions),
   ];
-  return { files, mappings, functions };
+  return lazyLines(files, functions, () =>
+    encode(decode(lines.mappings).map((segments) => segments.map(moved))),
+  );
 }

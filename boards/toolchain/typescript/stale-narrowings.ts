@@ -36,6 +36,8 @@ export function isWider(checker: ts.TypeChecker, type: ts.Type, other: ts.Type):
 }
 
 export class StaleNarrowings {
+  /** The functions with a narrowing that other code could make stale. */
+  readonly narrowing: Set<Unit> = new Set();
   readonly #world: World;
   readonly #units: ReadonlyMap<string, Unit>;
 
@@ -52,6 +54,7 @@ export class StaleNarrowings {
       return false;
     const first = firstMention(unitNodeOf(node), read.text);
     if (first === undefined) return false;
+    this.narrowing.add(unit);
     return this.#changesIn(unit, read).some((change) => canRunBetween(first, change, node));
   }
 

@@ -35,7 +35,7 @@ export function lowerAwait(body: Body, value: Value): Value {
 
 /** Rewrites the statements of an async function, whose frames have this shape. */
 export function makeResumable(world: World, { output, node }: Unit, shape: Shape): void {
-  const stateField = addField(world, shape, STATE, { content: "i32" });
+  const stateField = shape.fields.get(STATE) ?? addField(world, shape, STATE, { content: "i32" });
   const locals = new Locals([...output.parameters, ...output.locals].filter(([name]) => name !== FRAME));
   const live = locals.liveAfter(output.statements);
   const awaits: readonly Statement[] = flattened(output.statements).filter(({ kind }) => kind === "suspend");

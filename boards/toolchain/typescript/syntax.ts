@@ -106,12 +106,16 @@ export function bindingsOf(name: ts.BindingName): readonly ts.Declaration[] {
   );
 }
 
+/** A class keeps the keys of its private names when an edit above it moves it. */
+const firstPositions = new WeakMap<ts.Node, number>();
+
 /** Returns the key of a member whose name is written out. A private name belongs to its class alone. */
 export function keyOf(name: ts.Node): string | undefined {
   if (ts.isComputedPropertyName(name)) return SYMBOL_KEYS.get(name.expression.getText());
   if (ts.isPrivateIdentifier(name)) {
     const owner = ts.findAncestor(name, ts.isClassLike);
-    return `\0${owner?.name?.text}${owner?.pos}${name.text}`;
+    if (owner && !firstPositions.has(owner)) firstPositions.set(owner, owner.pos);
+    return `\0${owner?.name?.text}${owner && firstPositions.get(owner)}${name.text}`;
   }
   if (ts.isNumericLiteral(name)) return `${Number(name.text)}`;
   return ts.isIdentifier(name) || ts.isStringLiteralLike(name) ? name.text : undefined;

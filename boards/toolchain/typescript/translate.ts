@@ -7,16 +7,17 @@ import { relative } from "node:path";
 import type ts from "typescript";
 import type { Diagnostic } from "../compile.ts";
 import type { DebugFacts } from "../debug-facts.ts";
+import { KeptSources } from "../incremental/kept-sources.ts";
+import type { LastBuild } from "../incremental/last-build.ts";
 import type { Declared } from "../source-map.ts";
-import { addDebugFacts, keepVariables } from "./debugging.ts";
-import { dropUnusedValues, mayGrow } from "./economy.ts";
+import { addDebugFacts } from "./debugging.ts";
+import { mayGrow } from "./economy.ts";
+import { withFinishedCode } from "./finish.ts";
 import { isRecursive, lowerProgram } from "./lower.ts";
 import { type PrintOptions, printProgram } from "./print.ts";
 import type { Problem } from "./problems.ts";
 import { loadProgram, type Program, type ProgramOptions } from "./program.ts";
 import { packageOf } from "./resolution.ts";
-import { addRoots } from "./roots.ts";
-import { makeResumable } from "./suspension.ts";
 import type { Unit } from "./unit.ts";
 
 export interface TranslateOptions extends ProgramOptions, PrintOptions {
@@ -53,12 +54,14 @@ export interface Translation {
 
 const EXCERPT_MAX = 160;
 
-export function translate(options: TranslateOptions): Translation {
-  const program = loadProgram(options);
-  const pathOf = (file: ts.SourceFile): string =>
+export function translate(options: TranslateOptions, last?: LastBuild): Translation {
+  if (last !== undefined) last.sources ??= new KeptSources();
+  const program = loadProgram(options, last?.sources);
+  const pathOf = memoized((file: ts.SourceFile): string =>
     program.originOf(file) === "app"
       ? relative(options.root, file.fileName).replaceAll("\\", "/")
-      : `~lib/tardigrade/firmware/typescript/${relative(options.supportFolder, file.fileName).replaceAll("\\", "/")}`;
+      : `~lib/tardigrade/firmware/typescript/${relative(options.supportFolder, file.fileName).replaceAll("\\", "/")}`,
+  );
   const refused = (problems: readonly Problem[]): Translation => {
     const all = problems.map((problem) => diagnosticOf(problem, pathOf(problem.file)));
     const distinct = new Map(all.map((one) => [`${one.file}:${one.line}:${one.column}`, one]));
@@ -79,7 +82,8 @@ export function translate(options: TranslateOptions): Translation {
   };
   if (program.problems.length > 0) return refused(program.problems);
   const setup = program.exportOf("setup");
-  if (setup === undefined)
+  if (setup === undefined) {
+    last?.close();
     return refused([
       {
         file: program.entry,
@@ -87,16 +91,15 @@ export function translate(options: TranslateOptions): Translation {
         message: "The app must export a function setup(): `export function setup() { … }`",
       },
     ]);
-  const inferred = lowerProgram(program, setup, options.checksInference ?? false);
+  }
+  const inferred = lowerProgram(program, setup, options.checksInference ?? false, last);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
   if (lowered.problems.length > 0) return refused(lowered.problems);
   const { world, units } = lowered;
-  for (const { output } of units) dropUnusedValues(output);
-  if (options.isDebug) keepVariables(lowered);
-  const rootBytes = lowered.needsHeap ? addRoots(units, options.heapBytes, options.hasLargeStack) : 0;
-  for (const unit of units) if (unit.frame !== undefined) makeResumable(world, unit, unit.frame);
-  const debugFacts = options.isDebug ? addDebugFacts(lowered, pathOf) : undefined;
-  const { text, origins } = printProgram(lowered, options, rootBytes);
+  const { debugFacts, text, origins } = withFinishedCode(lowered, options, (rootBytes) => ({
+    debugFacts: options.isDebug ? addDebugFacts(lowered, pathOf) : undefined,
+    ...printProgram(lowered, options, rootBytes),
+  }));
   const warnings = [...program.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
     diagnosticOf(problem, pathOf(problem.file)),
   );
@@ -105,12 +108,14 @@ export function translate(options: TranslateOptions): Translation {
     debugFacts,
     diagnostics: [],
     warnings: [...new Set(warnings.map(({ file, line, message }) => `${file}:${line}: ${message}`))],
-    origins: origins.map((node) => {
-      if (node === undefined) return null;
-      const file = node.getSourceFile();
-      const { line, character } = file.getLineAndCharacterOfPosition(node.getStart());
-      return [pathOf(file), line, character];
-    }),
+    origins: origins.map(
+      memoized((node) => {
+        if (node === undefined) return null;
+        const file = node.getSourceFile();
+        const { line, character } = file.getLineAndCharacterOfPosition(node.getStart());
+        return [pathOf(file), line, character] as const;
+      }),
+    ),
     functions: Object.fromEntries(
       lowered.units.map((unit) => [unit.name, declaredOf(program, unit, pathOf)]),
     ),
@@ -119,7 +124,15 @@ export function translate(options: TranslateOptions): Translation {
       !options.hasLargeStack &&
       units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,
-    siteFiles: [...world.linesBefore.keys()].map((file) => [pathOf(file), file.getLineStarts().length]),
+    siteFiles: [...world.siteCounts].map(([file, count]) => [pathOf(file), count]),
+  };
+}
+
+function memoized<Key, Made>(make: (key: Key) => Made): (key: Key) => Made {
+  const known = new Map<Key, Made>();
+  return (key) => {
+    if (!known.has(key)) known.set(key, make(key));
+    return known.get(key) as Made;
   };
 }
 

@@ -12,11 +12,14 @@ import { ownKeysOf } from "./literals.ts";
 import type { Shape } from "./shapes.ts";
 import { changedBy, isWider, StaleNarrowings, walkOwnCode } from "./stale-narrowings.ts";
 import { isAssigned, unwrapped } from "./syntax.ts";
-import type { Unit } from "./unit.ts";
+import type { Output, Unit } from "./unit.ts";
 import type { World } from "./world.ts";
 
 /** Types can be recursive, so members are compared only to this depth. */
 const DEPTH_MAX = 4;
+
+/** The code of functions in which an earlier build found nothing, whatever other functions do. */
+const harmless = new WeakSet<Output>();
 
 export function findUnsoundType(world: World, units: readonly Unit[]): ts.Node | undefined {
   const { checker, originOf } = world.program;
@@ -24,7 +27,8 @@ export function findUnsoundType(world: World, units: readonly Unit[]): ts.Node |
   const conversions = new Conversions(world);
   const found: ts.Node[] = [];
   const written: ts.Expression[] = [];
-  for (const unit of units.filter(({ node }) => originOf(node) === "app"))
+  const own = units.filter(({ node }) => originOf(node) === "app");
+  const search = (unit: Unit): void =>
     walkOwnCode(unit, (node) => {
       const shapes = unit.output.objects.get(node);
       const isUnsound =
@@ -35,6 +39,11 @@ export function findUnsoundType(world: World, units: readonly Unit[]): ts.Node |
       const object = isMember && isAssigned(node) ? node.expression : changedBy(node);
       if (object !== undefined) written.push(object);
     });
+  for (const unit of own) if (!harmless.has(unit.output)) search(unit);
+  // Any function can write through a wider type.
+  if (conversions.widened.size > 0) own.filter(({ output }) => harmless.has(output)).forEach(search);
+  else if (found.length === 0)
+    for (const unit of own) if (!narrowings.narrowing.has(unit)) harmless.add(unit.output);
   const isWidened = (object: ts.Node): boolean =>
     membersOf(checker.getTypeAtLocation(object)).some((type) => conversions.widened.has(type));
   return found[0] ?? written.find(isWidened);

@@ -16,9 +16,17 @@ import { Unit, type Variable } from "./unit.ts";
 
 /** A slot's range may grow this often before it is widened. */
 const EXACT_GROWTHS = 3;
+/** In a world that is kept, a file can grow by this many lines before the sites of other files change. */
+const SPARE_LINES = 64;
+
+/** The slots that the last lowering of a function has read, and what it has written. */
+interface Accesses {
+  readonly reads: Set<Slot>;
+  readonly writes: Map<Slot, Inferred>;
+}
 
 export class World {
-  readonly program: Program;
+  program: Program;
   /** Whether the types that the app declares may narrow its values (declared-types.ts). */
   readonly trustsTypes: boolean;
   /** Whether the generated code asserts what was inferred (assertions.ts). */
@@ -26,7 +34,11 @@ export class World {
   /** Whether the features that version 0.4.0 lacked count as absent (names.ts). */
   readonly hidesNewerFeatures: boolean;
   usesNewerFeatures = false;
-  readonly scopes: Scopes;
+  /** Whether the next build may go on from this world (../incremental/revision.ts). */
+  readonly isKept: boolean;
+  /** The functions that an edit has removed, or whose closures lack a field. They cannot be lowered. */
+  readonly outdated: Set<Unit> = new Set();
+  scopes: Scopes;
   readonly shapes: Shapes = new Shapes();
   readonly units: Unit[] = [];
   readonly globals: Map<ts.Node, Variable> = new Map();
@@ -49,9 +61,13 @@ export class World {
   readonly functionOf: Map<Shape, Unit> = new Map();
   /** A *site* numbers the lines of all the app's files in a row. This has the lines before each file. */
   readonly linesBefore: Map<ts.SourceFile, number> = new Map();
+  /** The number of sites that each file has. */
+  readonly siteCounts: Map<ts.SourceFile, number> = new Map();
   /** The nodes whose syntax has been accepted, so that lowering them again need not check it. */
   readonly supported: Set<ts.Node> = new Set();
   readonly #readers = new Map<Slot, Set<Unit>>();
+  readonly #accesses = new Map<Unit, Accesses>();
+  #current: Accesses | undefined;
   /** The function that the app exports as `setup`. */
   setup: ts.Node | undefined;
   readonly #memos = new Map<unknown, Map<unknown, unknown>>();
@@ -60,19 +76,50 @@ export class World {
 
   constructor(
     program: Program,
-    options: Pick<World, "trustsTypes" | "checksInference" | "hidesNewerFeatures">,
+    options: Pick<World, "trustsTypes" | "checksInference" | "hidesNewerFeatures"> & {
+      readonly isKept?: boolean;
+    },
   ) {
     this.program = program;
     this.trustsTypes = options.trustsTypes;
     this.checksInference = options.checksInference;
     this.hidesNewerFeatures = options.hidesNewerFeatures;
+    this.isKept = options.isKept ?? false;
     this.scopes = new Scopes(program);
     let lines = 0;
     // The main file comes first, because small numbers take the least code.
     for (const file of program.modules.toReversed()) {
       this.linesBefore.set(file, lines);
-      lines += file.getLineStarts().length;
+      const count = file.getLineStarts().length + (this.isKept ? SPARE_LINES : 0);
+      this.siteCounts.set(file, count);
+      lines += count;
     }
+  }
+
+  /**
+   * Takes an edited version of the program, and forgets what was derived from syntax or from TypeScript's
+   * types. Returns false if a file has more lines than sites.
+   */
+  continueWith(program: Program): boolean {
+    this.program = program;
+    this.scopes = new Scopes(program);
+    this.supported.clear();
+    const shapes = new Set<unknown>(this.shapes.all);
+    const isPartOfWorld = (made: unknown): boolean =>
+      made instanceof Unit || made instanceof Slot || typeof made === "string" || shapes.has(made);
+    for (const [subject, known] of this.#memos) {
+      if (!(subject instanceof Object)) continue;
+      if ("getSourceFile" in subject)
+        for (const [key, made] of known)
+          if (typeof key === "string" && !isPartOfWorld(made)) known.delete(key);
+      if ("isUnion" in subject || known.size === 0) this.#memos.delete(subject);
+    }
+    return [...this.siteCounts].every(([file, count]) => file.getLineStarts().length <= count);
+  }
+
+  /** Only a world that is kept knows them. */
+  accessesOf(unit: Unit): Accesses {
+    return this.#accesses.get(unit) ?? { reads: new Set(), writes: new Map() };
   }
 
   uniqueName(stem: string): string {
@@ -81,8 +128,11 @@ export class World {
 
   /** Returns what `make` gave the first time that this pair of keys was used. */
   memo<Made>(subject: unknown, key: unknown, make: () => Made): Made {
-    const known = this.#memos.get(subject) ?? new Map<unknown, unknown>();
-    this.#memos.set(subject, known);
+    let known = this.#memos.get(subject);
+    if (known === undefined) {
+      known = new Map();
+      this.#memos.set(subject, known);
+    }
     if (!known.has(key)) known.set(key, make());
     return known.get(key) as Made;
   }
@@ -111,11 +161,16 @@ export class World {
 
   /** Returns the type of a slot. `reader` is lowered again if that grows. */
   read(slot: Slot, reader: Unit): Inferred {
-    this.#readers.set(slot, (this.#readers.get(slot) ?? new Set<Unit>()).add(reader));
+    const readers = this.#readers.get(slot);
+    if (readers === undefined) this.#readers.set(slot, new Set([reader]));
+    else readers.add(reader);
+    this.#current?.reads.add(slot);
     return slot.type;
   }
 
   write(slot: Slot, type: Inferred): void {
+    const written = this.#current?.writes.get(slot);
+    this.#current?.writes.set(slot, written ? join(written, type) : type);
     const before = slot.type;
     const grown = join(before, type);
     if (isSame(before, grown)) return;
@@ -133,6 +188,8 @@ export class World {
       const unit = [...this.#pending].reduce((best, next) => (roundOf(next) <= roundOf(best) ? next : best));
       if (this.program.hasUntypedCode) turns.set(unit, (turns.get(unit) ?? 0) + 1);
       this.#pending.delete(unit);
+      this.#current = this.isKept ? { reads: new Set(), writes: new Map() } : undefined;
+      if (this.#current) this.#accesses.set(unit, this.#current);
       lower(unit);
     }
   }

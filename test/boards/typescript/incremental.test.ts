@@ -1,0 +1,135 @@
+// @module-tag slow
+// @module-tag checked
+/**
+ * A build that goes on from the last one has the outcome of a whole build, which `EditedApp` checks at each
+ * save. TARDIGRADE_EDIT_SEEDS=FROM-TO chooses other random edits.
+ */
+import { expect, test } from "vitest";
+import { byTier } from "../../support/tier.ts";
+import { EditedApp, type Kept } from "../../support/typescript/edited-app.ts";
+import { editedVersions } from "../../support/typescript/random-edits.ts";
+
+const SLOW = { timeout: 300_000 };
+const { TARDIGRADE_EDIT_SEEDS = byTier({ short: "1-1", deep: "1-10" }) } = process.env;
+const [FIRST = 0, LAST = 0] = TARDIGRADE_EDIT_SEEDS.split("-").map(Number);
+const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
+const EDITS = byTier({ short: 6, deep: 25 });
+
+/** The app logs what `part` returns. */
+async function appWith(source: string): Promise<EditedApp> {
+  const app = new EditedApp();
+  await app.save({
+    "part.ts": source,
+    "app.ts": `import { every } from "tardigrade/firmware";
+import { part } from "./part.ts";
+export function setup() {
+  every(5000, () => console.log("is " + part().toString()));
+}`,
+  });
+  return app;
+}
+
+test.each(SEEDS)("random edits give what a whole build gives, with seed %i", SLOW, async (seed) => {
+  using app = new EditedApp();
+  const kept: Kept[] = [];
+  for (const files of editedVersions(seed, EDITS)) {
+    kept.push(await app.save(files));
+    const hasMistake = /note\(;|missing|count = '/.test(Object.values(files).join());
+    expect(app.outcome).toMatch(hasMistake ? /\.ts:\d+:\d+ / : /tank\.ts:\d+.*burst/);
+  }
+  expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
+});
+
+test("a hang names its line after the function has moved, and after it has changed", SLOW, async () => {
+  using app = await appWith("let n = 0;\nexport function part() {\n  while (n < 9) n ^= 1;\n  return n;\n}");
+  expect(await app.replace("part.ts", "let n = 0;", "let n = 0;\nlet m = 1;\nm += n;")).toBe("code");
+  expect(app.outcome).toContain("part.ts:5");
+  expect(await app.replace("part.ts", "  while", "  m = 3;\n  while")).toBe("code");
+  expect(app.outcome).toContain("part.ts:6");
+});
+
+test("an error names its line after a file has grown by many lines", SLOW, async () => {
+  using app = await appWith("export const part = () => 1;");
+  await app.replace("app.ts", "console.log(", `${"\n".repeat(100)}console.log([[]][1].length, `);
+  expect(app.outcome).toContain("app.ts:104");
+});
+
+test("an edit in a function shows the type error that it causes in another file", SLOW, async () => {
+  using app = await appWith("export function part() { return 1; }");
+  await app.replace("part.ts", "return 1", "return null");
+  expect(app.outcome).toMatch(/app\.ts:4:\d+ .*possibly 'null'/);
+  await app.replace("part.ts", "return null", "return (");
+  expect(await app.replace("part.ts", "return (", "return 2")).toBe("code");
+  expect(app.outcome).toContain("is 2");
+});
+
+test("a closure can use other variables, and can begin to change one", SLOW, async () => {
+  using app = await appWith(`export function part() {
+  let one = [1], other = [2, 3];
+  const read = () => { return one.length; };
+  return read() + 10 * one.length;
+}`);
+  expect(await app.replace("part.ts", "return one", "return other")).toBe("code");
+  expect(app.outcome).toContain("is 12");
+  await app.replace("part.ts", "return other", "one = []; return other");
+  expect(app.outcome).toContain("is 2");
+});
+
+test("a field can become wider, and a class can move or get another field", SLOW, async () => {
+  using app = await appWith(`class Tank {
+  level = 1;
+  #rows = [7, 8];
+  count() { return this.#rows.length; }
+}
+export function part() { const tank = new Tank(); tank.level = 2; return tank.level + tank.count(); }`);
+  expect(await app.replace("part.ts", "level = 2", "level = 2.5")).toBe("code");
+  expect(await app.replace("part.ts", "class", "const unused = 1;\nclass")).toBe("code");
+  await app.replace("part.ts", "level = 1;", "spare = 5; level = this.spare;");
+  expect(app.outcome).toContain("is 4.5");
+});
+
+test("a name can come to mean another function, and a table can change", SLOW, async () => {
+  using app = await appWith(`const table = new Uint8Array([4, 5]);
+function first() { return 1; }
+export function part() { return first() + table[1]; }`);
+  expect(await app.replace("part.ts", "{ return first", "{ const first = () => 2; return first")).toBe(
+    "code",
+  );
+  await app.replace("part.ts", "[4, 5]", "[4, 5 + 1]");
+  expect(app.outcome).toContain("is 8");
+});
+
+test("a warning goes when its cause does", SLOW, async () => {
+  using app = await appWith(`import { event } from "tardigrade/firmware";
+const IS_LOUD: boolean = true;
+export function part() { if (IS_LOUD) event("loud"); return 1; }`);
+  expect(app.outcome).toContain("does not declare");
+  await app.replace("part.ts", "true", "false");
+  expect(app.outcome).not.toContain("does not declare");
+});
+
+test("a kind of value that an edit removes no longer decides how a cast is checked", SLOW, async () => {
+  using app = await appWith(`const state: { value: unknown } = { value: 1 };
+export function part() { state.value = "text"; const level = state.value as number; return level; }`);
+  expect(app.outcome).toContain("declared type");
+  await app.replace("part.ts", "value: 1", 'value: ""');
+  expect(app.outcome).toContain("is text");
+});
+
+test("an edit can make a narrowing in another file stale", SLOW, async () => {
+  using app = await appWith("export const part = () => 1;");
+  await app.save({
+    "state.ts": `export const state: { value: number | string } = { value: 1 };
+state.value = "text";
+export function change(): void {}`,
+    "part.ts": `import { change, state } from "./state.ts";
+export function part() {
+  if (typeof state.value !== "string") return "";
+  change();
+  const value = state.value;
+  return value;
+}`,
+  });
+  await app.replace("state.ts", "void {}", "void { state.value = 6; }");
+  expect(app.outcome).toContain("is 6");
+});
