@@ -121,6 +121,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 9,
     load: async () => (await import("./develop.ts")).developSuite,
   },
+  "large-app": {
+    about: "saves under tardi dev and the Pico image, for an app of 2,000 lines",
+    rounds: 9,
+    load: async () => (await import("./develop.ts")).largeAppSuite,
+  },
   lockfree: {
     about:
       "queues on shared memory between two threads, beside MessagePort and moodycamel (g++, libconcurrentqueue-dev)",

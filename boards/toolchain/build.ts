@@ -249,7 +249,7 @@ async function compileApp(path: string, shown: string, options: CompileOptions):
   const { root, entry } = options;
   const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
   const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
-  const compiled = await compile({ ...options, lastBuild: undefined, virtual: new Map([[entry, text]]) });
+  const compiled = await compile({ ...options, virtual: new Map([[entry, text]]) });
   const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);
   const allocation = allocationPath(compiled.text);

@@ -10,7 +10,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
-import type { LastBuild } from "./incremental/last-build.ts";
+import type { KeptParts, LastBuild } from "./incremental/last-build.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
 import {
   type AscInstances,
@@ -187,6 +187,8 @@ export interface CompileOptions extends EditOptions {
   readonly sectionOf?: (names: readonly string[]) => Uint8Array;
   /** No person wrote the entry, so it is not searched for pitfalls. */
   readonly isGenerated?: boolean;
+  /** This gets the module, so that the next draft can change it. */
+  readonly kept?: KeptParts | undefined;
   readonly isWatched?: boolean;
   /** Says what the watched form must count. */
   readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
@@ -229,7 +231,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
-    isBypassed: options.lastBuild !== undefined,
+    isBypassed: options.kept !== undefined,
     make: (read) => compileAnew({ ...options, flags }, read),
     names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm", "rehearsal.wasm"] : [])],
     encode: ({ wasm, watched, rehearsal, ...rest }) =>
@@ -265,8 +267,8 @@ async function compileAnew(
   const forms = options.isWatched
     ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
     : undefined;
-  const { root, lastBuild } = options;
-  const open = lastBuild && (await import("./incremental/open-module.ts"));
+  const { root, kept } = options;
+  const open = kept && (await import("./incremental/open-module.ts"));
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
     const found = read(path);
@@ -318,8 +320,8 @@ async function compileAnew(
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
             forms?.beforeOptimize(module, this.binaryen, text);
-            if (lastBuild && open)
-              lastBuild.module = new open.OpenModule(
+            if (kept && open)
+              kept.module = new open.OpenModule(
                 this.program,
                 module,
                 this.binaryen,

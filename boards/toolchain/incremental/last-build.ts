@@ -10,58 +10,78 @@ import type { OpenModule } from "./open-module.ts";
 /** Each build leaves some unused functions and shapes behind. After this many, the next is a whole build. */
 const BUILDS_MAX = 100;
 
-export class LastBuild {
-  sources: KeptSources | undefined;
+/** What is kept of the compilation with one set of settings. */
+export interface KeptParts {
+  sources?: KeptSources;
   /** The results of inference, by the options of their worlds. */
-  readonly lowerings: Map<string, Lowered> = new Map();
-  module: OpenModule | undefined;
-  /** What the latest build took from the one before. */
-  readonly reused = { types: false, code: false };
-  #settings = "";
+  readonly lowerings: Map<string, Lowered>;
+  /** The world whose code the module has. */
+  world?: WeakRef<Lowered["world"]>;
+  module?: OpenModule | undefined;
+  /** What the current build has taken from the one before. */
+  reused: { types: boolean; code: boolean };
+}
+
+export class LastBuild {
+  /** One build can compile several times, as when it finds that the app needs a heap. */
+  readonly #bySettings = new Map<string, KeptParts>();
+  readonly #used = new Set<KeptParts>();
   #builds = 0;
+
+  /** What the latest build took from the one before. */
+  get reused(): KeptParts["reused"] {
+    const all = [...this.#used].map(({ reused }) => reused);
+    return { types: all.some(({ types }) => types), code: all.some(({ code }) => code) };
+  }
 
   /**
    * Runs a build. What was kept can be the cause of a warning or an error that the edit has removed, so only
-   * a whole build reports those. TypeScript's own errors come before anything is reused.
+   * a whole build reports those. TypeScript's own errors come before any type is reused.
    */
   async run<App extends { readonly warnings: readonly string[] }>(build: () => Promise<App>): Promise<App> {
     if (++this.#builds > BUILDS_MAX) this.close();
-    const { reused } = this;
-    reused.types = reused.code = false;
-    const isWhole = (): boolean => !reused.types && !reused.code;
+    this.#used.clear();
     try {
       const app = await build();
-      if (isWhole() || app.warnings.length === 0) return app;
+      this.#forget((parts) => !this.#used.has(parts));
+      if (!this.reused.types || app.warnings.length === 0) return app;
     } catch (error) {
-      if (isWhole()) {
+      if (!this.reused.types) {
         if (!isTardigradeError(error)) this.close();
         throw error;
       }
     }
     this.close();
-    return this.run(build);
+    return build();
   }
 
-  /** Forgets everything unless the last build had the same settings. */
-  requireSettings(settings: string): void {
-    if (settings !== this.#settings) this.close();
-    this.#settings = settings;
-  }
-
-  closeModule(): void {
-    this.module?.close();
-    this.module = undefined;
+  partsFor(settings: string): KeptParts {
+    const reused = { types: false, code: false };
+    const parts = this.#bySettings.get(settings) ?? { lowerings: new Map(), reused };
+    parts.reused = reused;
+    this.#bySettings.set(settings, parts);
+    this.#used.add(parts);
+    return parts;
   }
 
   /** The next build is a whole one. */
   close(): void {
-    this.closeModule();
-    this.sources = undefined;
-    this.lowerings.clear();
+    this.#forget(() => true);
+    this.#used.clear();
     this.#builds = 0;
   }
 
   [Symbol.dispose](): void {
     this.close();
   }
+
+  #forget(isUnwanted: (parts: KeptParts) => boolean): void {
+    for (const [settings, parts] of this.#bySettings)
+      if (isUnwanted(parts) && this.#bySettings.delete(settings)) closeModule(parts);
+  }
+}
+
+export function closeModule(parts: KeptParts): void {
+  parts.module?.close();
+  parts.module = undefined;
 }

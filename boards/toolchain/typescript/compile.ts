@@ -20,7 +20,7 @@ import {
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
-import type { LastBuild } from "../incremental/last-build.ts";
+import { closeModule, type KeptParts } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
@@ -58,32 +58,32 @@ export async function compileTypeScript(
   Compiled & Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts"> & Pick<CheckedCode, "originOf">
 > {
   requireCompiler();
-  const translation = await translated(options);
+  const { translation, kept } = await translated(options);
   if (translation.diagnostics.length > 0) {
     const context = { component: "toolchain", errors: translation.diagnostics.length };
     throw new TardigradeError("BUILD_TYPE", translation.diagnostics.map(describe).join("\n"), { context });
   }
   const { entry, root } = options;
   const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
-  const compiled =
-    updated(options.lastBuild, translation) ??
-    (await compile({
-      ...options,
-      virtual: new Map([[entry, translation.text]]),
-      addedFlags: [
-        ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
-        FLAGS,
-        ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
-      ].flat(),
-      isGenerated: true,
-      hasDeviceMath: true,
-      sectionOf: (names) => hintSections(names, translation),
-      neverInlined: NEVER_INLINED,
-      isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
-    }));
+  const whole: CompileOptions = {
+    ...options,
+    virtual: new Map([[entry, translation.text]]),
+    addedFlags: [
+      ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
+      FLAGS,
+      ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
+    ].flat(),
+    kept,
+    isGenerated: true,
+    hasDeviceMath: true,
+    sectionOf: (names) => hintSections(names, translation),
+    neverInlined: NEVER_INLINED,
+    isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
+  };
+  const compiled = updated(kept, translation) ?? (await compile(whole));
   const error = compiled.diagnostics.find(({ isError }) => isError);
   if (error !== undefined) {
-    options.lastBuild?.close();
+    if (kept !== undefined) closeModule(kept);
     const [file = relative(root, options.path), line = 0] = translation.origins[error.line - 1] ?? [];
     const message = `${file}:${line + 1}: the compiler could not translate this code, which is a bug in Tardigrade. Please report it.`;
     throw new TardigradeError(
@@ -113,11 +113,10 @@ export async function compileTypeScript(
 }
 
 /** Compiles only the functions that have changed, if that is possible. */
-function updated(last: LastBuild | undefined, { text }: Translation): Compiled | undefined {
+function updated(last: KeptParts | undefined, { text }: Translation): Compiled | undefined {
   if (last === undefined) return undefined;
-  // A new world gives its functions other names.
-  const compiled = last.reused.types ? last.module?.update(text) : undefined;
-  if (compiled === undefined) last.closeModule();
+  const compiled = last.module?.update(text);
+  if (compiled === undefined) closeModule(last);
   else last.reused.code = true;
   return compiled;
 }
@@ -128,7 +127,7 @@ function hintSections(names: readonly string[], { growing, wantsSpareStack }: Tr
   return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack]);
 }
 
-function translated({
+async function translated({
   path,
   root,
   manifest,
@@ -136,7 +135,7 @@ function translated({
   heapBytes = manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
   collectsAlways = false,
   ...edit
-}: TypeScriptOptions): Promise<Translation> {
+}: TypeScriptOptions): Promise<{ readonly translation: Translation; readonly kept: KeptParts | undefined }> {
   const supportFolder = join(packageRoot(), "firmware/typescript");
   const settings = {
     heapBytes,
@@ -147,9 +146,9 @@ function translated({
     isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),
   };
-  edit.lastBuild?.requireSettings(JSON.stringify([root, path, settings]));
-  return fromCache<Translation>({
-    isBypassed: edit.lastBuild !== undefined,
+  const kept = edit.lastBuild?.partsFor(JSON.stringify([root, path, settings]));
+  const translation = await fromCache<Translation>({
+    isBypassed: kept !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],
     root,
     read: (file) => {
@@ -161,13 +160,14 @@ function translated({
     make: async (read) =>
       (await import("./translate.ts")).translate(
         { ...settings, entry: path, root, supportFolder, read },
-        edit.lastBuild,
+        kept,
       ),
     names: ["translation.json"],
     encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
     decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,
     isKept: ({ diagnostics }) => isCached(edit) && diagnostics.length === 0,
   });
+  return { translation, kept };
 }
 
 function describe({ file, line, column, code, message, excerpt }: Diagnostic): string {

@@ -1,6 +1,6 @@
 /** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
 import ts from "typescript";
-import type { LastBuild } from "../incremental/last-build.ts";
+import type { KeptParts } from "../incremental/last-build.ts";
 import { revise } from "../incremental/revision.ts";
 import { assertType } from "./assertions.ts";
 import { Body, GENERATED, type Lowering } from "./body.ts";
@@ -69,7 +69,7 @@ export function lowerProgram(
   program: Program,
   setup: ts.Declaration,
   checksInference: boolean,
-  last?: LastBuild,
+  last?: KeptParts,
 ): Lowered {
   // A world that this build does not use misses its edits.
   const earlier = new Map(last?.lowerings);
@@ -103,7 +103,7 @@ function lowerEdits(
   before: Lowered,
   program: Program,
   setup: ts.Declaration,
-  { reused }: LastBuild,
+  { reused }: KeptParts,
 ): Lowered | undefined {
   if (before.world.setup !== functionOf(setup)) return undefined;
   const wasReused = reused.types;

@@ -8,7 +8,7 @@ import type ts from "typescript";
 import type { Diagnostic } from "../compile.ts";
 import type { DebugFacts } from "../debug-facts.ts";
 import { KeptSources } from "../incremental/kept-sources.ts";
-import type { LastBuild } from "../incremental/last-build.ts";
+import { closeModule, type KeptParts } from "../incremental/last-build.ts";
 import type { Declared } from "../source-map.ts";
 import { addDebugFacts } from "./debugging.ts";
 import { mayGrow } from "./economy.ts";
@@ -54,7 +54,7 @@ export interface Translation {
 
 const EXCERPT_MAX = 160;
 
-export function translate(options: TranslateOptions, last?: LastBuild): Translation {
+export function translate(options: TranslateOptions, last?: KeptParts): Translation {
   if (last !== undefined) last.sources ??= new KeptSources();
   const program = loadProgram(options, last?.sources);
   const pathOf = memoized((file: ts.SourceFile): string =>
@@ -83,7 +83,7 @@ export function translate(options: TranslateOptions, last?: LastBuild): Translat
   if (program.problems.length > 0) return refused(program.problems);
   const setup = program.exportOf("setup");
   if (setup === undefined) {
-    last?.close();
+    last?.lowerings.clear();
     return refused([
       {
         file: program.entry,
@@ -96,6 +96,11 @@ export function translate(options: TranslateOptions, last?: LastBuild): Translat
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
   if (lowered.problems.length > 0) return refused(lowered.problems);
   const { world, units } = lowered;
+  // In another world, the same names stand for other functions.
+  if (last !== undefined && last.world?.deref() !== world) {
+    closeModule(last);
+    last.world = new WeakRef(world);
+  }
   const { debugFacts, text, origins } = withFinishedCode(lowered, options, (rootBytes) => ({
     debugFacts: options.isDebug ? addDebugFacts(lowered, pathOf) : undefined,
     ...printProgram(lowered, options, rootBytes),

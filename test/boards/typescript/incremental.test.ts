@@ -4,8 +4,14 @@
  * A build that goes on from the last one has the outcome of a whole build, which `EditedApp` checks at each
  * save. TARDIGRADE_EDIT_SEEDS=FROM-TO chooses other random edits.
  */
+
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
-import { byTier } from "../../support/tier.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { EditedApp, type Kept } from "../../support/typescript/edited-app.ts";
 import { editedVersions } from "../../support/typescript/random-edits.ts";
 
@@ -38,6 +44,48 @@ test.each(SEEDS)("random edits give what a whole build gives, with seed %i", SLO
     expect(app.outcome).toMatch(hasMistake ? /\.ts:\d+:\d+ / : /tank\.ts:\d+.*burst/);
   }
   expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
+});
+
+test.runIf(IS_DEEP).each(readdirSync(FIXTURES).filter((name) => name !== "show.ts"))(
+  "%s shows what Node shows after an edit has switched on half of its cases",
+  SLOW,
+  async (name) => {
+    using lastBuild = new LastBuild();
+    const source = readFileSync(join(FIXTURES, name), "utf8");
+    const options = { isDraft: true, collectsAlways: true, lastBuild };
+    using comparison = new Comparison(source, { ...options, manifest: { layout: "large" } });
+    let count = 0;
+    const half = source.replace(/^export function \w+\(\).*\{$/gm, (head) =>
+      count++ % 2 ? head : `${head}\nif (1 > 0) return undefined as never;`,
+    );
+    writeFileSync(join(comparison.folder, "cases.ts"), half);
+    await buildApp({ ...options, path: join(comparison.folder, "app.ts"), board: "virtual" });
+    writeFileSync(join(comparison.folder, "cases.ts"), source);
+    expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+  },
+);
+
+test("an app whose build finds that it needs a heap keeps its code too", SLOW, async () => {
+  using app = new EditedApp();
+  await app.save({
+    "app.ts": `export function setup() {
+  for (let turn = 0; turn < 30; turn++) new Uint8Array(20_000);
+  console.log("one");
+}`,
+  });
+  expect(await app.replace("app.ts", "one", "two")).toBe("code");
+});
+
+test("an app with a package keeps its code, until the package changes", SLOW, async () => {
+  using app = new EditedApp();
+  await app.save({
+    "node_modules/counter/package.json": '{ "name": "counter" }',
+    "node_modules/counter/index.js": "total = 10; exports.add = function (n) { return total += n; };",
+    "app.ts": 'import { add } from "counter";\nexport function setup() { console.log(add(1)); }',
+  });
+  expect(await app.replace("app.ts", "add(1)", "add(add(1))")).toBe("code");
+  await app.replace("node_modules/counter/index.js", "10", "20");
+  expect(app.outcome).toContain("42");
 });
 
 test("a hang names its line after the function has moved, and after it has changed", SLOW, async () => {

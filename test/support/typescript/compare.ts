@@ -8,6 +8,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildSync } from "esbuild";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
+import type { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
 import { firmwareOf } from "../../../host/testing/firmware.ts";
 import { createAppFolder } from "../boards/app-folder.ts";
 import { NodeContext } from "./node-context.ts";
@@ -26,6 +27,7 @@ export interface ComparisonOptions {
   readonly isDraft?: boolean;
   /** Builds the draft for a debugger. */
   readonly isDebug?: boolean;
+  readonly lastBuild?: LastBuild;
   /** Further files beside the source. With these or a project, a process of Node loads the source itself. */
   readonly files?: Readonly<Record<string, string>>;
   /** A folder whose node_modules the source can use. */

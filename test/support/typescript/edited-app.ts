@@ -1,6 +1,6 @@
 /** An app that is edited again and again, and is built both incrementally and whole after each edit. */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect } from "vitest";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
@@ -33,7 +33,10 @@ export class EditedApp {
 
   /** Fails unless both builds have the same outcome. */
   async save(files: Files): Promise<Kept> {
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(this.#folder, name), text);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(this.#folder, name)), { recursive: true });
+      writeFileSync(join(this.#folder, name), text);
+    }
     const options = {
       path: this.#path,
       board: "virtual",
@@ -52,7 +55,8 @@ export class EditedApp {
     // The whole build that follows a crash would hide it.
     if (crashes.length > 0) throw crashes[0];
     const { types, code } = lastBuild.reused;
-    if (types)
+    // A type error comes from checking only some of the files.
+    if (types || /\(\d{4,}\)$/m.test(this.outcome))
       expect(this.outcome, Object.values(files).join("\n")).toBe(await this.#outcomeOf(buildApp(options)));
     return code ? "code" : types ? "types" : "nothing";
   }
