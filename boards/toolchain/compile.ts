@@ -10,7 +10,6 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
-import type { KeptParts, LastBuild } from "./incremental/last-build.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
 import {
   type AscInstances,
@@ -155,8 +154,8 @@ export interface EditOptions {
   readonly isDebug?: boolean;
   /** Is called with each file outside this package that the compiler looks for. */
   readonly beforeRead?: (path: string) => void;
-  /** A draft of an app in TypeScript takes from this what the edits have not changed, and updates it. */
-  readonly lastBuild?: LastBuild | undefined;
+  /** @internal It is a `LastBuild`, whose type would bring the compilers into the package's declarations. */
+  readonly lastBuild?: object | undefined;
 }
 
 /** A draft whose files are watched is not cached, so that the compiler is loaded before the first save. */
@@ -188,7 +187,7 @@ export interface CompileOptions extends EditOptions {
   /** No person wrote the entry, so it is not searched for pitfalls. */
   readonly isGenerated?: boolean;
   /** This gets the module, so that the next draft can change it. */
-  readonly kept?: KeptParts | undefined;
+  readonly keepModule?: (program: object, module: object, binaryen: object) => void;
   readonly isWatched?: boolean;
   /** Says what the watched form must count. */
   readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
@@ -231,7 +230,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
-    isBypassed: options.kept !== undefined,
+    isBypassed: options.keepModule !== undefined,
     make: (read) => compileAnew({ ...options, flags }, read),
     names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm", "rehearsal.wasm"] : [])],
     encode: ({ wasm, watched, rehearsal, ...rest }) =>
@@ -267,8 +266,7 @@ async function compileAnew(
   const forms = options.isWatched
     ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
     : undefined;
-  const { root, kept } = options;
-  const open = kept && (await import("./incremental/open-module.ts"));
+  const { root } = options;
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
     const found = read(path);
@@ -320,13 +318,7 @@ async function compileAnew(
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
             forms?.beforeOptimize(module, this.binaryen, text);
-            if (kept && open)
-              kept.module = new open.OpenModule(
-                this.program,
-                module,
-                this.binaryen,
-                relative(root, options.entry),
-              );
+            options.keepModule?.(this.program, module, this.binaryen);
             for (const pattern of options.isDraft ? [] : neverInlined(options, [...instances.keys()])) {
               this.binaryen.setPassArgument("no-inline", pattern);
               module.runPasses(["no-inline"]);

@@ -54,6 +54,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   isDraft: "boolean",
   isDebug: "boolean",
   beforeRead: "function",
+  lastBuild: "object",
   wantsHeap: "boolean",
   heapBytes: "number",
   collectsAlways: "boolean",

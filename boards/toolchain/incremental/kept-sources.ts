@@ -1,4 +1,4 @@
-/** The app's syntax trees from one build to the next, and what has changed since they last had no type error. */
+/** Keeps the app's syntax trees, and notes what has changed since they last had no type error. */
 import type ts from "typescript";
 import { Declarations } from "../typescript/declarations.ts";
 import type { Resolved } from "../typescript/resolution.ts";

@@ -3,7 +3,7 @@
  * the parts. This file loads no compiler.
  */
 import { isTardigradeError } from "../../../protocols/error.ts";
-import type { Lowered } from "../typescript/lower.ts";
+import type { KeptLowerings, Lowered } from "../typescript/lower.ts";
 import type { KeptSources } from "./kept-sources.ts";
 import type { OpenModule } from "./open-module.ts";
 
@@ -11,10 +11,8 @@ import type { OpenModule } from "./open-module.ts";
 const BUILDS_MAX = 100;
 
 /** What is kept of the compilation with one set of settings. */
-export interface KeptParts {
+export interface KeptParts extends KeptLowerings {
   sources?: KeptSources;
-  /** The results of inference, by the options of their worlds. */
-  readonly lowerings: Map<string, Lowered>;
   /** The world whose code the module has. */
   world?: WeakRef<Lowered["world"]>;
   module?: OpenModule | undefined;

@@ -36,7 +36,7 @@ interface Library extends Binaryen {
 }
 
 const HEAP_BASE = "~lib/memory/__heap_base";
-/** Strings and tables that are no longer used stay in memory. After so much growth, the module is given up. */
+/** Unused strings and tables stay in memory. After so much growth, the module is given up. */
 const DATA_GROWTH_BYTES_MAX = 8192;
 /** Binaryen frees replaced code only with its module, so that is also given up after so much source text. */
 const REPLACED_BYTES_MAX = 2_000_000;

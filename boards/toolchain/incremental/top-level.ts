@@ -1,4 +1,4 @@
-/** Splits a translation (../typescript/print.ts) into its declarations, and finds those that an edit changed. */
+/** Splits a translation into its declarations, and finds those that an edit changed. */
 
 export interface Declaration {
   readonly name: string;

@@ -20,13 +20,13 @@ import {
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
-import { closeModule, type KeptParts } from "../incremental/last-build.ts";
+import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
 import { gapBytes, isCheckingBuild } from "./checking-build.ts";
-import { originalLines, originalNames } from "./source-map.ts";
+import { type Generated, originalLines, originalNames } from "./source-map.ts";
 import type { Translation } from "./translate.ts";
 
 export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
@@ -73,14 +73,13 @@ export async function compileTypeScript(
       FLAGS,
       ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
     ].flat(),
-    kept,
     isGenerated: true,
     hasDeviceMath: true,
     sectionOf: (names) => hintSections(names, translation),
     neverInlined: NEVER_INLINED,
     isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
   };
-  const compiled = updated(kept, translation) ?? (await compile(whole));
+  const compiled = await (kept ? compileChanges(kept, whole, generated) : compile(whole));
   const error = compiled.diagnostics.find(({ isError }) => isError);
   if (error !== undefined) {
     if (kept !== undefined) closeModule(kept);
@@ -113,12 +112,22 @@ export async function compileTypeScript(
 }
 
 /** Compiles only the functions that have changed, if that is possible. */
-function updated(last: KeptParts | undefined, { text }: Translation): Compiled | undefined {
-  if (last === undefined) return undefined;
-  const compiled = last.module?.update(text);
-  if (compiled === undefined) closeModule(last);
-  else last.reused.code = true;
-  return compiled;
+async function compileChanges(
+  kept: KeptParts,
+  whole: CompileOptions,
+  { file, translation }: Generated,
+): Promise<Compiled> {
+  const updated = kept.module?.update(translation.text);
+  kept.reused.code = updated !== undefined;
+  if (updated !== undefined) return updated;
+  closeModule(kept);
+  const { OpenModule } = await import("../incremental/open-module.ts");
+  return compile({
+    ...whole,
+    keepModule: (...parts) => {
+      kept.module = new OpenModule(...parts, file);
+    },
+  });
 }
 
 function hintSections(names: readonly string[], { growing, wantsSpareStack }: Translation): Uint8Array {
@@ -146,7 +155,8 @@ async function translated({
     isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),
   };
-  const kept = edit.lastBuild?.partsFor(JSON.stringify([root, path, settings]));
+  const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
+  const kept = last?.partsFor(JSON.stringify([root, path, settings]));
   const translation = await fromCache<Translation>({
     isBypassed: kept !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],

@@ -1,6 +1,5 @@
 /** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
 import ts from "typescript";
-import type { KeptParts } from "../incremental/last-build.ts";
 import { revise } from "../incremental/revision.ts";
 import { assertType } from "./assertions.ts";
 import { Body, GENERATED, type Lowering } from "./body.ts";
@@ -40,6 +39,13 @@ export interface Lowered {
   readonly risks: readonly Problem[];
 }
 
+/** What inference keeps for the next build. */
+export interface KeptLowerings {
+  /** The results, by the options of their worlds. */
+  readonly lowerings: Map<string, Lowered>;
+  readonly reused: { types: boolean };
+}
+
 type Entries = Pick<Lowered, "world" | "start" | "setup" | "afterCallback">;
 
 const UNSOUND_TYPE =
@@ -69,7 +75,7 @@ export function lowerProgram(
   program: Program,
   setup: ts.Declaration,
   checksInference: boolean,
-  last?: KeptParts,
+  last?: KeptLowerings,
 ): Lowered {
   // A world that this build does not use misses its edits.
   const earlier = new Map(last?.lowerings);
@@ -103,7 +109,7 @@ function lowerEdits(
   before: Lowered,
   program: Program,
   setup: ts.Declaration,
-  { reused }: KeptParts,
+  { reused }: KeptLowerings,
 ): Lowered | undefined {
   if (before.world.setup !== functionOf(setup)) return undefined;
   const wasReused = reused.types;

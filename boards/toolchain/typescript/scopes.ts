@@ -56,7 +56,7 @@ export class Scopes {
     if (this.#program.originOf(node) === "library" && !ts.isSourceFile(node)) this.#analyse(outermost(node));
   }
 
-  /** Whether the app's variables that `isKept` accepts live where they did, and its functions are called alike. */
+  /** Whether the kept variables live where they did, and the kept functions are called alike. */
   agreesWith(earlier: Scopes, isKept: (node: ts.Node) => boolean): boolean {
     const isCompared = (node: ts.Node): boolean => isKept(node) && this.#program.originOf(node) === "app";
     const before = earlier.#decisions();

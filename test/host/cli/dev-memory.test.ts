@@ -14,7 +14,9 @@ setInterval(() => (peak = Math.max(peak, used())), 10).unref();
 process.stdin.on("data", (line) => (gc(), console.error(String(line).trim(), "has", peak, used())));`;
 
 test("the heap of `tardi dev` does not grow from save to save", { timeout: 240_000 }, async () => {
-  const source = (save: number): string => `export function setup() { console.log("save ${save}."); }`;
+  // Two of three saves change the alias, and so build everything.
+  const source = (save: number): string =>
+    `type Alias = ${Math.floor(save / 1.5)}; export function setup() { console.log("save ${save}."); }`;
   const path = write([source(0)], { language: "typescript" });
   vi.stubEnv("NODE_OPTIONS", `--expose-gc --import=data:text/javascript,${encodeURIComponent(PRELOAD)}`);
   onTestFinished(() => void vi.unstubAllEnvs());

@@ -124,7 +124,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a save compiles everything again",
     file: "boards/toolchain/typescript/compile.ts",
-    find: "last.module?.update(text)",
+    find: "kept.module?.update(translation.text)",
     replace: "undefined",
     test: "test/boards/typescript/incremental.test.ts",
   },
