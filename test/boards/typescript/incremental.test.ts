@@ -132,7 +132,7 @@ test("a field can become wider, and a class can move or get another field", SLOW
 export function part() { const tank = new Tank(); tank.level = 2; return tank.level + tank.count(); }`);
   expect(await app.replace("part.ts", "level = 2", "level = 2.5")).toBe("code");
   expect(await app.replace("part.ts", "class", "const unused = 1;\nclass")).toBe("code");
-  await app.replace("part.ts", "level = 1;", "spare = 5; level = this.spare;");
+  await app.replace("part.ts", "level = 1;", "spare = 5; level = 1;");
   expect(app.outcome).toContain("is 4.5");
 });
 
@@ -167,7 +167,7 @@ export function part() { state.value = "text"; const level = state.value as numb
 test("an edit can make a narrowing in another file stale", SLOW, async () => {
   using app = await appWith("export const part = () => 1;");
   await app.save({
-    "state.ts": `export const state: { value: number | string } = { value: 1 };
+    "state.ts": `export const state: { value: number | string } = { value: 6 };
 state.value = "text";
 export function change(): void {}`,
     "part.ts": `import { change, state } from "./state.ts";

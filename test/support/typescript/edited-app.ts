@@ -48,7 +48,7 @@ export class EditedApp {
     const crashes: unknown[] = [];
     const build = (): Promise<BuiltApp> =>
       buildApp({ ...options, lastBuild }).catch((error: unknown) => {
-        if (!isTardigradeError(error)) crashes.push(error);
+        if (!isTardigradeError(error) || error.message.includes("a bug in Tardigrade")) crashes.push(error);
         throw error;
       });
     this.outcome = await this.#outcomeOf(lastBuild.run(build));
