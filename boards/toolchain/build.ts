@@ -135,7 +135,7 @@ export async function buildApp(
     board: pins,
     layout: manifest.layout,
     system: (await buildSystem(pins)).wasm,
-    listing,
+    dataEnd: compiled.dataEnd,
     shown: options.path,
   }).catch((error) => {
     if (compiled.heapBytes === 0 && isTardigradeError(error) && error.code === "BUILD_SIZE") return error;

@@ -20,12 +20,13 @@ import {
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
+import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
 import { gapBytes, isCheckingBuild } from "./checking-build.ts";
-import { originalLines, originalNames } from "./source-map.ts";
+import { type Generated, originalLines, originalNames } from "./source-map.ts";
 import type { Translation } from "./translate.ts";
 
 export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
@@ -57,14 +58,14 @@ export async function compileTypeScript(
   Compiled & Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts"> & Pick<CheckedCode, "originOf">
 > {
   requireCompiler();
-  const translation = await translated(options);
+  const { translation, kept } = await translated(options);
   if (translation.diagnostics.length > 0) {
     const context = { component: "toolchain", errors: translation.diagnostics.length };
     throw new TardigradeError("BUILD_TYPE", translation.diagnostics.map(describe).join("\n"), { context });
   }
   const { entry, root } = options;
   const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
-  const compiled = await compile({
+  const whole: CompileOptions = {
     ...options,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
@@ -72,13 +73,16 @@ export async function compileTypeScript(
       FLAGS,
       ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
     ].flat(),
+    isGenerated: true,
     hasDeviceMath: true,
     sectionOf: (names) => hintSections(names, translation),
     neverInlined: NEVER_INLINED,
     isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
-  });
+  };
+  const compiled = await (kept ? compileChanges(kept, whole, generated) : compile(whole));
   const error = compiled.diagnostics.find(({ isError }) => isError);
   if (error !== undefined) {
+    if (kept !== undefined) closeModule(kept);
     const [file = relative(root, options.path), line = 0] = translation.origins[error.line - 1] ?? [];
     const message = `${file}:${line + 1}: the compiler could not translate this code, which is a bug in Tardigrade. Please report it.`;
     throw new TardigradeError(
@@ -107,13 +111,32 @@ export async function compileTypeScript(
   };
 }
 
+/** Compiles only the functions that have changed, if that is possible. */
+async function compileChanges(
+  kept: KeptParts,
+  whole: CompileOptions,
+  { file, translation }: Generated,
+): Promise<Compiled> {
+  const updated = kept.module?.update(translation.text);
+  kept.reused.code = updated !== undefined;
+  if (updated !== undefined) return updated;
+  closeModule(kept);
+  const { OpenModule } = await import("../incremental/open-module.ts");
+  return compile({
+    ...whole,
+    keepModule: (...parts) => {
+      kept.module = new OpenModule(...parts, file);
+    },
+  });
+}
+
 function hintSections(names: readonly string[], { growing, wantsSpareStack }: Translation): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
   return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack]);
 }
 
-function translated({
+async function translated({
   path,
   root,
   manifest,
@@ -121,7 +144,7 @@ function translated({
   heapBytes = manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
   collectsAlways = false,
   ...edit
-}: TypeScriptOptions): Promise<Translation> {
+}: TypeScriptOptions): Promise<{ readonly translation: Translation; readonly kept: KeptParts | undefined }> {
   const supportFolder = join(packageRoot(), "firmware/typescript");
   const settings = {
     heapBytes,
@@ -132,7 +155,10 @@ function translated({
     isDebug: edit.isDraft === true && edit.isDebug === true,
     hasLog: manifest.capabilities.includes("log"),
   };
-  return fromCache<Translation>({
+  const last = edit.lastBuild instanceof LastBuild ? edit.lastBuild : undefined;
+  const kept = last?.partsFor(JSON.stringify([root, path, settings]));
+  const translation = await fromCache<Translation>({
+    isBypassed: kept !== undefined,
     key: ["translation", relative(root, path), JSON.stringify(settings)],
     root,
     read: (file) => {
@@ -142,12 +168,16 @@ function translated({
         : null;
     },
     make: async (read) =>
-      (await import("./translate.ts")).translate({ ...settings, entry: path, root, supportFolder, read }),
+      (await import("./translate.ts")).translate(
+        { ...settings, entry: path, root, supportFolder, read },
+        kept,
+      ),
     names: ["translation.json"],
     encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
     decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,
     isKept: ({ diagnostics }) => isCached(edit) && diagnostics.length === 0,
   });
+  return { translation, kept };
 }
 
 function describe({ file, line, column, code, message, excerpt }: Diagnostic): string {
