@@ -13,7 +13,7 @@ import { hex, type SuiteOptions, sameChecksum } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { measurePeer } from "./bare-chip.ts";
 import { buildMicroPython } from "./micropython.ts";
-import { measureApp, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
+import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
 
 /** This allows three times the cycles of C. */
 const SHARE_OF_C_MIN = 0.334;
@@ -54,9 +54,10 @@ async function sidesOf(folder: string, { say }: SuiteOptions): Promise<readonly 
 
 async function speedRows(folder: string, sides: readonly Side[], { say }: SuiteOptions): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
+  const measure = await buildPrograms(folder, Object.keys(PROGRAMS));
   for (const [program, line] of Object.entries(PROGRAMS)) {
     say(program);
-    const ours = await measureApp(folder, join(PROGRAMS_FOLDER, `${program}.ts`));
+    const ours = measure(program);
     for (const side of sides) {
       const peer = await measurePeer(folder, side.inputsOf(program));
       const checksum = sameChecksum({ [program]: ours.result, [side.name]: peer.result });

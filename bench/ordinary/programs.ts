@@ -1,4 +1,4 @@
-/** The ordinary programs, and how they are measured as apps on the emulated Pico. */
+/** The ordinary programs, and how they are measured as one app on the emulated Pico. */
 import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { buildApp } from "../../boards/toolchain/build.ts";
@@ -36,20 +36,30 @@ export interface Measured {
   readonly result: number;
 }
 
-/** Writes an app whose command calls the function `run` of a file, and returns the app's path. */
-export function writeApp(folder: string, program: string): string {
-  const manifest = { name: "ordinary", version: "1.0.0", language: "typescript", capabilities: ["commands"] };
+/** Writes an app whose command calls the function `run` of one of the programs, and returns its path. */
+export function writeApp(folder: string, programs: readonly string[]): string {
+  const manifest = {
+    name: "ordinary",
+    version: "1.0.0",
+    language: "typescript",
+    layout: "large",
+    capabilities: ["commands"],
+  };
+  const from = relative(folder, PROGRAMS_FOLDER).replaceAll("\\", "/");
   const path = join(folder, "app.ts");
   writeFileSync(join(folder, "app.json"), JSON.stringify(manifest));
   writeFileSync(
     path,
     `import { onCommand } from "tardigrade/firmware";
-import { run } from "./${relative(folder, program).replaceAll("\\", "/")}";
+${programs.map((name, at) => `import { run as run${at} } from "./${from}/${name}.ts";`).join("\n")}
+
+const programs = [${programs.map((_, at) => `run${at}`).join(", ")}];
 
 export function setup() {
   onCommand("run", (args) => {
+    const run = programs[args.number("program", 0)];
     let result = 0;
-    for (let left = args.number("n", 0) | 0; left > 0; left--) result = run();
+    for (let left = args.number("n", 0); left > 0; left--) result = run();
     args.answer(result);
   });
 }
@@ -58,13 +68,20 @@ export function setup() {
   return path;
 }
 
-/** The cycles of the link and of the command cancel out. */
-export async function measureApp(folder: string, program: string): Promise<Measured> {
-  const built = await buildApp({ path: writeApp(folder, program), board: "pico" });
+/** Builds the programs as one app, and returns the function that measures one of them. */
+export async function buildPrograms(
+  folder: string,
+  programs: readonly string[],
+): Promise<(program: string) => Measured> {
+  const built = await buildApp({ path: writeApp(folder, programs), board: "pico" });
   const { base, app } = await buildNative(pico(), built);
-  const board = new EmulatedPico(pico(), base, app);
-  board.command("run", { n: 1 });
-  const empty = board.command("run", { n: 0 });
-  const { cycles, result } = board.command("run", { n: ROUNDS });
-  return { cycles: (cycles - empty.cycles) / ROUNDS, result };
+  return (name) => {
+    const program = programs.indexOf(name);
+    const board = new EmulatedPico(pico(), base, app);
+    board.command("run", { program, n: 1 });
+    // The cycles of the link and of the command cancel out.
+    const empty = board.command("run", { program, n: 0 });
+    const { cycles, result } = board.command("run", { program, n: ROUNDS });
+    return { cycles: (cycles - empty.cycles) / ROUNDS, result };
+  };
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { measurePeer } from "../../bench/ordinary/bare-chip.ts";
 import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
-import { measureApp, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
+import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
 import { IS_DEEP } from "../support/tier.ts";
@@ -16,7 +16,7 @@ const LONG = { timeout: 900_000 };
 test("counting under string keys gives C's result in at most 3 times its cycles", LONG, async () => {
   const folder = createAppFolder("ordinary");
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const ours = await measureApp(folder, join(PROGRAMS_FOLDER, "keys.ts"));
+  const ours = (await buildPrograms(folder, ["keys"]))("keys");
   const peer = await measurePeer(folder, [join(PROGRAMS_FOLDER, "keys.c")]);
   expect(ours.result).toBe(peer.result);
   expect(ours.cycles).toBeLessThan(3 * peer.cycles);

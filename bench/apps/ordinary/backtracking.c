@@ -14,6 +14,6 @@ static int count_ways(const int* loads, int count, int* circuits, int index, int
 
 int run(void) {
   int total = 0, circuits[3] = {0};
-  for (int at = 0; at < 7; at++) total += samples[at];
-  return count_ways(samples, 7, circuits, 0, total / 2);
+  for (int at = 0; at < sizes.loads; at++) total += samples[at];
+  return count_ways(samples, sizes.loads, circuits, 0, total / 2);
 }

@@ -1,5 +1,5 @@
 /** Counts the ways to share seven loads among three circuits, by recursion. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 function countWays(loads: number[], circuits: number[], index: number, limit: number): number {
   if (index === loads.length) return 1;
@@ -14,7 +14,7 @@ function countWays(loads: number[], circuits: number[], index: number, limit: nu
 }
 
 export function run(): number {
-  const loads = samples.slice(0, 7);
+  const loads = samples.slice(0, sizes.loads);
   let total = 0;
   for (const load of loads) total += load;
   return countWays(loads, [0, 0, 0], 0, Math.floor(total / 2));

@@ -2,7 +2,7 @@
 
 int run(void) {
   double estimate = 20, variance = 1, integral = 0, squares = 0;
-  for (int at = 0; at < 64; at++) {
+  for (int at = 0; at < sizes.measurements; at++) {
     double measured = samples[at] * 0.01 + 1.5;
     double gain = variance / (variance + 0.8);
     estimate += gain * (measured - estimate);

@@ -1,11 +1,12 @@
 /** A Kalman filter and a PI controller, in floating point. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 export function run(): number {
+  const { measurements } = sizes;
   const filter = { estimate: 20, variance: 1 };
   let integral = 0;
   let squares = 0;
-  for (let at = 0; at < 64; at++) {
+  for (let at = 0; at < measurements; at++) {
     const measured = samples[at] * 0.01 + 1.5;
     const gain = filter.variance / (filter.variance + 0.8);
     filter.estimate += gain * (measured - filter.estimate);

@@ -17,7 +17,7 @@ static uint8_t* put(uint8_t* to, int byte) {
 }
 
 int run(void) {
-  uint8_t frame[1024], *end = frame;
-  for (int at = 0; at < 256; at++) end = put(put(end, samples[at] >> 8), samples[at] & 0xff);
+  uint8_t frame[4 * sizes.samples], *end = frame;
+  for (int at = 0; at < sizes.samples; at++) end = put(put(end, samples[at] >> 8), samples[at] & 0xff);
   return checksum(frame, end - frame);
 }

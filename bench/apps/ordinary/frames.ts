@@ -1,5 +1,5 @@
 /** Packs readings into a frame of bytes with escapes, and computes its CRC-16. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 function checksum(bytes: Uint8Array, length: number): number {
   let crc = 0xffff;
@@ -11,7 +11,7 @@ function checksum(bytes: Uint8Array, length: number): number {
 }
 
 export function run(): number {
-  const frame = new Uint8Array(1024);
+  const frame = new Uint8Array(4 * sizes.samples);
   let length = 0;
   const put = (byte: number): void => {
     const isSpecial = byte === 0x7d || byte === 0x7e;

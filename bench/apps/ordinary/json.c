@@ -58,9 +58,10 @@ static void destroy(struct value* value) {
 int run(void) {
   char text[512];
   int length = sprintf(text, "{\"device\":\"%s\",\"channels\":[", "pump-house");
-  for (int id = 0; id < 8; id++)
+  for (int id = 0; id < sizes.channels; id++)
     length += sprintf(text + length, "{\"id\":%d,\"raw\":%d,\"volts\":%g,\"ok\":%s}%s", id, samples[id],
-                      samples[id] / 1000.0, samples[id] < 3000 ? "true" : "false", id < 7 ? "," : "]}");
+                      samples[id] / 1000.0, samples[id] < 3000 ? "true" : "false",
+                      id < sizes.channels - 1 ? "," : "]}");
   at = text;
   struct value* parsed = parse();
   double sum = length + strlen(member(parsed, "device")->text);

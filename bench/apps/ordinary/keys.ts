@@ -1,13 +1,14 @@
 /** Counts 512 events under 100 names, in an object. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 const names: string[] = [];
-for (let at = 0; at < 100; at++) names.push(`sensor-${at}`);
+for (let at = 0; at < sizes.names; at++) names.push(`sensor-${at}`);
 
 export function run(): number {
+  const { events, names: nameCount } = sizes;
   const counts: Record<string, number> = {};
-  for (let at = 0; at < 512; at++) {
-    const name = names[(samples[at % 256] + at) % 100];
+  for (let at = 0; at < events; at++) {
+    const name = names[(samples[at % samples.length] + at) % nameCount];
     counts[name] = (counts[name] ?? 0) + 1;
   }
   let squares = 0;

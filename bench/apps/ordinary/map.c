@@ -20,7 +20,7 @@ static void remove_at(struct entry** link) {
 int run(void) {
   struct entry* buckets[64] = {0};
   int gaps = 0, size = 0;
-  for (int time = 0; time < 256; time++) {
+  for (int time = 0; time < sizes.samples; time++) {
     int address = samples[time] >> 5;
     struct entry** link = find(buckets, address);
     if (*link) gaps += time - (*link)->value;

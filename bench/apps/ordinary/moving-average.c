@@ -13,9 +13,9 @@ static int add(struct average* a, int value) {
 
 int run(void) {
   int peaks = 0;
-  for (int size = 5; size <= 15; size += 5) {
+  for (int size = sizes.window; size <= 3 * sizes.window; size += sizes.window) {
     struct average average = {calloc(size, sizeof(int)), size, 0, 0};
-    for (int at = 0; at < 256; at++)
+    for (int at = 0; at < sizes.samples; at++)
       if (samples[at] > add(&average, samples[at]) + 500) peaks++;
     free(average.values);
   }

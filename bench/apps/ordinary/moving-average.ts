@@ -1,5 +1,5 @@
 /** A moving average of integers in a ring buffer. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 class MovingAverage {
   private readonly values: number[];
@@ -19,8 +19,9 @@ class MovingAverage {
 }
 
 export function run(): number {
+  const { window } = sizes;
   let peaks = 0;
-  for (let size = 5; size <= 15; size += 5) {
+  for (let size = window; size <= 3 * window; size += window) {
     const average = new MovingAverage(size);
     for (const sample of samples) if (sample > average.add(sample) + 500) peaks++;
   }

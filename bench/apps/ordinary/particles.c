@@ -5,13 +5,13 @@ struct particle {
 };
 
 int run(void) {
-  struct particle particles[40];
-  for (int at = 0; at < 160; at += 4)
+  struct particle particles[sizes.particles];
+  for (int at = 0; at < 4 * sizes.particles; at += 4)
     particles[at / 4] =
         (struct particle){samples[at], samples[at + 1], samples[at + 2] >> 4, -samples[at + 3] >> 4};
   int hits = 0;
-  for (int step = 0; step < 30; step++)
-    for (struct particle* p = particles; p < particles + 40; p++) {
+  for (int step = 0; step < sizes.steps; step++)
+    for (struct particle* p = particles; p < particles + sizes.particles; p++) {
       p->x += p->dx;
       p->y += p->dy;
       if (p->x < 0 || p->x > 4095) {

@@ -1,9 +1,10 @@
 /** Moves objects with integer fields inside a box. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 export function run(): number {
+  const { particles: count, steps } = sizes;
   const particles = [];
-  for (let at = 0; at < 160; at += 4)
+  for (let at = 0; at < 4 * count; at += 4)
     particles.push({
       x: samples[at],
       y: samples[at + 1],
@@ -11,7 +12,7 @@ export function run(): number {
       dy: -samples[at + 3] >> 4,
     });
   let hits = 0;
-  for (let step = 0; step < 30; step++)
+  for (let step = 0; step < steps; step++)
     for (const particle of particles) {
       particle.x += particle.dx;
       particle.y += particle.dy;

@@ -32,9 +32,10 @@ static int alarm(struct stage* s, int value) {
 }
 
 int run(void) {
-  struct stage stages[] = {{offset, 2000, 0}, {slew_limit, 900, 0}, {slew_limit, 400, 0}, {alarm, QUIET, 0}};
+  struct stage stages[] = {
+      {offset, 2000, 0}, {slew_limit, sizes.slew, 0}, {slew_limit, 400, 0}, {alarm, QUIET, 0}};
   int total = 0;
-  for (int at = 0; at < 256; at++) {
+  for (int at = 0; at < sizes.samples; at++) {
     int value = samples[at];
     for (int index = 0; index < 4; index++) value = stages[index].step(&stages[index], value);
     total += value;

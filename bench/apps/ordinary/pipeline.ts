@@ -1,5 +1,5 @@
 /** Passes readings through stages of different classes, one of which is a state machine. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 interface Stage {
   step(value: number): number;
@@ -41,7 +41,7 @@ class Alarm implements Stage {
 }
 
 export function run(): number {
-  const stages: Stage[] = [new Offset(2000), new SlewLimit(900), new SlewLimit(400), new Alarm()];
+  const stages: Stage[] = [new Offset(2000), new SlewLimit(sizes.slew), new SlewLimit(400), new Alarm()];
   let total = 0;
   for (const sample of samples) {
     let value = sample;

@@ -1,7 +1,7 @@
 #include "input.h"
 
 int run(void) {
-  int limit = 1500, sum = 0;
+  int limit = sizes.sieve, sum = 0;
   bool* is_prime = malloc(limit);
   memset(is_prime, true, limit);
   for (int n = 2; n < limit; n++) {

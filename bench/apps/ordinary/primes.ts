@@ -1,6 +1,8 @@
 /** The sieve of Eratosthenes in an array of booleans. */
+import { sizes } from "./input.ts";
+
 export function run(): number {
-  const limit = 1500;
+  const limit = sizes.sieve;
   const isPrime = new Array<boolean>(limit).fill(true);
   let sum = 0;
   for (let n = 2; n < limit; n++) {

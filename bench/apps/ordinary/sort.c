@@ -5,8 +5,8 @@ static int compare(const void* a, const void* b) {
 }
 
 int run(void) {
-  int sorted[200];
+  int sorted[sizes.records];
   memcpy(sorted, samples, sizeof sorted);
-  qsort(sorted, 200, sizeof(int), compare);
+  qsort(sorted, sizes.records, sizeof(int), compare);
   return sorted[20] + sorted[100] * 3 + sorted[180] * 7;
 }

@@ -1,7 +1,7 @@
 /** Sorts 200 numbers to find their percentiles. */
-import { samples } from "./input.ts";
+import { samples, sizes } from "./input.ts";
 
 export function run(): number {
-  const sorted = samples.slice(0, 200).sort((a, b) => a - b);
+  const sorted = samples.slice(0, sizes.records).sort((a, b) => a - b);
   return sorted[20] + sorted[100] * 3 + sorted[180] * 7;
 }

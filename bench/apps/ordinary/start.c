@@ -6,6 +6,7 @@
 
 #define DIVIDER ((volatile uint32_t*)0xd0000060)
 
+const struct sizes sizes = {256, 1500, 5, 7, 900, 40, 30, 64, 200, 20, 40, 8, 100, 512};
 int samples[256];
 
 __attribute__((weak)) void prepare(void) {}
@@ -30,7 +31,7 @@ uint64_t __aeabi_uidiv(uint32_t, uint32_t) __attribute__((alias("__aeabi_uidivmo
 uint64_t __aeabi_idiv(uint32_t, uint32_t) __attribute__((alias("__aeabi_idivmod")));
 
 void start(void) {
-  for (int count = 0, seed = 1; count < 256; count++) {
+  for (int count = 0, seed = 1; count < sizes.samples; count++) {
     seed = (seed * 75 + 74) % 65537;
     samples[count] = seed % 4096;
   }

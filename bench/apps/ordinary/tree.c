@@ -32,7 +32,7 @@ static void destroy(struct branch* node) {
 
 int run(void) {
   struct branch* root = create(2048);
-  for (int at = 0; at < 256; at++) insert(root, samples[at]);
+  for (int at = 0; at < sizes.samples; at++) insert(root, samples[at]);
   int sum = sum_of_depths(root, 1);
   destroy(root);
   return sum;
