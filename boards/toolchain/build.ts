@@ -97,6 +97,10 @@ export async function buildApp(
       readonly heapBytes?: number;
       /** Makes every allocation collect and move all objects, to test the collector. */
       readonly collectsAlways?: boolean;
+      /** Leaves out the quick code for unknown numbers. A build does so by itself if its board is full. */
+      readonly savesFlash?: boolean;
+      /** A further board that the app must fit. */
+      readonly releasedFor?: string;
       /** The pins that the app's declarations are checked against, in place of the board's. */
       readonly pins?: RehearsalOptions["board"];
     },
@@ -130,6 +134,7 @@ export async function buildApp(
     { module, listing, originOf: compiled.originOf, shown: options.path },
     pins.name,
   );
+  const mayShrink = isTypeScript && !options.savesFlash;
   const rehearsed = await checkDeclarations(manifest, {
     form: compiled.rehearsal,
     board: pins,
@@ -139,8 +144,10 @@ export async function buildApp(
     shown: options.path,
   }).catch((error) => {
     if (compiled.heapBytes === 0 && isTardigradeError(error) && error.code === "BUILD_SIZE") return error;
+    if (mayShrink && isTardigradeError(error) && error.code === "BUILD_SIZE") return undefined;
     throw error;
   });
+  if (rehearsed === undefined) return buildApp({ ...options, savesFlash: true });
   // Most of what setup() allocates may be garbage, which an app with a heap collects.
   if (rehearsed instanceof Error)
     return buildApp({ ...options, wantsHeap: true }).catch((error) => {
@@ -156,6 +163,14 @@ export async function buildApp(
     arenaBytes: rehearsed.arenaBytes,
     heapBytes: compiled.heapBytes ?? 0,
   });
+  if (mayShrink && !options.isDraft) {
+    const boards = [wifiBoard(pins.name)?.name ?? board, options.releasedFor ?? "virtual"];
+    const { arenaBytes } = rehearsed;
+    const measured = { wasm, arenaBytes, layout: manifest.layout, runtime: (await buildOwn("runtime")).wasm };
+    const { hasRoomOn } = await import("./slot-fit.ts");
+    if (heapBytes !== undefined || !boards.every((one) => hasRoomOn(one, measured)))
+      return buildApp({ ...options, savesFlash: true });
+  }
   if (heapBytes !== undefined) {
     const smaller = await buildApp({ ...options, heapBytes });
     const warning = `The board ${board} has room for a heap of only ${heapBytes} bytes, so the app gets that. Set "heapBytes" in app.json to it, so that your tests use the same.`;

@@ -110,7 +110,8 @@ export function compact(gapAt: u32, gapBytes: u32): void {
   rangeBytes = top - rangeStart;
   visitAllRoots();
   if (isDefined(HAS_WEAK_ENTRIES)) updateWeakEntries();
-  updateObjects();
+  // If all garbage lies above the live objects, none of them moves.
+  if (SAVES_FLASH || rangeStart != newTop) updateObjects();
   slide();
   // The C library copies overlapping ranges upwards byte by byte, so these pieces do not overlap.
   for (let from = newTop - gapBytes; gapBytes != 0 && from > gap; ) {

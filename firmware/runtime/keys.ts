@@ -12,6 +12,7 @@ import { strideOf } from "./heap";
 import { allocateUncleared, bytesUntilDue, clear, reserveIfFree } from "./memory";
 import {
   areEqualReferences,
+  boxInteger,
   HOLE,
   INDEX_ID,
   idOf,
@@ -38,8 +39,9 @@ export function findKey(keys: u32, key: u64): i32 {
   const storage = load<u32>(keys);
   const last = lastFound;
   if (last < arrayLength(keys) && load<u64>(storage + (last << 3)) == key) return last;
-  if (!isInteger(key)) key = withPlainZero(key);
   const index = attachmentOf(keys);
+  if (!SAVES_FLASH && isInteger(key) && index != UNDEFINED) return findInteger(storage, index, u32(key));
+  if (!isInteger(key)) key = withPlainZero(key);
   let offset = index == UNDEFINED ? NO_HASH : hashOf(key);
   let at = i32(arrayLength(keys));
   while (true) {
@@ -88,6 +90,17 @@ export function indexAfterRemoval(keys: u32): void {
   if (attachmentOf(keys) == UNDEFINED) return;
   if (arrayLength(keys) <= UNINDEXED_MAX) attach(keys, UNDEFINED);
   else indexKeys(keys, 0);
+}
+
+function findInteger(storage: u32, index: u32, key: u32): i32 {
+  const mask = sizeOf(index) - 2;
+  for (let offset = hashOf(boxInteger(key)); ; offset += 2) {
+    const at = i32(load<u16>(index + (offset & mask))) - 1;
+    if (at < 0) return at;
+    if (load<u64>(storage + (at << 3)) != boxInteger(key)) continue;
+    lastFound = at;
+    return at;
+  }
 }
 
 /** Enters the keys from a position on. From position 0, it empties the index first. */

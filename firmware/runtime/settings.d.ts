@@ -4,6 +4,8 @@
 declare const HEAP_BYTES: u32;
 /** The most memory that the app may have in its layout. */
 declare const MEMORY_BYTES: u32;
+/** This is 1 if the app must do without shortcuts that take flash. */
+declare const SAVES_FLASH: u32;
 /** Whether the app has the capability `log`. */
 declare const HAS_LOG: bool;
 /** Whether the app can catch an exception anywhere. */

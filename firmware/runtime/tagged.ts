@@ -5,7 +5,18 @@
  * The compiler copies the first part into loops. A function whose name ends in "Slowly" is never copied.
  */
 import { roundHalfUp, toInt32 } from "./numbers";
-import { boxInteger, boxNumber, isInteger, MINUS_ZERO_BOX, NAN_BOX, rarely, simpleNumber } from "./values";
+import {
+  boxInteger,
+  boxNumber,
+  isInteger,
+  isNumber,
+  MINUS_ZERO_BOX,
+  NAN_BOX,
+  rarely,
+  simpleNumber,
+  TRUE,
+  UNDEFINED,
+} from "./values";
 
 export function sum(one: u64, other: u64): u64 {
   if (isInteger(other) && isInteger(one)) {
@@ -152,6 +163,17 @@ export function limited(box: u64, low: i32, high: i32): i32 {
 /** Converts undefined to NaN, and keeps a number. */
 export function asNumber(box: u64): u64 {
   return box >> 32 == 0 ? NAN_BOX : box;
+}
+
+/** Converts a boolean, null or undefined to a number, and keeps a number. */
+export function numberIn(box: u64): u64 {
+  if (isNumber(box)) return box;
+  rarely();
+  return u32(box) == UNDEFINED ? NAN_BOX : boxInteger(i32(u32(box) == TRUE));
+}
+
+export function isIntegerIn(box: u64, low: u32, high: u32): bool {
+  return isInteger(box) && u32(box) - low <= high - low;
 }
 
 export function boxIf(isValid: bool, integer: i32): u64 {

@@ -57,6 +57,8 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   wantsHeap: "boolean",
   heapBytes: "number",
   collectsAlways: "boolean",
+  savesFlash: "boolean",
+  releasedFor: "string",
   keepsFunctions: "boolean",
   pins: "object",
 };

@@ -2,7 +2,9 @@
 import { samples, sizes } from "./input.ts";
 
 export function run(): number {
-  const channels = samples.slice(0, sizes.channels).map((raw, id) => ({ id, raw, volts: raw / 1000, ok: raw < 3000 }));
+  const channels = samples
+    .slice(0, sizes.channels)
+    .map((raw, id) => ({ id, raw, volts: raw / 1000, ok: raw < 3000 }));
   const report = { device: "pump-house", channels };
   const text = JSON.stringify(report);
   const parsed: typeof report = JSON.parse(text);

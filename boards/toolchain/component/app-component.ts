@@ -59,7 +59,9 @@ export async function buildAppComponent(
   sdk: Sdk,
   options: AppComponentOptions = {},
 ): Promise<AppComponent> {
-  const app = await buildApp({ path, board: "virtual", pins: options.board ?? { ...ANY_BOARD, name: sdk } });
+  const pins = options.board ?? { ...ANY_BOARD, name: sdk };
+  // Only the user's own program knows how much flash it has for the app.
+  const app = await buildApp({ path, board: "virtual", pins, savesFlash: options.board === undefined });
   return { app, files: await appComponentFiles(app, sdk, options) };
 }
 

@@ -1,8 +1,10 @@
 /**
  * Arithmetic. Every operation has JavaScript's result. It is computed with integers if the ranges of the
  * operands prove that this gives the same result. Other whole numbers are tagged, so that they stay integers
- * until they overflow (firmware/runtime/tagged.ts). What may have a fraction is a double.
+ * until they overflow (firmware/runtime/tagged.ts). So are unknown numbers, such as settings. What usually
+ * has a fraction is a double.
  */
+
 import type { Body } from "./body.ts";
 import { ANY_NUMBER, toSized } from "./conversions.ts";
 import {
@@ -21,8 +23,9 @@ import {
   WHOLE,
   without,
 } from "./inferred.ts";
+import { forkCode, forked, integerTests, unforked } from "./quick-paths.ts";
 import {
-  areWhole,
+  areLikelyWhole,
   floatOf,
   isCheapInteger,
   low32Of,
@@ -63,18 +66,18 @@ export function arithmetic(body: Body, operator: ArithmeticOperator, left: Value
   switch (operator) {
     case "+":
     case "-":
-      return exact(
-        operator,
-        left,
-        right,
-        sumType(left.type, operator === "+" ? right.type : negatedType(right.type)),
-      );
-    case "*":
-      return exact(operator, left, right, productType(left.type, right.type));
+    case "*": {
+      const type =
+        operator === "*"
+          ? productType(left.type, right.type)
+          : sumType(left.type, operator === "+" ? right.type : negatedType(right.type));
+      return forked(body, [left, right], (one, other) => exact(operator, one, other, type));
+    }
     case "/":
-      return quotient(left, right);
+      return quotient(body, left, right);
     case "%":
-      return remainder(left, right);
+      // A remainder of doubles is so slow that tags are always worth trying.
+      return { ...remainder(unforked(left), unforked(right)), float: undefined };
     case "**":
       return power(body, left, right);
     default:
@@ -82,7 +85,11 @@ export function arithmetic(body: Body, operator: ArithmeticOperator, left: Value
   }
 }
 
-export function negation(value: Value): Value {
+export function negation(body: Body, value: Value): Value {
+  return forked(body, [value], negative);
+}
+
+function negative(value: Value): Value {
   const low32 = isCheapInteger(value, -SAFE, SAFE) ? `(i32(0) - ${low32Of(value)})` : undefined;
   const result = numberResult(
     negatedType(value.type),
@@ -93,9 +100,9 @@ export function negation(value: Value): Value {
   return constantOf(value.type) === undefined ? result : numberValue(-(constantOf(value.type) as number));
 }
 
-/** Returns the call of a function of firmware/runtime/tagged.ts, unless a number may have a fraction. */
+/** Returns the call of a function of firmware/runtime/tagged.ts, unless fractions are expected. */
 export function tagged(name: string, ...values: readonly Value[]): string | undefined {
-  return areWhole(...values) ? `$.${name}(${values.map(operandOf).join(", ")})` : undefined;
+  return areLikelyWhole(...values) ? `$.${name}(${values.map(operandOf).join(", ")})` : undefined;
 }
 
 /** Chooses among the forms of a result. `low32` must equal the result whenever that is a 32-bit integer. */
@@ -103,7 +110,9 @@ export function numberResult(type: Inferred, float: string, low32: string | unde
   const representation = representationOf(type);
   if ((representation === "i32" || representation === "u32") && low32 !== undefined)
     return simplified({ type, representation, code: low32 });
-  return simplified({ type, representation: box ? "tagged" : "f64", code: box ?? float, low32 });
+  if (box === undefined) return simplified({ type, representation: "f64", code: float, low32 });
+  const value = simplified({ type, representation: "tagged", code: box, low32 });
+  return type.kinds & FRACTION ? { ...value, float } : value;
 }
 
 /**
@@ -133,7 +142,7 @@ function exact(operator: "+" | "-" | "*", left: Value, right: Value, type: Infer
 /** With a small positive factor, one comparison of the other shows that the product fits. */
 function taggedProduct(left: Value, right: Value): string | undefined {
   const factor = [left, right].find(({ type }) => isIntegerIn(type, 1, 0xffff));
-  if (factor === undefined || !areWhole(left, right)) return tagged("product", left, right);
+  if (factor === undefined || !areLikelyWhole(left, right)) return tagged("product", left, right);
   const limit = Math.floor(I32_MAX / factor.type.high);
   return `$.scaled(${operandOf(factor === left ? right : left)}, ${low32Of(factor)}, ${limit})`;
 }
@@ -161,12 +170,15 @@ function productType(a: Inferred, b: Inferred): Inferred {
   return spanned([a, b], bounds, kinds | (mayBeZero && maySignsDiffer(a, b) ? MINUS_ZERO : 0));
 }
 
-function quotient(left: Value, right: Value): Value {
+function quotient(body: Body, left: Value, right: Value): Value {
   const [a, b] = [left.type, right.type];
   const power = powerOfTwoIn(right);
   const code = `(${floatOf(left)} ${power ? `* ${floatOf(numberValue(1 / power))}` : `/ ${floatOf(right)}`})`;
-  const quotientOf = areWhole(left, right) ? ([operandOf(left), operandOf(right)] as const) : undefined;
-  const low32 = integerDivision("div", left, right) ?? tagged("quotientBits", left, right);
+  const quotientOf = areLikelyWhole(left, right) ? ([left, right] as const) : undefined;
+  const bits = tagged("quotientBits", unforked(left), unforked(right));
+  const low32 =
+    integerDivision("div", left, right) ??
+    (bits && forkCode(integerTests(body, [left, right]), bits, `$.toInt32(${code})`));
   if (hasZero(b) || isUnbounded(b)) return { ...numberResult(ANY_NUMBER, code, low32), quotientOf };
   const kinds = WHOLE | FRACTION | ((a.kinds | b.kinds) & NAN) | (maySignsDiffer(a, b) ? MINUS_ZERO : 0);
   const type = spanned([a, b], [a.low / b.low, a.low / b.high, a.high / b.low, a.high / b.high], kinds);

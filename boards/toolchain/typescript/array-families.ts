@@ -3,7 +3,9 @@
  * and the type of a value says which families it can belong to. Every array stores boxes, so code that sees
  * several families needs no test to tell them apart.
  */
+import ts from "typescript";
 import type { Body } from "./body.ts";
+import { asUnknown } from "./economy.ts";
 import { type Inferred, join, NEVER, ofShapes } from "./inferred.ts";
 import { Slot } from "./slot.ts";
 import type { Value } from "./values.ts";
@@ -11,13 +13,24 @@ import type { World } from "./world.ts";
 
 /** An array may have holes below its length, and it may become shorter. */
 type Trait = "holes" | "shrinking";
-type Family = Readonly<Record<Trait | "elements", Slot>>;
+type Family = Readonly<Record<Trait | "elements", Slot>> & {
+  /** It holds the values of all maps, for example. A fraction in one says nothing about the others. */
+  readonly isShared: boolean;
+};
 
 /** Returns the type of the arrays that the current node creates. */
 export function newArrayType({ world, unit, node }: Body, shortest: number): Inferred {
   const place = world.memo(unit, node, () => ({}));
   const families = world.memo(place, "family", () => {
-    const count = allFamilies(world).push({ elements: new Slot(), holes: new Slot(), shrinking: new Slot() });
+    const isShared =
+      world.program.originOf(node) === "library" &&
+      ts.findAncestor(node, ts.isPropertyDeclaration) !== undefined;
+    const count = allFamilies(world).push({
+      elements: new Slot(),
+      holes: new Slot(),
+      shrinking: new Slot(),
+      isShared,
+    });
     return 1n << BigInt(count - 1);
   });
   return { ...ofShapes(world.shapes.array.bit), families, shortest };
@@ -29,7 +42,8 @@ export function elementsOf(body: Body, array: Value): Inferred {
 }
 
 export function addElements(body: Body, array: Value, type: Inferred): void {
-  for (const { elements } of familiesOf(body, array)) body.write(elements, type);
+  for (const { elements, isShared } of familiesOf(body, array))
+    body.write(elements, isShared ? asUnknown(body, type) : type);
 }
 
 export function hasTrait(body: Body, array: Value, trait: Trait): boolean {

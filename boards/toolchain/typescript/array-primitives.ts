@@ -3,10 +3,10 @@ import ts from "typescript";
 import { addElements, addTrait, elementsOf, hasTrait } from "./array-families.ts";
 import { readPresentElement, storeInside, useAttachments } from "./arrays.ts";
 import type { Body } from "./body.ts";
-import { dispatch } from "./dispatch.ts";
-import { newArray, readElement, writeElement } from "./elements.ts";
+import { dispatch, split } from "./dispatch.ts";
+import { arrayOf, newArray, readElement, writeElement } from "./elements.ts";
 import { throwUnsupported } from "./exceptions.ts";
-import { isIntegerIn, LENGTH_MAX, ofRange, STRING, U32_MAX } from "./inferred.ts";
+import { isIntegerIn, isOnly, LENGTH_MAX, NUMBER, ofRange, STRING, U32_MAX } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
 import { checkLength } from "./sizes.ts";
 import { codeAs, low32Of, UNDEFINED_VALUE, type Value } from "./values.ts";
@@ -90,8 +90,26 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
   },
 };
 
-/** Lowers `new Array(length)` for a number. If `.fill(value)` follows at once, nobody sees its holes. */
+/** Whether `sizedArray` takes this argument. */
+export function isArraySize({ world }: Body, { type }: Value): boolean {
+  return isOnly(type, NUMBER) || ((type.kinds & NUMBER) !== 0 && !world.program.savesFlash);
+}
+
+/**
+ * Lowers `new Array(length)`. An argument that is no number becomes the only element. If `.fill(value)`
+ * follows at once, nobody sees that element or the holes.
+ */
 export function sizedArray(body: Body, given: Value): Value {
+  return split(
+    body,
+    given,
+    { kinds: NUMBER },
+    (length) => arrayOfHoles(body, length),
+    (other) => (isFilledAtOnce(body.node) ? newArray(body, "1") : arrayOf(body, [other])),
+  );
+}
+
+function arrayOfHoles(body: Body, given: Value): Value {
   const isWhole = isIntegerIn(given.type, 0, U32_MAX);
   const length = body.hold(isWhole ? given : body.library("wholeLength", given));
   checkLength(body, body.world.shapes.array, length);

@@ -58,13 +58,12 @@ export function storeAnywhere(body: Body, array: Value, at: string, given: Value
   body.branch(
     body.test(`(u32(${at}) < $.arrayLength(${reference}))`),
     () => storeInside(body, array, at, value),
-    () => {
-      body.emit("$.rarely();");
-      if (!isValid) body.branch(body.test(`(u32(${at}) > ${INDEX_MAX})`), () => refuseIndex(body));
-      body.noteAllocation();
-      body.noteCall("rare allocator");
-      body.emit(`$.extendSlowly(${reference}, ${at}, ${codeAs(value, "box")});`);
-    },
+    () =>
+      body.rarely(() => {
+        if (!isValid) body.branch(body.test(`(u32(${at}) > ${INDEX_MAX})`), () => refuseIndex(body));
+        body.noteAllocation();
+        body.emit(`$.extendSlowly(${reference}, ${at}, ${codeAs(value, "box")});`);
+      }),
   );
 }
 

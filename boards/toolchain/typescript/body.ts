@@ -3,7 +3,7 @@
  * Where no path leads, `facts` is undefined, and nothing that is emitted or written has any effect.
  */
 import type ts from "typescript";
-import type { Callee, Label, Statement } from "./code.ts";
+import { type Callee, END_OF_RARE_WAY, type Label, type Statement } from "./code.ts";
 import {
   type Inferred,
   isNever,
@@ -15,6 +15,7 @@ import {
   TRUE,
 } from "./inferred.ts";
 import { Refusal } from "./problems.ts";
+import { isInLoop } from "./scopes.ts";
 import type { Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
 import type { Unit, Variable } from "./unit.ts";
@@ -91,6 +92,10 @@ export class Body {
   hasAwaited = false;
   /** Whether the front end itself is calling a method, which may then be one of the library's own. */
   isInternalCall = false;
+  /** Whether the current way is seldom taken. */
+  isRare = false;
+  /** The loop around the current node that is lowered twice, and which version this is (versions.ts). */
+  loopVersion: { readonly loop: ts.Node; readonly isQuick: boolean } | undefined;
   readonly #lowering: Lowering;
   #statements: Statement[];
   #count = 0;
@@ -151,6 +156,20 @@ export class Body {
     }
   }
 
+  /** Lowers a way of a branch that is seldom taken. */
+  rarely<Result>(lower: () => Result): Result {
+    const outer = this.isRare;
+    this.emit("$.rarely();");
+    this.isRare = true;
+    try {
+      const result = lower();
+      if (!this.world.program.savesFlash && isInLoop(this.node)) this.emit(END_OF_RARE_WAY);
+      return result;
+    } finally {
+      this.isRare = outer;
+    }
+  }
+
   at<Result>(node: ts.Node, lower: () => Result): Result {
     const outer = this.node;
     this.node = node;
@@ -189,7 +208,7 @@ export class Body {
     if (this.isReachable) this.#statements.push(statement);
   }
   emit(text: string): void {
-    this.add({ kind: "line", text, node: this.node, callee: this.#nextCallee });
+    this.add({ kind: "line", text, node: this.node, callee: this.#nextCallee, isRare: this.isRare });
     this.#nextCallee = undefined;
   }
   /** Says what the next line calls. */
@@ -229,7 +248,7 @@ export class Body {
     const code = this.temporary(value.representation, value.code);
     if (low32 !== undefined) this.unit.output.heldNumbers.add(code);
     if (low32 !== undefined && low32 !== value.low32) this.unit.output.heldNumbers.add(low32);
-    return { ...value, code, low32 };
+    return { ...value, code, low32, float: undefined, fork: undefined };
   }
   once(representation: Representation, code: string): string {
     return isSimple(code) ? code : this.temporary(representation, code);

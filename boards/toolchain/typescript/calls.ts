@@ -5,6 +5,7 @@ import type { Arguments, Body, Call } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import type { Callee } from "./code.ts";
 import { dispatch, split } from "./dispatch.ts";
+import { noteBusyCall } from "./economy.ts";
 import { arrayOf, readElement } from "./elements.ts";
 import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
@@ -25,6 +26,7 @@ import {
   type Value,
 } from "./values.ts";
 import { capturedPart, enterScope, initializeVariable, variableOf } from "./variables.ts";
+import { versionFor } from "./versions.ts";
 import type { World } from "./world.ts";
 
 /** Returns the function for a declaration that captures nothing. Each `context` has a function of its own. */
@@ -80,13 +82,14 @@ export function callUnit(
   if (body.world.scopes.argumentsOf(unit.node))
     values.push("packed" in given ? given.packed : arrayOf(body, given));
   if (!body.isReachable) return NO_VALUE;
+  const version = versionFor(body.world, unit, values);
   const codes = [
     ...(closure !== undefined && unit.captured.size > 0 ? [codeAs(closure, "reference")] : []),
-    ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(unit.receiver, receiver)] : []),
-    ...values.map((value, index) => body.codeFor(unit.parameter(index), value)),
+    ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(version.receiver, receiver)] : []),
+    ...values.map((value, index) => body.codeFor(version.parameter(index), value)),
     ...(isResumable(unit.node) ? ["u32(0)"] : []),
   ];
-  return emitCall(body, unit, codes);
+  return emitCall(body, version, codes);
 }
 
 /** The library has a second version of a function such as `setTimeout`, for calls with further arguments. */
@@ -109,6 +112,7 @@ export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Valu
   const { world } = body;
   world.reach(unit);
   body.unit.output.callees.add(unit);
+  noteBusyCall(body, unit);
   const isLibrary = world.program.originOf(unit.node) === "library";
   if (isLibrary) body.markSite();
   const call = `${unit.name}(${codes.join(", ")})`;

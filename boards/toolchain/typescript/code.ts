@@ -9,10 +9,15 @@ export interface Label {
  * What a line calls, if that can lead to a collection: the allocator, a part of the SDK that may call back,
  * or the generated function of this name. Such a line has one call, and reads no reference after it.
  */
-export type Callee = "allocator" | "rare allocator" | "sdk" | `fn${string}`;
+export type Callee = "allocator" | "sdk" | `fn${string}`;
 
 export type Statement = { readonly node: ts.Node } & (
-  | { readonly kind: "line"; readonly text: string; readonly callee?: Callee | undefined }
+  | {
+      readonly kind: "line";
+      readonly text: string;
+      readonly callee?: Callee | undefined;
+      readonly isRare?: boolean;
+    }
   | { readonly kind: "if"; readonly test: string; readonly yes: Statement[]; readonly no: Statement[] }
   /** A jump to its label leaves it. A loop otherwise repeats for ever. */
   | { readonly kind: "block" | "loop"; readonly label: Label; readonly body: Statement[] }
@@ -20,6 +25,8 @@ export type Statement = { readonly node: ts.Node } & (
   /** An async function returns here, and continues here when it is resumed (suspension.ts). */
   | { readonly kind: "suspend"; readonly reads: readonly [promise: string, frame: string] }
 );
+
+export const END_OF_RARE_WAY = "/* The rare way ends. */";
 
 export function childrenOf(statement: Statement): readonly Statement[] {
   if (statement.kind === "if") return [...statement.yes, ...statement.no];

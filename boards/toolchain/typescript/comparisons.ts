@@ -1,4 +1,5 @@
 /** Comparisons. Each also narrows the types of the variables that it compares, on both of its ways. */
+import ts from "typescript";
 import { type Body, type Condition, type Facts, narrowed } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { toNumber } from "./conversions.ts";
@@ -28,8 +29,9 @@ import {
   WHOLE,
   without,
 } from "./inferred.ts";
+import { forkCode, integerTests, unforked, withQuickPath } from "./quick-paths.ts";
 import {
-  areWhole,
+  areLikelyWhole,
   booleanValue,
   codeAs,
   floatOf,
@@ -97,9 +99,14 @@ export function relation(body: Body, operator: Relation, left: Value, right: Val
     return body.test(
       `($.compareStrings(${codeAs(left, "reference")}, ${codeAs(right, "reference")}) ${operator} 0)`,
     );
-  if (mayBeText(left.type) && mayBeText(right.type))
-    return numberRelation(body, operator, body.library("compareValues", left, right), numberValue(0));
-  return numberRelation(body, operator, toNumber(body, left), toNumber(body, right));
+  if (!mayBeText(left.type) || !mayBeText(right.type))
+    return numberRelation(body, operator, toNumber(body, left), toNumber(body, right));
+  const compare = (one: Value, other: Value): Value =>
+    conditionValue(body, numberRelation(body, operator, one, other));
+  const result = withQuickPath(body, [left, right], compare, (one, other) =>
+    compare(body.library("compareValues", one, other), numberValue(0)),
+  );
+  return body.test(result.code);
 }
 
 /** An object becomes a string where it is added or compared. */
@@ -112,7 +119,7 @@ function numberRelation(body: Body, operator: "<" | "<=", left: Value, right: Va
   const mayBeNan = ((left.type.kinds | right.type.kinds) & NAN) !== 0;
   const reversed = ordered(body.facts, right, left, !isStrict);
   return {
-    code: numberComparison(operator, left, right),
+    code: numberComparison(body, operator, left, right),
     whenTrue: ordered(body.facts, left, right, isStrict),
     whenFalse: mayBeNan ? body.facts : reversed,
   };
@@ -131,7 +138,7 @@ function ordered(facts: Facts, lower: Value, upper: Value, isStrict: boolean): F
 }
 
 /** Every operator here is false for NaN. */
-function numberComparison(operator: "<" | "<=" | "==", left: Value, right: Value): string {
+function numberComparison(body: Body, operator: "<" | "<=" | "==", left: Value, right: Value): string {
   const { one, other, tests } = unguarded(left, right);
   const areIn = (low: number, high: number): boolean =>
     isCheapInteger(one, low, high) && isCheapInteger(other, low, high);
@@ -143,10 +150,20 @@ function numberComparison(operator: "<" | "<=" | "==", left: Value, right: Value
         ? "i64"
         : undefined;
   if (type === undefined || (type === "i64" && [left, right].some(isBoxed))) {
-    const isTagged = [left, right].every((value) => areWhole(value) || isBoxed(value));
-    if (!isTagged) return `(${floatOf(left)} ${operator} ${floatOf(right)})`;
+    const isTagged = [left, right].every((value) => areLikelyWhole(value) || isBoxed(value));
+    const float = `(${floatOf(left)} ${operator} ${floatOf(right)})`;
+    if (!isTagged) return float;
     if (operator === "==") return `$.areEqual(${codeAs(left, "box")}, ${operandOf(right)})`;
-    return `$.${operator === "<" ? "isLess" : "isAtMost"}(${operandOf(left)}, ${operandOf(right)})`;
+    const boxes = [left, right].map(unforked).map(operandOf).join(", ");
+    // The limit of a whole counter is hardly ever a fraction.
+    const isLimit =
+      ts.isForStatement(body.node.parent ?? body.node) &&
+      (left.type.kinds & right.type.kinds & FRACTION) === 0;
+    return forkCode(
+      isLimit ? [] : integerTests(body, [left, right]),
+      `$.${operator === "<" ? "isLess" : "isAtMost"}(${boxes})`,
+      float,
+    );
   }
   const [a, b] = [one, other].map((value) =>
     type === "i64" ? codeAs(value, type) : `${type}(${low32Of(value)})`,
@@ -156,12 +173,12 @@ function numberComparison(operator: "<" | "<=" | "==", left: Value, right: Value
 
 function equalityCode(body: Body, left: Value, right: Value): string {
   const both = join(left.type, right.type);
-  if (isOnly(both, NUMBER)) return numberComparison("==", left, right);
+  if (isOnly(both, NUMBER)) return numberComparison(body, "==", left, right);
   // undefined equals no number, as NaN does not.
   const isNumeric = (one: Value, other: Value): boolean =>
     isOnly(one.type, NUMBER | UNDEFINED) && isOnly(other.type, NUMBER);
   if (isNumeric(left, right) || isNumeric(right, left))
-    return numberComparison("==", toNumber(body, left), toNumber(body, right));
+    return numberComparison(body, "==", toNumber(body, left), toNumber(body, right));
   if (isOnly(both, BOOLEAN)) return `(${codeAs(left, "bool")} == ${codeAs(right, "bool")})`;
   const [mayBeNumber, otherMayBeNumber] = [left, right].map(({ type }) => (type.kinds & NUMBER) !== 0);
   // `referenceIn` gives TRUE for a number.

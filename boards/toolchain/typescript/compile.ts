@@ -36,6 +36,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
   readonly wantsHeap?: boolean;
   readonly heapBytes?: number;
   readonly collectsAlways?: boolean;
+  readonly savesFlash?: boolean;
 }
 
 const DEFAULT_HEAP_BYTES = 32_768;
@@ -70,6 +71,7 @@ export async function compileTypeScript(
     addedFlags: [
       ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
       FLAGS,
+      ["--use", `SAVES_FLASH=${options.savesFlash ? 1 : 0}`],
       ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
     ].flat(),
     hasDeviceMath: true,
@@ -130,6 +132,8 @@ function translated({
     checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,
+    // A debugger knows only one version of each variable.
+    savesFlash: edit.savesFlash === true || (edit.isDraft === true && edit.isDebug === true),
     hasLog: manifest.capabilities.includes("log"),
   };
   return fromCache<Translation>({

@@ -33,7 +33,9 @@ import {
   WHOLE,
   without,
 } from "./inferred.ts";
+import { withQuickPath } from "./quick-paths.ts";
 import {
+  areLikelyWhole,
   codeAs,
   floatLiteral,
   floatOf,
@@ -63,7 +65,13 @@ export const ANY_STRING: Inferred = ofKinds(STRING);
 export function toNumber(body: Body, value: Value): Value {
   const { type } = value;
   if (isOnly(type, NUMBER)) return value;
-  if (!isOnly(type, NUMBER | BOOLEAN | NULLISH)) return body.library("valueToNumber", value);
+  if (!isOnly(type, NUMBER | BOOLEAN | NULLISH))
+    return withQuickPath(
+      body,
+      [value],
+      (number) => number,
+      (other) => body.library("valueToNumber", other),
+    );
   const converted = [
     restrict(type, NUMBER),
     type.kinds & UNDEFINED ? ofKinds(NAN) : NEVER,
@@ -71,6 +79,13 @@ export function toNumber(body: Body, value: Value): Value {
     type.kinds & TRUE ? ofRange(1, 1) : NEVER,
   ].reduce(join);
   if (value.representation === "bool") return simplified(typedValue(converted, low32Of(value)));
+  if (
+    isBoxed(value) &&
+    type.kinds & (NULL | BOOLEAN) &&
+    areLikelyWhole(value) &&
+    !body.world.program.savesFlash
+  )
+    return simplified({ type: converted, representation: "tagged", code: `$.numberIn(${value.code})` });
   if (!isBoxed(value) || !isOnly(type, NUMBER | UNDEFINED))
     return simplified({ type: converted, representation: "f64", code: floatOf(value) });
   const { code: operand, low32, guard } = value;

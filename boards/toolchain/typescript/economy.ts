@@ -1,7 +1,10 @@
 /** Saves the work and the flash that the later compilers cannot know to be needless. */
 import ts from "typescript";
+import type { Body } from "./body.ts";
 import { flattened, type Statement, withChildren } from "./code.ts";
+import { type Inferred, isNever, USUAL_FRACTION, without } from "./inferred.ts";
 import type { Program } from "./program.ts";
+import { isInLoop } from "./scopes.ts";
 import type { Output, Unit } from "./unit.ts";
 
 /**
@@ -12,6 +15,33 @@ export function mayGrow(program: Program, { node, isCallback }: Unit): boolean {
   if (ts.isSourceFile(node)) return false;
   const comment = node.getSourceFile().text.slice(node.pos, node.getStart());
   return isCallback || program.originOf(node) === "app" || comment.includes("@specialize");
+}
+
+/** Whether the current node probably runs often, so that its speed is worth some flash. */
+export function isBusy(body: Body): boolean {
+  return mayBeBusy(body) && (isInLoop(body.node) || body.isSet(body.unit.isBusy));
+}
+
+/** This does not read the caller's flag as a slot, which would lower every busy function once more. */
+export function noteBusyCall(body: Body, callee: Unit): void {
+  const mark = (unit: Unit): void => {
+    if (!isNever(unit.isBusy.type)) return;
+    body.set(unit.isBusy);
+    if (mayGrow(body.world.program, unit)) unit.output.callees.forEach(mark);
+  };
+  if (mayBeBusy(body) && (!isNever(body.unit.isBusy.type) || isInLoop(body.node))) mark(callee);
+}
+
+function mayBeBusy({ world, unit, node, isRare }: Body): boolean {
+  if (world.program.savesFlash || isRare || ts.isSourceFile(node)) return false;
+  return world.memo(unit, "may grow", () => mayGrow(world.program, unit));
+}
+
+/** Says that a number may well be whole, so that it is tagged. Doubles alone take less flash. */
+export function asUnknown({ world }: Body, type: Inferred): Inferred {
+  return world.program.savesFlash || (type.kinds & USUAL_FRACTION) === 0
+    ? type
+    : without(type, USUAL_FRACTION);
 }
 
 /**

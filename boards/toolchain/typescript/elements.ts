@@ -22,6 +22,7 @@ import {
   U32_MAX,
   UNDEFINED,
 } from "./inferred.ts";
+import { unforked } from "./quick-paths.ts";
 import type { ElementType, Shape } from "./shapes.ts";
 import { checkLength, type Sequence } from "./sizes.ts";
 import {
@@ -240,7 +241,7 @@ function withIndex(body: Body, key: Value, absent: () => Value, present: (index:
 
 /** The result is negative for a number that is no index. */
 function indexCode(index: Value): string {
-  return isWholeIndex(index.type) ? low32Of(index) : `$.indexIn(${operandOf(index)})`;
+  return isWholeIndex(index.type) ? low32Of(index) : `$.indexIn(${operandOf(unforked(index))})`;
 }
 
 function isWholeIndex(type: Inferred): boolean {

@@ -27,6 +27,7 @@ import { arrayLiteral, bigintLiteral, objectLiteral, templateString } from "./li
 import { overridesValueOf } from "./member-lookup.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { namedValue } from "./named-values.ts";
+import { withQuickPath } from "./quick-paths.ts";
 import { regExpLiteral } from "./regexp.ts";
 import { lowerStatics } from "./statements.ts";
 import { lowerAwait } from "./suspension.ts";
@@ -107,7 +108,7 @@ function lowerRare(body: Body, node: ts.Expression): Value {
 function lowerPrefix(body: Body, node: ts.PrefixUnaryExpression): Value {
   if (node.operator === ts.SyntaxKind.ExclamationToken) return testValue(body, node);
   const value = toNumber(body, body.expression(node.operand));
-  if (node.operator === ts.SyntaxKind.MinusToken) return negation(value);
+  if (node.operator === ts.SyntaxKind.MinusToken) return negation(body, value);
   return node.operator === ts.SyntaxKind.TildeToken ? arithmetic(body, "^", value, numberValue(-1)) : value;
 }
 
@@ -181,7 +182,14 @@ function combine(body: Body, operator: string, left: Value, lowerRight: () => Va
 /** `+` joins if either side is a string or an object, and adds otherwise. */
 function sum(body: Body, left: Value, right: Value): Value {
   const types = [left.type, right.type];
-  if (types.some((type) => hasOwnValueOf(body, type))) return body.library("addValues", left, right);
+  const addAny = (): Value =>
+    withQuickPath(
+      body,
+      [left, right],
+      (one, other) => arithmetic(body, "+", one, other),
+      (one, other) => body.library("addValues", one, other),
+    );
+  if (types.some((type) => hasOwnValueOf(body, type))) return addAny();
   if (!types.some(mayBeText)) return arithmetic(body, "+", toNumber(body, left), toNumber(body, right));
   if (
     types.some(
@@ -190,11 +198,11 @@ function sum(body: Body, left: Value, right: Value): Value {
   )
     return concatenate(body, [toText(body, left), toText(body, right)]);
   // Two elements of an array of strings can be undefined, and then their sum is NaN.
-  if (isJavaScript(body.node)) return body.library("addValues", left, right);
+  if (isJavaScript(body.node)) return addAny();
   const { flags } = body.world.program.checker.getTypeAtLocation(body.node);
   if (flags & ts.TypeFlags.StringLike && types.every(({ kinds }) => kinds & ~STRING))
     body.set(body.world.hasNumbersAsText);
-  return body.library("addValues", left, right);
+  return addAny();
 }
 
 function testValue(body: Body, node: ts.Expression): Value {

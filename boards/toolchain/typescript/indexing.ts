@@ -18,6 +18,7 @@ import {
 } from "./member-lookup.ts";
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded } from "./properties.ts";
+import { expectsNumber } from "./quick-paths.ts";
 import type { Shape } from "./shapes.ts";
 import { symbolShapesIn, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
@@ -54,7 +55,7 @@ export function readIndexed(
             body,
             key,
             TEXTUAL,
-            (text) => body.library("readAtKey", one, toText(body, text)),
+            (text) => atText(body, key, () => body.library("readAtKey", one, toText(body, text))),
             (index) => readElement(body, sequence, one, index),
           ),
       };
@@ -116,7 +117,7 @@ export function writeIndexed(
             body,
             key,
             TEXTUAL,
-            (text) => body.library("writeAtKey", one, toText(body, text), value),
+            (text) => atText(body, key, () => body.library("writeAtKey", one, toText(body, text), value)),
             (index) => writeElement(body, sequence, one, index, value),
           ),
       };
@@ -184,6 +185,11 @@ export function deleteProperty(body: Body, object: Value, key: Value): Value {
       missing: remove,
     });
   });
+}
+
+/** An index from JSON can be a string, but hardly ever is. */
+function atText(body: Body, key: Value, lower: () => Value): Value {
+  return expectsNumber(body, key) ? body.rarely(lower) : lower();
 }
 
 /** Returns a key that is known when the app is built, unless it is an index. */

@@ -11,7 +11,12 @@ export const TRUE = 8;
 export const STRING = 16;
 /** Integers other than -0, and the infinities if the range includes them. */
 export const WHOLE = 32;
-export const FRACTION = 64;
+/**
+ * This part of FRACTION says that fractions are to be expected, as after a division. An *unknown* number,
+ * such as a setting, has only the other part. The bit chooses between doubles and tags, and proves nothing.
+ */
+export const USUAL_FRACTION = 512;
+export const FRACTION: number = 64 | USUAL_FRACTION;
 export const MINUS_ZERO = 128;
 export const NAN = 256;
 
@@ -179,7 +184,7 @@ export function representationOf(type: Inferred): Representation {
   if (isOnly(type, BOOLEAN)) return "bool";
   if ((type.kinds & NUMBER) === 0) return "reference";
   if (!isOnly(type, ~STRING)) return "box";
-  if (isOnly(type, NUMBER) && type.kinds & FRACTION) return "f64";
+  if (isOnly(type, NUMBER) && type.kinds & USUAL_FRACTION) return "f64";
   if (type.kinds !== WHOLE) return "tagged";
   if (type.low >= I32_MIN && type.high <= I32_MAX) return "i32";
   if (type.low < I32_MIN || type.high > U32_MAX) return "tagged";

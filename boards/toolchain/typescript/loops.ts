@@ -15,6 +15,7 @@ import type { Shape } from "./shapes.ts";
 import { bind } from "./targets.ts";
 import { low32Of, NO_VALUE, typedValue, type Value } from "./values.ts";
 import { enterScope, forgetAssigned, renewCells } from "./variables.ts";
+import { lowerVersions } from "./versions.ts";
 
 /** Gives the elements of a `for…of` loop. */
 interface Source {
@@ -29,10 +30,18 @@ export function lowerLoop(
   node: ts.IterationStatement,
   declare: (list: ts.VariableDeclarationList) => void,
 ): void {
-  if (ts.isForOfStatement(node) || ts.isForInStatement(node)) {
-    lowerForOf(body, node);
-    return;
-  }
+  lowerVersions(body, node, () =>
+    ts.isForOfStatement(node) || ts.isForInStatement(node)
+      ? lowerForOf(body, node)
+      : lowerTested(body, node, declare),
+  );
+}
+
+function lowerTested(
+  body: Body,
+  node: ts.IterationStatement,
+  declare: (list: ts.VariableDeclarationList) => void,
+): void {
   const { initializer, incrementor } = ts.isForStatement(node) ? node : ({} as Partial<ts.ForStatement>);
   const test = ts.isForStatement(node) ? node.condition : (node as ts.WhileStatement).expression;
   const declared = initializer ? declaredIn([initializer]) : [];

@@ -14,11 +14,14 @@ import {
   U32_MAX,
   WHOLE,
 } from "./inferred.ts";
+import { forkCode, forked, integerTests, unforked } from "./quick-paths.ts";
 import {
+  areLikelyWhole,
   floatOf,
   isCheapInteger,
   low32Of,
   numberValue,
+  operandOf,
   simplified,
   typedValue,
   type Value,
@@ -31,17 +34,18 @@ const APPROXIMATED =
   "sin cos tan asin acos atan sinh cosh tanh asinh acosh atanh expm1 log log1p log2 log10 cbrt";
 
 const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
-  floor: (_, value) => rounded(value, Math.floor, "floor<f64>", "flooredQuotient"),
-  ceil: (_, value) => rounded(value, Math.ceil, "ceil<f64>"),
-  trunc: (_, value) => rounded(value, Math.trunc, "trunc<f64>"),
-  round: (_, value) => rounded(value, Math.round, "$.roundHalfUp", "roundedQuotient"),
-  abs: (_, value) => {
-    const { low, high, kinds } = value.type;
-    const zero = kinds & MINUS_ZERO ? WHOLE : 0;
-    const type = ofRange(Math.max(low, -high, 0), Math.max(-low, high), (kinds & ~MINUS_ZERO) | zero);
-    const low32 = isCheapInteger(value, I32_MIN, I32_MAX) ? `abs<i32>(${low32Of(value)})` : undefined;
-    return numberResult(type, `abs<f64>(${floatOf(value)})`, low32, tagged("magnitude", value));
-  },
+  floor: (body, value) => rounded(body, value, Math.floor, "floor<f64>", "flooredQuotient"),
+  ceil: (body, value) => rounded(body, value, Math.ceil, "ceil<f64>"),
+  trunc: (body, value) => rounded(body, value, Math.trunc, "trunc<f64>"),
+  round: (body, value) => rounded(body, value, Math.round, "$.roundHalfUp", "roundedQuotient"),
+  abs: (body, given) =>
+    forked(body, [given], (value) => {
+      const { low, high, kinds } = value.type;
+      const zero = kinds & MINUS_ZERO ? WHOLE : 0;
+      const type = ofRange(Math.max(low, -high, 0), Math.max(-low, high), (kinds & ~MINUS_ZERO) | zero);
+      const low32 = isCheapInteger(value, I32_MIN, I32_MAX) ? `abs<i32>(${low32Of(value)})` : undefined;
+      return numberResult(type, `abs<f64>(${floatOf(value)})`, low32, tagged("magnitude", value));
+    }),
   sign: (body, given) => {
     const value = body.hold(given);
     const { low, high, kinds } = value.type;
@@ -52,8 +56,8 @@ const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
       : undefined;
     return numberResult(type, `$.signOf(${floatOf(value)})`, low32);
   },
-  min: (_, one, other) => extreme("min", one, other),
-  max: (_, one, other) => extreme("max", one, other),
+  min: (body, ...values) => forked(body, values, (one, other) => extreme("min", one, other)),
+  max: (body, ...values) => forked(body, values, (one, other) => extreme("max", one, other)),
   imul: (_, one, other) => typedValue(ofRange(I32_MIN, I32_MAX), `(${low32Of(one)} * ${low32Of(other)})`),
   clz32: (_, value) => typedValue(ofRange(0, 32), `clz<i32>(${low32Of(value)})`),
   fround: (body, value) => toSized(body, value, "f32"),
@@ -84,15 +88,29 @@ export function mathCall(body: Body, name: string, values: readonly Value[]): Va
   return compute(body, one, other);
 }
 
-function rounded(value: Value, round: (value: number) => number, name: string, divide?: string): Value {
+function rounded(
+  body: Body,
+  value: Value,
+  round: (value: number) => number,
+  name: string,
+  divide?: string,
+): Value {
   const { low, high, kinds } = value.type;
   if ((kinds & FRACTION) === 0) return value;
   const zero = low < 0 && high > -1 && round !== Math.floor ? MINUS_ZERO : 0;
   const type = ofRange(round(low), round(high), (kinds & ~FRACTION) | WHOLE | zero);
+  if (areLikelyWhole(value)) {
+    const box = body.once("tagged", operandOf(value));
+    const float = `${name}($.simpleNumber(${box}))`;
+    return numberResult(type, float, undefined, `($.isInteger(${box}) ? ${box} : $.boxNumber(${float}))`);
+  }
   // Dropping the fraction is what `| 0` does, so an integer division can stay one.
   const isTruncation = round === Math.trunc || (round === Math.floor && low >= 0);
-  const box = divide && value.quotientOf && `$.${divide}(${value.quotientOf.join(", ")})`;
-  return numberResult(type, `${name}(${floatOf(value)})`, isTruncation ? value.low32 : undefined, box);
+  const float = `${name}(${floatOf(value)})`;
+  const { quotientOf } = value;
+  const divided = divide && quotientOf && tagged(divide, ...quotientOf.map(unforked));
+  const box = divided && forkCode(integerTests(body, quotientOf), divided, `$.boxNumber(${float})`);
+  return numberResult(type, float, isTruncation ? value.low32 : undefined, box);
 }
 
 function extreme(name: "min" | "max", one: Value, other: Value): Value {

@@ -1,7 +1,7 @@
 /** Reads, calls and constructs what a name stands for (names.ts), directly or as a value (built-ins.ts). */
 
 import ts from "typescript";
-import { sizedArray } from "./array-primitives.ts";
+import { isArraySize, sizedArray } from "./array-primitives.ts";
 import type { Body } from "./body.ts";
 import { type Arguments, GENERATED } from "./body.ts";
 import { bufferShapeIn } from "./buffers.ts";
@@ -14,7 +14,7 @@ import { newTypedArray, sizedTypedArray } from "./elements.ts";
 import { enumEntriesOf } from "./enums.ts";
 import { throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
 import { globalObject } from "./global-object.ts";
-import { ALL_KINDS, isOnly, NUMBER } from "./inferred.ts";
+import { ALL_KINDS } from "./inferred.ts";
 import { mathCall } from "./math.ts";
 import { callGetter, callMember, callSetter, readMember } from "./members.ts";
 import { isJavaScript } from "./module-syntax.ts";
@@ -161,7 +161,7 @@ export function createObject(body: Body, declaration: ts.ClassLikeDeclaration, g
   if (isLibrary && name === "RegExp" && body.node.getSourceFile() !== declaration.getSourceFile())
     return constructRegExp(body, given);
   const length = isLibrary && name === "Array" && "length" in given && given.length === 1 && given[0];
-  if (length && isOnly(length.type, NUMBER)) return sizedArray(body, length);
+  if (length && isArraySize(body, length)) return sizedArray(body, length);
   const [create] = isLibrary
     ? [`construct${"length" in given ? given.length : ""}`, "construct"].flatMap((key) =>
         findMembers(body.world, declaration, key, true),

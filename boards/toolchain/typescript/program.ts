@@ -15,6 +15,7 @@ export interface Program {
   readonly imported: readonly ts.SourceFile[];
   /** Whether a package is written in JavaScript, whose values need not be of their declared types. */
   readonly hasUntypedCode: boolean;
+  readonly savesFlash: boolean;
   /** The files of our implementation of JavaScript's library. */
   readonly library: readonly ts.SourceFile[];
   /** TypeScript's declarations of JavaScript's library. */
@@ -42,13 +43,15 @@ export interface ProgramOptions {
   /** The folder firmware/typescript of this package. */
   readonly supportFolder: string;
   readonly read: (path: string) => string | null;
+  /** Leaves out what makes unknown numbers quick, because it takes flash (economy.ts). */
+  readonly savesFlash?: boolean;
 }
 
 /** TypeScript's errors for a module that it cannot find, and for a parameter whose type is `any`. */
 const MISSING_MODULE = [2307, 2882];
 const IMPLICIT_ANY = [7006, 7019, 7031];
 
-export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Program {
+export function loadProgram({ entry, supportFolder, read, savesFlash = false }: ProgramOptions): Program {
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
@@ -78,6 +81,7 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
   return {
     checker,
     entry: entryFile,
+    savesFlash,
     modules,
     library: program.getSourceFiles().filter((file) => originOf(file) === "library"),
     standard: program.getSourceFiles().filter((file) => program.isSourceFileDefaultLibrary(file)),

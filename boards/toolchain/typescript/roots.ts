@@ -6,7 +6,7 @@
  * safepoint, so that it keeps nothing alive. A function without such references stays as it is.
  */
 import type ts from "typescript";
-import { flattened, type Statement, withChildren } from "./code.ts";
+import { END_OF_RARE_WAY, flattened, type Statement, withChildren } from "./code.ts";
 import { backwards, forwards, type Local, Locals, type Sets } from "./liveness.ts";
 import type { Output, Unit } from "./unit.ts";
 import { MACHINE_TYPES } from "./values.ts";
@@ -32,7 +32,7 @@ type CallGraph = ReadonlyMap<string, ReadonlySet<string>>;
 /** Rewrites the functions, and returns the size of the root stack that they need. */
 export function addRoots(units: readonly Unit[], heapBytes: number, hasLargeStack = false): number {
   const graph = callGraphOf(units);
-  const collecting = new Set(["allocator", "rare allocator"]);
+  const collecting = new Set(["allocator"]);
   for (const callee of collecting)
     for (const [caller, callees] of graph) if (callees.has(callee)) collecting.add(caller);
   for (const unit of units)
@@ -71,8 +71,8 @@ function addFrame({ output, node }: Unit, isSafepoint: IsSafepoint): void {
     [...parameters, ...output.locals].filter(([, type]) => type === "reference" || type === "box"),
   );
   const safepoints = flattened(statements).filter((one) => isSafepoint(one) || one.kind === "suspend");
-  if (safepoints.length <= BRIEF_FRAMES_MAX && safepoints.every(isRareSafepoint)) {
-    addBriefFrames(output, locals);
+  if (safepoints.length <= BRIEF_FRAMES_MAX && safepoints.every(isRare)) {
+    addBriefFrames(output, locals, isSafepoint);
     return;
   }
   // An async function gets all its locals back from the heap when it continues.
@@ -116,24 +116,29 @@ function addFrame({ output, node }: Unit, isSafepoint: IsSafepoint): void {
   output.rootFrame = { bytes, opening: [opening, ...unset.map(empty)].join(" "), isBrief: false };
 }
 
-function isRareSafepoint(statement: Statement): boolean {
-  return statement.kind === "line" && statement.callee === "rare allocator";
+function isRare(statement: Statement): boolean {
+  return statement.kind === "line" && statement.isRare === true;
+}
+
+/** All references are loaded again here, so that the usual way need not load them. */
+function endsRareWay(statement: Statement): boolean {
+  return statement.kind === "line" && statement.text === END_OF_RARE_WAY;
 }
 
 /** A store to an array can make it grow, but hardly ever does. The usual way then needs no frame. */
-function addBriefFrames(output: Output, locals: Locals): void {
+function addBriefFrames(output: Output, locals: Locals, isSafepoint: IsSafepoint): void {
   const live = locals.liveAfter(output.statements);
   const rewrite = (one: Statement): Statement[] => {
-    const needed = isRareSafepoint(one) ? (live.get(one) ?? 0n) : 0n;
+    const needed = isSafepoint(one) ? (live.get(one) ?? 0n) & ~locals.effectOf(one).writes : 0n;
     if (needed === 0n) return [withChildren(one, rewrite)];
     const slots = assignSlots(locals, [needed]);
     const { load, store } = accessTo(slots);
     const { bytes, opening } = frameOf(slots);
     if (bytes > (output.rootFrame?.bytes ?? 0)) output.rootFrame = { bytes, opening, isBrief: true };
     return [
-      ...linesOf([opening, ...locals.in(needed).map(store)], one.node),
+      ...linesOf([`{ ${opening}`, ...locals.in(needed).map(store)], one.node),
       one,
-      ...linesOf([...locals.in(needed).map(load), `$.popRoots(${bytes});`], one.node),
+      ...linesOf([...locals.in(needed).map(load), `$.popRoots(${bytes}); }`], one.node),
     ];
   };
   output.statements = output.statements.flatMap(rewrite);
@@ -165,10 +170,11 @@ function findLoads(statements: readonly Statement[], locals: Locals, isSafepoint
   const live = locals.liveAfter(statements);
   const needsOf = (one: Statement): bigint => {
     const [{ reads }, liveAfter] = [locals.effectOf(one), live.get(one) ?? 0n];
-    if (one.kind === "suspend") return reads | liveAfter;
+    if (one.kind === "suspend" || endsRareWay(one)) return reads | liveAfter;
     // A loop without a safepoint gets its references once, before its first turn.
     const inner = one.kind === "loop" ? flattened(one.body) : [];
-    if (inner.some(isSafepoint)) return reads;
+    const restores = inner.some(endsRareWay);
+    if (inner.some((each) => isSafepoint(each) && !(restores && isRare(each)))) return reads;
     return inner.reduce((all, each) => all | (locals.effectOf(each).reads & liveAfter), reads);
   };
   const needs = new Map(flattened(statements).map((one) => [one, needsOf(one)]));

@@ -14,15 +14,19 @@ import {
   truthOf,
 } from "./conversions.ts";
 import { split } from "./dispatch.ts";
+import { asUnknown } from "./economy.ts";
 import { longCode } from "./elements.ts";
 import { propagateIfThrown, throwError } from "./exceptions.ts";
 import { BOOLEAN, FRACTION, NULLISH, ofKinds, ofRange, ofShapes, STRING, WHOLE } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
+import { nameOf } from "./syntax.ts";
 import { codeAs, floatOf, low32Of, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
 /** The longest string that can be passed where the SDK takes a Text. runtime/bridge.ts names it too. */
 const SCRATCH_TEXT_BYTES = 256;
+/** The doubles from these classes and functions are often whole, unlike those from a sensor. */
+const SETTINGS = new Set(["Args", "ShadowNumber", "StateNumber", "Stored", "onHostCall", "readDecimal"]);
 
 /** Imports a declaration of the SDK into the generated code, and returns its name there. */
 export function sdkName(world: World, declaration: ts.Node): string {
@@ -93,7 +97,11 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
       return body.compute(ofKinds(BOOLEAN), code);
     case "f32":
     case "f64":
-      return body.compute(ANY_NUMBER, `$.withPlainNaN(${code})`);
+      return body.compute(
+        isSetting(type) ? asUnknown(body, ANY_NUMBER) : ANY_NUMBER,
+        `$.withPlainNaN(${code})`,
+        "f64",
+      );
     case "u64":
       // Most of these are times, which outgrow 32 bits. As possible fractions, they are kept as doubles.
       return body.compute(ofRange(0, Infinity, WHOLE | FRACTION), `$.fromUnsignedLong(${code})`);
@@ -109,6 +117,14 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
     return body.compute(ofShapes(typed.bit), `$.adoptArray(changetype<u32>(${code}), ${typed.id})`);
   const shape = sdkShape(world, classOfType(world, type as ts.TypeNode));
   return typedValue(ofShapes(shape.bit), body.temporary("reference", `changetype<u32>(${code})`));
+}
+
+function isSetting(type: ts.Node | undefined): boolean {
+  const owner = ts.findAncestor(
+    type,
+    (above) => ts.isClassDeclaration(above) || ts.isFunctionDeclaration(above),
+  );
+  return owner !== undefined && SETTINGS.has(nameOf(owner) ?? "");
 }
 
 /** Each string argument of one call needs a buffer of its own. */

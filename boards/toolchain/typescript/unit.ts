@@ -39,8 +39,13 @@ export class Unit {
   readonly throws: Slot = new Slot();
   /** This becomes true if the function can change which line of the app is noted as the current one. */
   readonly marksSite: Slot = new Slot();
+  /** This becomes true if a loop calls the function, also through others. */
+  readonly isBusy: Slot = new Slot();
   readonly variables: Map<ts.Node, Variable> = new Map();
-  readonly captured: Map<Variable, Field> = new Map();
+  /** The variables that the quick versions of its loops declare (versions.ts). */
+  readonly quickVariables: Map<ts.Node, Variable> = new Map();
+  /** All versions of a function share this. */
+  captured: Map<Variable, Field> = new Map();
   closure: Shape | undefined;
   frame: Shape | undefined;
   /** Whether the SDK calls it, after setup() has returned. */

@@ -8,7 +8,6 @@ import {
   BOOLEAN,
   constantOf,
   FALSE,
-  FRACTION,
   I32_MAX,
   I32_MIN,
   type Inferred,
@@ -27,6 +26,7 @@ import {
   TRUE,
   U32_MAX,
   UNDEFINED,
+  USUAL_FRACTION,
   WHOLE,
   without,
 } from "./inferred.ts";
@@ -45,11 +45,15 @@ export interface Value {
   readonly code: string;
   /** Computes `value | 0` with integers only. The floating-point form in `code` is then never evaluated. */
   readonly low32?: string | undefined;
+  /** Computes a tagged number with doubles only, for a use that needs a double. */
+  readonly float?: string | undefined;
+  /** `code` computes `box` if these tests find integers, and otherwise `float` (quick-paths.ts). */
+  readonly fork?: { readonly tests: readonly string[]; readonly box: string } | undefined;
   readonly guard?: Guard | undefined;
   /** A box with the same number, except that it may have undefined for NaN. It is cheaper than `code`. */
   readonly operand?: string | undefined;
-  /** The value is the quotient of these two boxes, which probably hold integers. */
-  readonly quotientOf?: readonly [string, string] | undefined;
+  /** The value is the quotient of these two numbers, which are probably whole. */
+  readonly quotientOf?: readonly [Value, Value] | undefined;
   /** The variable that was read, and which value it held. */
   readonly origin?: { readonly variable: Variable; readonly identity: Identity } | undefined;
   /** The value is the length of the string or typed array in this variable. */
@@ -196,9 +200,9 @@ export function operandOf(value: Value): string {
   return (value.type.kinds & NAN ? value.operand : undefined) ?? boxOf(value);
 }
 
-/** Whether none of the numbers has a fraction. Most such numbers fit into 32 bits when the app runs. */
-export function areWhole(...values: readonly Value[]): boolean {
-  return values.every(({ type }) => (type.kinds & FRACTION) === 0);
+/** Whether no fraction is expected. Most such numbers fit into 32 bits when the app runs. */
+export function areLikelyWhole(...values: readonly Value[]): boolean {
+  return values.every(({ type }) => (type.kinds & USUAL_FRACTION) === 0);
 }
 
 /** Converts a number, a boolean, null or undefined to a double. */
@@ -206,6 +210,7 @@ export function floatOf(value: Value): string {
   const { representation, code, type } = value;
   const constant = constantOf(type);
   if (constant !== undefined) return floatLiteral(constant);
+  if (value.float !== undefined) return value.float;
   switch (representation) {
     case "f64":
       return code;

@@ -34,11 +34,13 @@ export function variableOf(body: Body, declared: ts.Node): Variable {
   const node = ownerOf(declaration);
   let owner: Unit = body.unit;
   while (owner.node !== node && owner.parent !== undefined) owner = owner.parent;
-  const known = owner.variables.get(declaration);
+  const isQuick = isOfQuickLoop(body, declaration);
+  const variables = isQuick ? owner.quickVariables : owner.variables;
+  const known = variables.get(declaration);
   if (known !== undefined) return known;
   // A local keeps its name where it can, so that a debugger shows it.
   const written = nameOf(declaration) ?? "value";
-  const isTaken = [...owner.variables.values()].some(({ name }) => name === written);
+  const isTaken = isQuick || [...variables.values()].some(({ name }) => name === written);
   const isUsable =
     /^[A-Za-z]\w*$/.test(written) &&
     !ts.isIdentifier(declaration) &&
@@ -46,8 +48,17 @@ export function variableOf(body: Body, declared: ts.Node): Variable {
     !RESERVED.has(written) &&
     !isTaken;
   const variable = newVariable(world, declaration, isUsable ? written : world.uniqueName(written), owner);
-  owner.variables.set(declaration, variable);
+  variables.set(declaration, variable);
   return variable;
+}
+
+/** A `var` outlives its loop, so both versions share it. */
+function isOfQuickLoop({ loopVersion }: Body, declaration: ts.Node): boolean {
+  return (
+    loopVersion?.isQuick === true &&
+    ts.findAncestor(declaration, (above) => above === loopVersion.loop) !== undefined &&
+    (ts.getCombinedNodeFlags(declaration) & ts.NodeFlags.BlockScoped) !== 0
+  );
 }
 
 function globalOf(world: World, declaration: ts.Node): Variable {

@@ -78,7 +78,13 @@ export async function writeRelease(
 
 /** Checks the app against each Wi-Fi board, and against a Pico unless no board has a Pico's pins. */
 async function buildFor(path: string, boards: readonly string[] | undefined): Promise<BuiltApp> {
-  const build = { path, board: "virtual" };
+  const build = {
+    path,
+    board: "virtual",
+    // Only a host's own program knows the size of its slots.
+    savesFlash: boards?.some(isProcessor) ?? false,
+    ...((boards?.some(isPico) ?? true) && { releasedFor: "pico" }),
+  };
   let app: BuiltApp | undefined;
   for (const pins of boards?.flatMap((name) => wifiBoard(name) ?? []) ?? [])
     app = await buildApp({ ...build, pins });

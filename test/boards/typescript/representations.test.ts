@@ -7,7 +7,7 @@ import { Comparison } from "../../support/typescript/compare.ts";
 import { representationModule, SUBJECT_NAMES } from "../../support/typescript/random-representations.ts";
 
 const ROUNDS = Array.from({ length: byTier({ short: 1, deep: 20 }) }, (_, round) => round);
-const PROGRAMS = { integers: 30, elements: 40, keys: 8, texts: 12, fractions: 20 };
+const PROGRAMS = { integers: 30, settings: 12, elements: 40, keys: 8, texts: 12, fractions: 20 };
 const LONG = { timeout: 300_000 };
 
 describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {

@@ -1,7 +1,7 @@
 /**
- * Random programs for the ways in which values are represented: integers that overflow, arrays with their own
- * element types, hashed keys, strings that grow in place, and the quick conversions of fractions. They work
- * in loops, because the compiler for chips treats that code differently. Each is a case for compare.ts.
+ * Random programs for the ways in which values are represented: integers that overflow, settings, arrays with
+ * their own element types, hashed keys, strings that grow in place, and the quick conversions of fractions.
+ * They work in loops, because the compiler treats that code differently. Each is a case for compare.ts.
  */
 import { expander, type Grammar } from "./random-grammar.ts";
 
@@ -30,6 +30,13 @@ const GRAMMAR: Grammar = {
     "Number(«operand») || 9",
     "tiny.at(«operand») ?? 4",
   ],
+
+  text: words("0 -0 1 -1 3 2.5 -0.25 65535 65536 2147483647 -2147483648 4294967296 1e999 1e-320"),
+  json: words('«text» «text» «text» «text» null true false "2" "x" "" [] [3] {}'),
+  source: words("odd plain"),
+  sign: words("+ - * % /"),
+  relation: words("< <= !=="),
+  rounding: words("floor ceil round trunc abs sign"),
 
   list: words("one one other"),
   index: words("0 1 3 turn (turn%3) «list».length («list».length-1) («list».length+1)"),
@@ -148,6 +155,19 @@ const SUBJECTS = {
       const b = inputs[at];
       mix(«whole»); mix(«whole»); mix(«whole»); mix(«whole»); mix(«whole»);
       mix(kept = «whole»); mix(held.value = «whole»); mix(kept++); mix(--held.value);
+    }`,
+  settings: `const odd = JSON.parse('[«json», «json», «json», 3, 0.5]'), plain = [Number('«text»'), Number('«text»'), 2];
+    const tiny = [3, -5, 0, 70000], bytes = Int8Array.of(-128, 0, 9), held = { value: 1 };
+    let kept = 0;
+    const shared = (a: number, b: number, at: number): number => «whole»;
+    for (const a of «source» as number[]) for (let at = 0; at <= 3; at++) {
+      const b: number = «source»[at], own = [String(at)];
+      note(«whole»); note(«whole»); note(a «sign» b «sign» a); note(Math.«rounding»(a «sign» b));
+      note(kept = +(«whole»)); note(held.value = +(«whole»));
+      note(shared(a, b, at)); note(shared(at, 7, at)); note(shared(at / 4, 1, at));
+      for (let turn = 0; turn «relation» a && turn < 4; turn++) { const rest = turn % b; var last = rest; note(rest); note(a * a); }
+      note(last!); note(own[0]);
+      if (typeof a !== "number" || a === 3) { note(new Array(a).join()); note(new Array(a).fill(at).join()); }
     }`,
   elements: `let turn = 0;
     const one: unknown[] = «created», other: unknown[] = «derived»;
