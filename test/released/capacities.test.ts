@@ -24,8 +24,7 @@ const CAPACITIES: Readonly<Record<Name, { "0.3.0"?: number; "0.4.0": number }>> 
   strings: { "0.3.0": 707, "0.4.0": 814 },
   closures: { "0.3.0": 1062, "0.4.0": 1358 },
   "small maps": { "0.3.0": 267, "0.4.0": 253 },
-  // Version 0.3.0 held 673, which is not reached again: an empty Set now has an array for its keys.
-  "empty sets": { "0.4.0": 509 },
+  "empty sets": { "0.3.0": 673, "0.4.0": 509 },
   "entries of a Map": { "0.3.0": 1018, "0.4.0": 1536 },
   "keys of a record": { "0.3.0": 707, "0.4.0": 889 },
   "waiting promises": { "0.3.0": 707, "0.4.0": 813 },
@@ -35,6 +34,7 @@ const SHORT_TIER: readonly Name[] = [
   "links in a recursive copy of a list",
   "parsed records with 9 fields",
   "small maps",
+  "empty sets",
   "entries of a Map",
 ];
 

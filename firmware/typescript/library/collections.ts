@@ -54,8 +54,15 @@ export class EntryIterator extends Cursor {
   }
 }
 
+/** All collections share this array until their first insertion, which saves 24 bytes in each. */
+const NO_KEYS = newKeyList();
+
+function newKeyList(): unknown[] {
+  return [];
+}
+
 export class Collection {
-  keyList: unknown[] = [];
+  keyList = NO_KEYS;
   private holes: u16 = 0;
   /** The number of entries that have left the arrays. */
   private removed = 0;
@@ -124,6 +131,7 @@ export class Collection {
   }
 
   protected append(key: unknown): void {
+    if (this.keyList === NO_KEYS) this.keyList = newKeyList();
     const count = this.keyList.push(key === 0 ? 0 : key);
     this.keyList = indexAfterInsertion(this.keyList, count - 1);
   }
