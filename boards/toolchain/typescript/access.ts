@@ -1,7 +1,7 @@
 /** Names, property accesses, calls and `new`, including optional chains. */
 import ts from "typescript";
 import { assertInside } from "./assertions.ts";
-import type { Arguments, Body, Condition } from "./body.ts";
+import { type Arguments, type Body, type Condition, negated } from "./body.ts";
 import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
 import {
   baseClassOf,
@@ -11,38 +11,33 @@ import {
   initializeFields,
   storeParameters,
 } from "./classes.ts";
+import { conditionValue } from "./comparisons.ts";
 import { consoleLevelOf, lowerConsoleCall } from "./console.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { asDeclared } from "./declared-types.ts";
+import { warnOfDeletion } from "./differences.ts";
 import { split } from "./dispatch.ts";
 import { isInside } from "./elements.ts";
 import { enumLookup } from "./enums.ts";
+import { throwError } from "./exceptions.ts";
 import { unlessFrozen } from "./freezing.ts";
+import { isVar } from "./hoisting.ts";
 import { deleteProperty, readIndexed } from "./indexing.ts";
 import { isOnly, NULLISH, ofRange, STRING } from "./inferred.ts";
 import { constructValue } from "./instances.ts";
 import { lowerArguments } from "./literals.ts";
 import { callGetter, callMember, readMember } from "./members.ts";
-import { isJavaScript } from "./module-syntax.ts";
+import { isJavaScript, isSloppy } from "./module-syntax.ts";
 import { lowerRequire } from "./modules.ts";
 import type { Named } from "./named.ts";
 import { callNamed, constructNamed, namedValue } from "./named-values.ts";
 import { named } from "./names.ts";
-import { thisVariableOf } from "./scopes.ts";
+import { thisVariableOf, unitNodeOf } from "./scopes.ts";
 import { withKey } from "./symbols.ts";
 import { isStatic, keyOf, unwrapped } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
-import {
-  booleanValue,
-  codeAs,
-  low32Of,
-  NO_VALUE,
-  stringValue,
-  typedValue,
-  UNDEFINED_VALUE,
-  type Value,
-} from "./values.ts";
+import { codeAs, low32Of, NO_VALUE, stringValue, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { readVariable } from "./variables.ts";
 
 type Access = ts.PropertyAccessExpression | ts.ElementAccessExpression | ts.CallExpression;
@@ -50,26 +45,31 @@ type Access = ts.PropertyAccessExpression | ts.ElementAccessExpression | ts.Call
 type Rest = (value: Value) => Value;
 
 export function lowerAccess(body: Body, node: Access | ts.Identifier): Value {
-  return ts.isIdentifier(node)
-    ? namedValue(body, named(body, node) as Named)
-    : link(body, node, (value) => value);
+  if (!ts.isIdentifier(node)) return link(body, node, (value) => value);
+  const target = named(body, node) as Named;
+  if (target.kind === "variable" && isJavaScript(node) && precedesBinding(node, target.declaration))
+    return throwError(body, "ReferenceError", `Cannot access '${node.text}' before initialization`);
+  return namedValue(body, target);
 }
 
 export function lowerDelete(body: Body, node: ts.Expression): Value {
   if (!ts.isPropertyAccessExpression(node) && !ts.isElementAccessExpression(node))
     return body.refuse("`delete` needs a property.");
-  operand(body, node, (object) => {
+  // In strict mode, a deletion that fails throws.
+  const canFail = isSloppy(node) && !ts.isExpressionStatement(body.node.parent);
+  const isLeft = operand(body, node, (object) => {
     const given = ts.isPropertyAccessExpression(node)
       ? stringValue(keyOf(node.name) as string)
       : body.expression(node.argumentExpression);
     return withKey(body, given, (one) => {
       const key = toText(body, one);
       const isPresent = (): Condition => truthOf(body, body.library("hasOwnKey", object, key));
-      return unlessFrozen(body, object, () => deleteProperty(body, object, key), isPresent);
+      warnOfDeletion(body, object, key);
+      unlessFrozen(body, object, () => deleteProperty(body, object, key), isPresent);
+      return canFail ? body.library("hasOwnKey", object, key) : UNDEFINED_VALUE;
     });
   });
-  // In a module, a deletion that fails throws.
-  return booleanValue(true);
+  return conditionValue(body, negated(truthOf(body, isLeft)));
 }
 
 export function lowerNew(body: Body, node: ts.NewExpression): Value {
@@ -92,6 +92,19 @@ export function superMembers(body: Body, node: ts.PropertyAccessExpression): rea
   requireSupportedSyntax(body.world, node.expression);
   const owner = ts.findAncestor(node, ts.isClassLike);
   return findMembers(body.world, owner && baseClassOf(body.world, owner), keyOf(node.name) as string);
+}
+
+/** Whether a parameter list or the head of a loop reads one of its own variables before that has a value. */
+function precedesBinding(use: ts.Identifier, variable: ts.Node): boolean {
+  const root = ts.isBindingElement(variable) ? ts.walkUpBindingElementsAndPatterns(variable) : variable;
+  if (!ts.isParameter(root) && (!ts.isVariableDeclaration(root) || isVar(root))) return false;
+  const owner = root.parent.parent;
+  const isLoop = !ts.isParameter(root) && (ts.isForOfStatement(owner) || ts.isForInStatement(owner));
+  const source = isLoop ? owner.expression : root.initializer;
+  const isInSource = source !== undefined && use.pos >= source.pos && use.end <= source.end;
+  // A closure in the head of a loop keeps a variable that never gets a value.
+  if (isLoop && isInSource) return true;
+  return (use.end <= variable.end || isInSource) && unitNodeOf(use) === unitNodeOf(root);
 }
 
 function readSuper(body: Body, node: ts.PropertyAccessExpression): Value {

@@ -6,6 +6,7 @@ import { builtInOf } from "./built-ins.ts";
 import { callDeclared, callValue } from "./calls.ts";
 import { asAnnotated } from "./conversions.ts";
 import { ADDED } from "./extensions.ts";
+import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, storeField } from "./objects.ts";
 import { Refusal } from "./problems.ts";
 import { setPrototype } from "./properties.ts";
@@ -15,6 +16,7 @@ import {
   hasModifier,
   implicitVariable,
   isFunctionNode,
+  isPrivateKey,
   isStatic,
   keyOf,
   unwrapped,
@@ -156,7 +158,10 @@ export function findMembers(
       isStatic(member) === wantsStatic &&
       (isSdk || isFunctionNode(member) || (wantsStatic && ts.isPropertyDeclaration(member))),
   );
-  return own.length > 0 ? own : findMembers(world, baseClassOf(world, declaration), key, wantsStatic);
+  // JavaScript may declare a member twice, and then the last one counts.
+  if (own.length > 0) return isJavaScript(declaration) && own.every(isFunctionNode) ? own.reverse() : own;
+  if (wantsStatic && isPrivateKey(key)) return [];
+  return findMembers(world, baseClassOf(world, declaration), key, wantsStatic);
 }
 
 export function instantiate(body: Body, declaration: ts.ClassLikeDeclaration, given: Arguments): Value {

@@ -49,6 +49,12 @@ export function throwForKind(body: Body, message: string): Value {
   return throwUnsupported(body, message);
 }
 
+/** Makes the build name a line that goes on, but not as in Node. Released versions built such lines. */
+export function warnOfDifference(body: Body, cause: string): void {
+  if (body.isReachable && body.world.program.originOf(body.node) === "app")
+    body.unit.output.risks.push({ node: body.node, cause, isSilent: true });
+}
+
 /** Emits a call of the runtime that always throws. The program must be one that catches. */
 export function throwDeferred(body: Body, call: string): Value {
   body.markSite();

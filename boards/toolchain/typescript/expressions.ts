@@ -188,7 +188,9 @@ function sum(body: Body, left: Value, right: Value): Value {
       ({ kinds, shapes }) => (kinds & ~STRING) === 0 && (shapes & body.world.shapes.bigint.bit) === 0n,
     )
   )
-    return concatenate(body, [toText(body, left), toText(body, right)]);
+    return mayAddObjects(body, types)
+      ? body.library("addValues", left, right)
+      : concatenate(body, [toText(body, left), toText(body, right)]);
   // Two elements of an array of strings can be undefined, and then their sum is NaN.
   if (isJavaScript(body.node)) return body.library("addValues", left, right);
   const { flags } = body.world.program.checker.getTypeAtLocation(body.node);
@@ -203,4 +205,9 @@ function testValue(body: Body, node: ts.Expression): Value {
 
 function hasOwnValueOf(body: Body, { shapes }: Inferred): boolean {
   return body.world.shapes.in(shapes).some((shape) => overridesValueOf(body, shape));
+}
+
+/** In JavaScript, the `toString` of an object may return a number. */
+function mayAddObjects(body: Body, types: readonly Inferred[]): boolean {
+  return isJavaScript(body.node) && !types.some(({ kinds, shapes }) => kinds === STRING && shapes === 0n);
 }

@@ -1,18 +1,22 @@
 /** The properties that every function has: `call`, `apply`, `bind`, `name`, `length` and `prototype`. */
+import ts from "typescript";
 import type { Arguments, Body } from "./body.ts";
 import { BUILT_INS, type BuiltIn, builtInValue } from "./built-ins.ts";
 import { argumentAt, callValue } from "./calls.ts";
 import { concatenate, toText } from "./conversions.ts";
+import { warnOfHiddenClass } from "./differences.ts";
+import { isOf } from "./dispatch.ts";
 import { arrayOf } from "./elements.ts";
-import { throwUnsupported } from "./exceptions.ts";
+import { throwError, throwUnsupported, warnOfDifference } from "./exceptions.ts";
 import { ENUMERABLE, openShape, PLAIN, putProperty } from "./extensions.ts";
+import { ALL_KINDS } from "./inferred.ts";
 import { isConstructorFunction } from "./instances.ts";
 import { readMember } from "./members.ts";
 import { addField, allocateObject, isStaticShape, loadField, staticObject, storeField } from "./objects.ts";
 import { callOutlined } from "./outline.ts";
 import { defineAdded } from "./properties.ts";
 import type { Field, Shape } from "./shapes.ts";
-import { functionNameOf, parametersOf } from "./syntax.ts";
+import { functionNameOf, isGenerator, keyOf, parametersOf } from "./syntax.ts";
 import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -62,13 +66,22 @@ export function functionProperty(
   const method = functionMethod(world, key);
   if (method !== undefined) return () => method;
   const node = world.functionOf.get(shape)?.node;
+
   if (node === undefined) return undefined;
-  if (key === "name") return () => stringValue(functionNameOf(node));
+  if (key === "name") {
+    const { name } = (ts.isPropertyAssignment(node.parent) ? node.parent : node) as ts.NamedDeclaration;
+    if (name && (ts.isComputedPropertyName(name) || keyOf(name) === "__proto__"))
+      warnOfDifference(body, "A function does not get its name from such a key");
+    return () => stringValue(functionNameOf(node));
+  }
+  if (key === "prototype" && isGenerator(node)) warnOfHiddenClass(body, shape, key);
   if (key === "length") {
+    if (world.program.originOf(node) !== "app")
+      warnOfDifference(body, "A built-in function does not know its length");
     const optional = parametersOf(node).findIndex((one) => one.initializer ?? one.dotDotDotToken);
     return () => numberValue(optional < 0 ? parametersOf(node).length : optional);
   }
-  if (key !== "prototype" || !isConstructorFunction(node)) return undefined;
+  if (key !== "prototype" || !isConstructorFunction(world, shape)) return undefined;
   return (callee) =>
     callOutlined(body, shape, "prototype", [callee], (inner, one) => {
       const made = openShape(world, shape, "prototype");
@@ -83,6 +96,10 @@ export function functionProperty(
 /** Each place that binds has a shape of its own, with fields for the function, `this` and the arguments. */
 function bind(body: Body, callee: Value, given: Arguments): Value {
   const { world } = body;
+  const others = world.shapes.where(callee.type.shapes, ({ kind }) => kind !== "closure");
+  body.branch(isOf(body, callee, ALL_KINDS, others), () =>
+    throwError(body, "TypeError", "the value is not a function"),
+  );
   const leading = withoutFirst(body, given);
   const values = [callee, argumentAt(body, given, 0), ...valuesOf(leading)];
   const shape = world.memo(body.node, `bound ${formOf(leading)}`, () => {
@@ -91,6 +108,10 @@ function bind(body: Body, callee: Value, given: Arguments): Value {
     const load = (inner: Body, bound: Value) =>
       fields.map((field) => loadField(inner, bound, field)) as [Value, Value, ...Value[]];
     BUILT_INS.set(made, {
+      construct: (outer) => {
+        warnOfDifference(outer, "A bound function is no constructor");
+        return throwError(outer, "TypeError", "A bound function is no constructor");
+      },
       property: (outer, key) =>
         key !== "name"
           ? undefined

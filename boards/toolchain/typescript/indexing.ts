@@ -2,7 +2,7 @@
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { libraryClass } from "./classes.ts";
-import { toText } from "./conversions.ts";
+import { toText, truthOf } from "./conversions.ts";
 import { dispatch, type Plan, split } from "./dispatch.ts";
 import { readElement, writeElement } from "./elements.ts";
 import { throwError, throwForKind, throwUnsupported } from "./exceptions.ts";
@@ -17,7 +17,8 @@ import {
   sequenceOf,
 } from "./member-lookup.ts";
 import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.ts";
-import { addProperty, deleteAdded, hasAdded, readAdded } from "./properties.ts";
+import { useNewerFeature } from "./names.ts";
+import { addProperty, deleteAdded, hasAdded, readAdded, rejectChange } from "./properties.ts";
 import type { Shape } from "./shapes.ts";
 import { symbolShapesIn, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
@@ -63,7 +64,11 @@ export function readIndexed(
     if (typeof variant === "number") return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
-    if (keysOf === undefined && variant.declaration === libraryClass(body.world, "Date"))
+    if (
+      keysOf === undefined &&
+      variant.declaration === libraryClass(body.world, "Date") &&
+      useNewerFeature(body.world)
+    )
       return {
         key: variant,
         run: (one) =>
@@ -172,7 +177,15 @@ export function deleteProperty(body: Body, object: Value, key: Value): Value {
         run: () => throwError(body, "TypeError", "Cannot convert undefined or null to object"),
       };
     if (sequenceOf(world, variant) !== undefined)
-      return { key: "sequence", run: (one) => body.library("deleteAtKey", one, key) };
+      return {
+        key: "sequence",
+        run: (one) =>
+          body.select(
+            truthOf(body, body.library("deleteAtKey", one, key)),
+            () => UNDEFINED_VALUE,
+            () => rejectChange(body),
+          ),
+      };
     if (typeof variant === "number") return { key: "primitive", run: () => booleanValue(true) };
     if (variant === dictionaryShape(world))
       return { key: variant, run: (one) => body.library("deleteEntry", one, key) };

@@ -21,10 +21,13 @@ import { setPrototype } from "./properties.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import { isResumable } from "./syntax.ts";
 import type { Value } from "./values.ts";
+import type { World } from "./world.ts";
 
-export function isConstructorFunction(node: ts.Node | undefined): boolean {
+export function isConstructorFunction({ functionOf, program }: World, shape: Shape): boolean {
+  const node = functionOf.get(shape)?.node;
   return (
     node !== undefined &&
+    program.originOf(node) === "app" &&
     (ts.isFunctionDeclaration(node) || ts.isFunctionExpression(node)) &&
     !isResumable(node)
   );
@@ -35,7 +38,7 @@ export function constructValue(body: Body, callee: Value, given: Arguments): Val
   return dispatch(body, callee, (variant) => {
     const construct = builtInOf(variant)?.construct;
     if (construct !== undefined) return { key: variant, run: () => construct(body, given) };
-    if (typeof variant === "number" || !isConstructorFunction(world.functionOf.get(variant)?.node))
+    if (typeof variant === "number" || !isConstructorFunction(world, variant))
       return { key: "other", run: () => throwError(body, "TypeError", "The value is not a constructor") };
     const run = (closure: Value): Value => {
       const receiver = callOutlined(body, variant, "new", [closure], (inner, one) => {
@@ -73,7 +76,7 @@ export function instanceOf(body: Body, given: Value, name: ts.Expression): Condi
         return { key: variant, run: () => conditionValue(body, isOfClass(body, value, target)) };
       return {
         key: "function",
-        run: (one) => body.library("inheritsFrom", value, readMember(body, one, "prototype")),
+        run: (one) => body.library("isInstance", value, readMember(body, one, "prototype")),
       };
     }),
   );

@@ -19,7 +19,7 @@ import { toKey } from "./symbols.ts";
 import { type FunctionNode, keyOf, SYMBOL_PREFIX } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
-import { NO_VALUE, numberValue, stringValue, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
+import { NO_VALUE, numberValue, stringValue, typedValue, type Value } from "./values.ts";
 
 /**
  * A property of an object that is being built. Without a key, `value` is an object whose properties are
@@ -130,11 +130,7 @@ function openObject(body: Body, node: ts.Node, parts: readonly Part[]): Value {
     else if (role === "prototype") setPrototype(body, shape, object, value);
     else {
       const stored = role
-        ? newAccessors(body, shape, object, key, {
-            get: UNDEFINED_VALUE,
-            set: UNDEFINED_VALUE,
-            [role]: value,
-          })
+        ? newAccessors(body, shape, object, key, (name, present) => (name === role ? value : present()))
         : value;
       putProperty(body, shape, object, key, stored, numberValue(PLAIN));
     }

@@ -158,9 +158,10 @@ function risksOf({ output: { risks, deadEnds } }: Unit): readonly Problem[] {
       ({ node, cause }) =>
         !deadEnds.some((end) => end.cause === cause && ts.findAncestor(node, (one) => one === end.node)),
     )
-    .map(({ node, cause }) =>
-      problemAt(node, `This may get a value for which it throws a TypeError: ${cause}.`),
-    );
+    .map(({ node, cause, isSilent }) => {
+      const effect = isSilent ? "differ from Node.js" : "get a value for which it throws a TypeError";
+      return problemAt(node, `This may ${effect}: ${cause}.`);
+    });
 }
 
 export function isRecursive(unit: Unit): boolean {

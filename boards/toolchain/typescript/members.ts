@@ -26,6 +26,7 @@ import {
   memberOf,
   sequenceOf,
 } from "./member-lookup.ts";
+import { isSloppy } from "./module-syntax.ts";
 import { loadField, storeField } from "./objects.ts";
 import { addProperty, readAdded } from "./properties.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "./sdk-calls.ts";
@@ -58,6 +59,11 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
       case "nullish":
         return nullishPlan(body, key, "read");
       case "missing":
+        if (isPrivateKey(key))
+          return {
+            key: "private",
+            run: () => throwError(body, "TypeError", "The object lacks this private member"),
+          };
         return isStandardMember(variant, key)
           ? { key: "unsupported", run: () => unsupported(body, key) }
           : { key: "missing", run: () => UNDEFINED_VALUE };
@@ -87,6 +93,7 @@ export function readMember(body: Body, object: Value, key: string, receiver?: Va
 }
 
 function isNeverInherited({ kind }: Shape, key: string): boolean {
+  if (isPrivateKey(key)) return true;
   return kind === "closure"
     ? ["prototype", "name", "length"].includes(key)
     : kind === "class" && key === "constructor";
@@ -238,7 +245,10 @@ export function openingPlan(body: Body, variant: Variant): Plan {
 
 export function callGetter(body: Body, declarations: readonly ts.ClassElement[], receiver: Value): Value {
   const getter = declarations.find((one) => !ts.isSetAccessor(one));
-  if (getter === undefined) return UNDEFINED_VALUE;
+  if (getter === undefined)
+    return declarations.some(({ name }) => name && ts.isPrivateIdentifier(name))
+      ? throwError(body, "TypeError", "The private member has no getter")
+      : UNDEFINED_VALUE;
   if (body.world.program.originOf(getter) === "sdk") return readSdkProperty(body, getter, receiver);
   return callDeclared(body, getter, { receiver, given: [] });
 }
@@ -250,8 +260,9 @@ export function callSetter(
   value: Value,
 ): void {
   const setter = declarations.find((one) => !ts.isGetAccessor(one));
-  if (setter === undefined) throwError(body, "TypeError", "Cannot set a property that has only a getter");
-  else if (body.world.program.originOf(setter) === "sdk") writeSdkProperty(body, setter, receiver, value);
+  if (setter === undefined) {
+    if (!isSloppy(body.node)) throwError(body, "TypeError", "Cannot set a property that has only a getter");
+  } else if (body.world.program.originOf(setter) === "sdk") writeSdkProperty(body, setter, receiver, value);
   else callDeclared(body, setter, { receiver, given: [value] });
 }
 

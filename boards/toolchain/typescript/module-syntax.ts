@@ -1,6 +1,6 @@
 /** Questions about the kind of a file, and about its imports. */
 import ts from "typescript";
-import { hasModifier } from "./syntax.ts";
+import { hasModifier, isFunctionNode } from "./syntax.ts";
 
 export function isJavaScript(node: ts.Node): boolean {
   return (node.flags & ts.NodeFlags.JavaScriptFile) !== 0;
@@ -23,8 +23,12 @@ export function isCommonJs(file: ts.SourceFile): boolean {
 /** Whether a node lies outside JavaScript's strict mode. */
 export function isSloppy(node: ts.Node): boolean {
   const isStrict = (scope: ts.Node): boolean => {
-    const first = ts.isBlock(scope) || ts.isSourceFile(scope) ? scope.statements[0] : undefined;
-    return ts.isClassLike(scope) || /^["']use strict["']/.test(first?.getText() ?? "");
+    const code = isFunctionNode(scope) ? scope.body : ts.isSourceFile(scope) ? scope : undefined;
+    for (const one of code && "statements" in code ? code.statements : []) {
+      if (!ts.isExpressionStatement(one) || !ts.isStringLiteral(one.expression)) break;
+      if (one.expression.getText().slice(1, -1) === "use strict") return true;
+    }
+    return ts.isClassLike(scope);
   };
   return isCommonJs(node.getSourceFile()) && ts.findAncestor(node, isStrict) === undefined;
 }

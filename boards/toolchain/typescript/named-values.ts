@@ -27,13 +27,15 @@ import { constructRegExp } from "./regexp.ts";
 import { callSdk } from "./sdk-calls.ts";
 import { fromSdk, sdkName } from "./sdk-values.ts";
 import type { Shape } from "./shapes.ts";
-import { createSymbol, fixedSymbol } from "./symbols.ts";
-import { isFunctionNode, isStatic, keyOf, parametersOf } from "./syntax.ts";
+import { createSymbol, fixedSymbol, TAG_KEY } from "./symbols.ts";
+import { isFunctionNode, isPrivateKey, isStatic, keyOf, parametersOf } from "./syntax.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, readVariable } from "./variables.ts";
 
 /** The library's classes for these only hold methods. Their objects would not wrap a value, as Node's do. */
 const WRAPPERS = ["Object", "Function", "Number", "String", "Boolean", "BigInt"];
+const CALLABLE = new RegExp(`^(${WRAPPERS.join("|")}|Array|Date|RegExp|Symbol|.*Error)$`);
+const NEEDS_NEW = "A class cannot be called without `new`";
 
 export function namedValue(body: Body, target: Named): Value {
   const { world } = body;
@@ -92,17 +94,21 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
       );
     }
     case "typed array":
+      if (target.method === undefined) return throwError(body, "TypeError", NEEDS_NEW);
       return body.internally(() =>
         callMember(
           body,
           newTypedArray(body, target.shape, numberValue(0)),
-          target.method ?? "from",
+          target.method as string,
           () => given,
         ),
       );
     case "class": {
-      if (world.program.originOf(target.declaration) !== "library")
-        return throwError(body, "TypeError", "A class cannot be called without `new`");
+      if (
+        world.program.originOf(target.declaration) !== "library" ||
+        !CALLABLE.test(titleOfNamed(body, target))
+      )
+        return throwError(body, "TypeError", NEEDS_NEW);
       if (target.declaration === libraryClass(world, "Symbol")) return createSymbol(body, given);
       const count = "packed" in given ? "" : Math.min(given.length, 1);
       const [call] = [`call${count}`, "call"].flatMap((key) =>
@@ -116,7 +122,7 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
 }
 
 export function constructNamed(body: Body, target: Named, given: Arguments): Value {
-  if (target.kind === "typed array") return constructTypedArray(body, target.shape, given);
+  if (target.kind === "typed array" && !target.method) return constructTypedArray(body, target.shape, given);
   if (target.kind !== "class") return throwError(body, "TypeError", "The value is not a constructor");
   if (body.world.program.originOf(target.declaration) !== "sdk")
     return createObject(body, target.declaration, given);
@@ -156,8 +162,8 @@ export function createObject(body: Body, declaration: ts.ClassLikeDeclaration, g
       `Creating an object with ${name} is not supported. Write a literal, or convert a value without \`new\`.`,
     );
   const isOwnFile = body.unit.node.getSourceFile() === declaration.getSourceFile();
-  if (isLibrary && name === "Symbol" && !isOwnFile)
-    return throwError(body, "TypeError", "Symbol is not a constructor");
+  if (isLibrary && ["Symbol", "Math", "JSON", "console", "performance"].includes(name) && !isOwnFile)
+    return throwError(body, "TypeError", `${name} is not a constructor`);
   if (isLibrary && name === "RegExp" && body.node.getSourceFile() !== declaration.getSourceFile())
     return constructRegExp(body, given);
   const length = isLibrary && name === "Array" && "length" in given && given.length === 1 && given[0];
@@ -215,7 +221,15 @@ function describe(outer: Body, target: Named): BuiltIn {
       if (member?.kind === "unsupported" && !isTested(body.node))
         return () => throwUnsupported(body, `${title}.${key} is not supported`);
       if (member !== undefined) return () => namedValue(body, member);
-      const base = own && !(key in Function) ? baseNameOf(own) : undefined;
+      const parent =
+        key === "__proto__" &&
+        target.kind === "class" &&
+        (own || title.endsWith("Error")) &&
+        baseNameOf(target.declaration);
+      if (parent) return () => body.expression(parent);
+      if (key === TAG_KEY && typeof standard === "object")
+        return () => stringValue(standard[Symbol.toStringTag]);
+      const base = own && !(key in Function) && !isPrivateKey(key) ? baseNameOf(own) : undefined;
       return base && (() => readMember(body, body.expression(base), key));
     },
     write: (body, key, value) => {

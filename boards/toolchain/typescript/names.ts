@@ -24,6 +24,7 @@ const ALTERNATIVES: Readonly<Record<string, string>> = {
 const REFLECTION = [
   "Object.create",
   "Object.defineProperty",
+  "Object.getPrototypeOf",
   "Object.setPrototypeOf",
   "Object.freeze",
   "Symbol.for",
@@ -76,9 +77,13 @@ export function namedGlobal(body: Scope, name: string): Named {
 }
 
 function hidden({ world }: Scope, name: string): Named | undefined {
-  if (!NEWER_FEATURES.includes(name)) return undefined;
+  return !NEWER_FEATURES.includes(name) || useNewerFeature(world) ? undefined : unsupported(name);
+}
+
+/** Notes the use of something that version 0.4.0 lacked, and returns whether this lowering has it. */
+export function useNewerFeature(world: Scope["world"]): boolean {
   world.usesNewerFeatures = true;
-  return world.hidesNewerFeatures ? unsupported(name) : undefined;
+  return !world.hidesNewerFeatures;
 }
 
 export function namedDeclaration(body: Scope, declaration: ts.Declaration, name: string): Named {

@@ -1,6 +1,7 @@
 /** The functions of library/primitives.d.ts that look into objects. They are compiled in place. */
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
+import { callValue } from "./calls.ts";
 import { baseNameOf } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
@@ -9,7 +10,8 @@ import { arrayOf } from "./elements.ts";
 import { byKey, hiddenOf, isExtended, listedExtensionOf, PROTOTYPE, stateOf } from "./extensions.ts";
 import { isFrozen } from "./freezing.ts";
 import { isConstructorFunction, isOfClass } from "./instances.ts";
-import { dictionaryShape, overridesValueOf } from "./member-lookup.ts";
+import { dictionaryShape, memberOf, overridesValueOf } from "./member-lookup.ts";
+import { readMember } from "./members.ts";
 import { titleOfNamed } from "./names.ts";
 import { accessorKindOf } from "./properties.ts";
 import { createMatch } from "./regexp.ts";
@@ -66,10 +68,11 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
       body,
       object,
       { kinds: 0, shapes },
-      (one) => body.method(one, "valueOf"),
+      (one) => callConversion(body, one, "valueOf"),
       (one) => one,
     );
   },
+  callToString: (body, object) => callConversion(body, object, "toString"),
   kindNameOf: (body, object) =>
     dispatch(body, object, (variant) => {
       const name = typeof variant === "number" ? "" : kindNameOf(body, variant);
@@ -77,6 +80,25 @@ export const OBJECT_PRIMITIVES: Readonly<Record<string, (body: Body, object: Val
     }),
   createMatch,
 };
+
+/** Returns the object itself if the property is no function, because a conversion then tries the other. */
+function callConversion(body: Body, object: Value, key: string): Value {
+  const { shapes } = body.world;
+  const stored = shapes.where(object.type.shapes, (shape) => memberOf(body, shape, key).kind !== "method");
+  const callStored = (given: Value): Value => {
+    const receiver = body.hold(given);
+    const callee = readMember(body, receiver, key);
+    const functions = shapes.where(callee.type.shapes, ({ kind }) => kind === "closure");
+    return split(
+      body,
+      callee,
+      { kinds: 0, shapes: functions },
+      (one) => callValue(body, one, { receiver, given: [] }),
+      () => receiver,
+    );
+  };
+  return split(body, object, { kinds: 0, shapes: stored }, callStored, (one) => body.method(one, key));
+}
 
 function ifExtended(
   body: Body,
@@ -94,9 +116,7 @@ function ifExtended(
 function hiddenKeysOf({ world }: Body, variant: Variant): readonly string[] {
   const hidden = builtInOf(variant)?.hidden ?? [];
   if (typeof variant === "number" || variant.kind !== "closure") return hidden;
-  const hasPrototype =
-    builtInOf(variant)?.target?.kind === "class" ||
-    isConstructorFunction(world.functionOf.get(variant)?.node);
+  const hasPrototype = builtInOf(variant)?.target?.kind === "class" || isConstructorFunction(world, variant);
   return [...new Set(["length", "name", ...(hasPrototype ? ["prototype"] : []), ...hidden])];
 }
 

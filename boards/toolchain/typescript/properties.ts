@@ -9,8 +9,9 @@ import { builtInOf } from "./built-ins.ts";
 import { callValue } from "./calls.ts";
 import { conditionValue } from "./comparisons.ts";
 import { truthOf } from "./conversions.ts";
+import { warnOfThen } from "./differences.ts";
 import { dispatch, split } from "./dispatch.ts";
-import { throwError, throwForKind } from "./exceptions.ts";
+import { throwError, throwForKind, warnOfDifference } from "./exceptions.ts";
 import {
   CONFIGURABLE,
   ENUMERABLE,
@@ -92,7 +93,12 @@ export function addProperty(body: Body, shape: Shape, object: Value, key: Value,
   if (builtInOf(shape)?.write?.(body, key.text, value)) return UNDEFINED_VALUE;
   const isHidden = shape.kind === "closure" && key.text === "prototype";
   const put = (state: Value): Value => putProperty(body, shape, object, key, value, state);
-  const create = (): Value => put(numberValue(isHidden ? PLAIN - ENUMERABLE : PLAIN));
+  const isReadOnly = shape.kind === "closure" && (key.text === "name" || key.text === "length");
+  const create = (): Value =>
+    isReadOnly ? rejectChange(body) : put(numberValue(isHidden ? PLAIN - ENUMERABLE : PLAIN));
+  warnOfThen(body, key);
+  if (shape.kind === "closure" && (key.text === "caller" || key.text === "arguments"))
+    warnOfDifference(body, "A function does not protect its `caller` and `arguments`");
   const store = (): Value => {
     if (!isNoted(body, shape, key)) return create();
     const state = stateOf(body, shape, object, key);
@@ -143,13 +149,13 @@ export function defineAdded(
   return putProperty(body, shape, object, key, value, state);
 }
 
-/** Returns a pair of accessors for a property. One that is undefined is taken from the present pair. */
+/** Returns a pair of accessors for a property. `choose` returns a new one, or lowers the present one. */
 export function newAccessors(
   body: Body,
   shape: Shape,
   object: Value,
   key: Value,
-  given: Record<"get" | "set", Value>,
+  choose: (name: "get" | "set", present: () => Value) => Value,
 ): Value {
   const { world } = body;
   note(body, ACCESSORS, key);
@@ -168,12 +174,7 @@ export function newAccessors(
         () => UNDEFINED_VALUE,
         (one) => one,
       );
-    storeField(
-      body,
-      pair,
-      field,
-      split(body, given[name], { kinds: UNDEFINED }, kept, (one) => one),
-    );
+    storeField(body, pair, field, choose(name, kept));
   }
   return pair;
 }
@@ -276,7 +277,7 @@ function ownAccessors(body: Body, shape: Shape, object: Value, key: Value, absen
   return body.select(truthOf(body, stateOf(body, shape, object, key)), read, absent);
 }
 
-function splitAccessors(
+export function splitAccessors(
   body: Body,
   value: Value,
   yes: (pair: Value) => Value,

@@ -1,18 +1,19 @@
 /** The functions of `Object` and `Symbol` that are compiled in place, so that a key keeps its own type. */
-import type { Arguments, Body } from "./body.ts";
+import type { Arguments, Body, Condition } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { argumentAt } from "./calls.ts";
 import { strictEquality } from "./comparisons.ts";
 import { toText, truthOf } from "./conversions.ts";
-import { dispatch, split, variantsOf } from "./dispatch.ts";
+import { warnOfHiddenClass, warnOfThen } from "./differences.ts";
+import { dispatch, isOf, split, variantsOf } from "./dispatch.ts";
 import { throwError, throwUnsupported } from "./exceptions.ts";
 import { isExtensible, openShape, stateOf, storedValueOf } from "./extensions.ts";
 import { freeze, isFrozen } from "./freezing.ts";
 import { hasProperty } from "./indexing.ts";
-import { UNDEFINED } from "./inferred.ts";
+import { NULLISH, UNDEFINED } from "./inferred.ts";
 import { openingPlan, readMember } from "./members.ts";
 import { allocateObject } from "./objects.ts";
-import { defineAdded, newAccessors, setPrototype } from "./properties.ts";
+import { defineAdded, newAccessors, setPrototype, splitAccessors } from "./properties.ts";
 import type { Shape } from "./shapes.ts";
 import { registeredSymbol, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
@@ -24,6 +25,10 @@ export function callReflection(body: Body, name: string, given: Arguments): Valu
   if (name === "freeze") return freeze(body, at(0));
   if (name === "create") return create(body, at(0), at(1));
   const object = at(0);
+  if (name === "getPrototypeOf") {
+    for (const variant of variantsOf(body, object.type)) warnOfHiddenClass(body, variant, "__proto__");
+    return body.library("visiblePrototypeOf", object);
+  }
   body.branch(truthOf(body, isFrozen(body, object)), () =>
     throwError(body, "TypeError", "Cannot change a frozen object"),
   );
@@ -52,6 +57,8 @@ function create(body: Body, prototype: Value, descriptors: Value): Value {
 
 function changePrototype(body: Body, object: Value, prototype: Value): void {
   const { world } = body;
+  const refuse = (): Value => throwError(body, "TypeError", "an object is needed here");
+  body.branch(isOf(body, object, NULLISH), refuse);
   const [only, ...others] = variantsOf(body, prototype.type);
   const owner = only && others.length === 0 ? builtInOf(only)?.prototypeOf : undefined;
   dispatch(body, object, (variant) => {
@@ -72,6 +79,7 @@ function changePrototype(body: Body, object: Value, prototype: Value): void {
 }
 
 function defineProperty(body: Body, object: Value, key: Value, descriptor: Value): void {
+  warnOfThen(body, key);
   const define = (shape: Shape, one: Value): Value => {
     for (const name of [...shape.fields.keys(), ...(builtInOf(shape)?.keys ?? [])].filter((field) =>
       shape.kind !== "closure" || builtInOf(shape) ? !isPrivateKey(field) : false,
@@ -84,21 +92,26 @@ function defineProperty(body: Body, object: Value, key: Value, descriptor: Value
     const before = stateOf(body, shape, one, key);
     const state = body.library("describedState", before, descriptor);
     const part = (name: string): Value => readMember(body, descriptor, name);
+    const has = (name: string): Condition => truthOf(body, hasProperty(body, descriptor, stringValue(name)));
+    const keptPair = (pair: Value): Value =>
+      body.select(
+        has("writable"),
+        () => UNDEFINED_VALUE,
+        () => pair,
+      );
     const kept = (): Value =>
       body.select(
         truthOf(body, before),
-        () => storedValueOf(body, shape, one, key),
+        () => splitAccessors(body, storedValueOf(body, shape, one, key), keptPair, (stored) => stored),
         () => UNDEFINED_VALUE,
       );
     const value = body.select(
       truthOf(body, body.library("describesAccessors", descriptor)),
-      () => newAccessors(body, shape, one, key, { get: part("get"), set: part("set") }),
       () =>
-        body.select(
-          truthOf(body, hasProperty(body, descriptor, stringValue("value"))),
-          () => part("value"),
-          kept,
+        newAccessors(body, shape, one, key, (name, present) =>
+          body.select(has(name), () => part(name), present),
         ),
+      () => body.select(has("value"), () => part("value"), kept),
     );
     return defineAdded(body, shape, one, key, value, state);
   };

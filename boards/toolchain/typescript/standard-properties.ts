@@ -8,8 +8,9 @@ import { type BuiltIn, builtInOf, builtInValue } from "./built-ins.ts";
 import { callDeclared, functionValue, unitOf } from "./calls.ts";
 import { classShape, findMembers, libraryClass } from "./classes.ts";
 import { truthOf } from "./conversions.ts";
+import { warnOfHiddenClass } from "./differences.ts";
 import { dispatch, type Plan, split, type Variant } from "./dispatch.ts";
-import { throwForKind, throwUnsupported } from "./exceptions.ts";
+import { throwError, throwForKind, throwUnsupported, warnOfDifference } from "./exceptions.ts";
 import { hiddenOf, isError, isExtensible, PROTOTYPE } from "./extensions.ts";
 import { CHANGING_METHODS, isArrayShape } from "./freezing.ts";
 import { functionMethod, functionProperty } from "./function-properties.ts";
@@ -22,14 +23,15 @@ import {
   methodNamesOf,
   sequenceOf,
 } from "./member-lookup.ts";
-import { callMember } from "./members.ts";
+import { callGetter, callMember, callSetter } from "./members.ts";
 import type { Named } from "./named.ts";
 import { namedValue } from "./named-values.ts";
-import { titleOfNamed } from "./names.ts";
+import { isTested, titleOfNamed } from "./names.ts";
 import { matchProperty } from "./regexp.ts";
 import { sdkShape } from "./sdk-values.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
-import { ITERATOR_KEY, isStatic, keyOf } from "./syntax.ts";
+import { isSymbol, TAG_KEY } from "./symbols.ts";
+import { ITERATOR_KEY, isPrivateKey, isStatic, keyOf } from "./syntax.ts";
 import { NULL_VALUE, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -54,6 +56,7 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
       ? () => methodValue(world, variant, key, member)
       : undefined;
   if (key === "constructor" || key === "__proto__") {
+    warnOfHiddenClass(body, variant, key);
     const standard = (): Value =>
       (key === "constructor" ? namedValue : prototypeValue)(body, classOf(world, variant));
     if (key === "__proto__")
@@ -73,11 +76,14 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
         call: (inner, { receiver = UNDEFINED_VALUE }) => inner.library("iterate", receiver),
       }));
   if (typeof variant === "number") return undefined;
+  const tag = key === TAG_KEY ? tagOf(world, variant) : "Object";
+  if (Symbol.toStringTag in (Reflect.get(globalThis, tag).prototype ?? {})) return () => stringValue(tag);
   if (isArrayShape(variant)) return matchProperty(body, key);
   if (variant.kind !== "closure") return undefined;
   const target = builtIn?.target;
   if (target && key === "name") return () => stringValue(titleOfNamed(body, target));
-  if (target && key === "prototype") return () => prototypeValue(body, target);
+  const isClass = target?.kind === "class" || (target?.kind === "typed array" && !target.method);
+  if (isClass && key === "prototype") return () => prototypeValue(body, target);
   return functionProperty(body, variant, key);
 }
 
@@ -127,6 +133,7 @@ function prototypeValue(outer: Body, target: Named): Value {
   return builtInValue(world, sample, "prototype", () => ({
     prototypeOf: target,
     isRoot: isStandard("Object"),
+    ...(isStandard("Function") && { call: () => UNDEFINED_VALUE }),
     hidden: prototypeKeysOf(outer, target),
     keys: typeof sample === "number" ? [] : methodNamesOf(world, sample),
     property: (body, key) => {
@@ -134,21 +141,52 @@ function prototypeValue(outer: Body, target: Named): Value {
       if (key === "__proto__") {
         const base = typeof sample === "number" ? undefined : sample.base;
         if (base && isExtensible(world, base)) return () => prototypeValue(body, classOf(world, base));
+        if (isStandard("Function"))
+          return () => prototypeValue(body, { kind: "class", declaration: libraryClass(world, "Object") });
         return isStandard("Object") ? () => NULL_VALUE : undefined;
       }
       const method = isStandard("Function") ? functionMethod(world, key) : undefined;
       if (method !== undefined) return () => method;
       const member = declaredMemberOf(world, sample, key);
+      if (isPrivateKey(key)) return undefined;
+      if (
+        member.kind === "accessor" &&
+        member.declarations.every((one) => world.program.originOf(one) === "app")
+      )
+        return (one) => callGetter(body, member.declarations, one);
       if (member.kind !== "method")
-        return key === ITERATOR_KEY ? standardProperty(body, sample, key) : undefined;
+        return key === ITERATOR_KEY || key === TAG_KEY
+          ? standardProperty(body, sample, key)
+          : constantOfPrototype(body, target, key);
       if (world.program.originOf(member.declaration) !== "app") return standardProperty(body, sample, key);
       return () => functionValue(world, unitOf(world, member.declaration));
     },
-    write: (body) => {
-      throwForKind(body, "The prototype of a class cannot be changed");
+    write: (body, key, value) => {
+      const member = key === undefined ? undefined : declaredMemberOf(world, sample, key);
+      if (
+        member?.kind === "accessor" &&
+        member.declarations.every((one) => world.program.originOf(one) === "app")
+      )
+        callSetter(body, member.declarations, prototypeValue(body, target), value);
+      else throwForKind(body, "The prototype of a class cannot be changed");
       return true;
     },
   }));
+}
+
+/** Returns how to read a property such as `Error.prototype.name`. Node's own prototype has its value. */
+function constantOfPrototype(body: Body, target: Named, key: string): Read | undefined {
+  if (target.kind === "class" && body.world.program.originOf(target.declaration) !== "library")
+    return undefined;
+  const prototype = Reflect.get(globalThis, titleOfNamed(body, target))?.prototype ?? {};
+  if (!(key in prototype)) return undefined;
+  const value: unknown = Object.getOwnPropertyDescriptor(prototype, key)?.value;
+  return () => {
+    if (typeof value === "string" || typeof value === "number")
+      return namedValue(body, { kind: "constant", value });
+    if (!isTested(body.node)) warnOfDifference(body, `The prototype of this built-in has no ${key}`);
+    return UNDEFINED_VALUE;
+  };
 }
 
 function prototypeKeysOf(body: Body, target: Named): readonly string[] {
@@ -165,7 +203,8 @@ function prototypeKeysOf(body: Body, target: Named): readonly string[] {
 /** Returns a method of the library as a function that can be called on any value. */
 function methodValue(world: World, owner: Variant, key: string, member: Member & { kind: "method" }): Value {
   const { declaration } = member;
-  const tag = isClassMethod(world, member) ? tagOf(world, owner) : undefined;
+  const isUnwrapping = key === "valueOf" && (typeof owner === "number" || isSymbol(world, owner));
+  const tag = isUnwrapping || isClassMethod(world, member) ? tagOf(world, owner) : undefined;
   const call: BuiltIn["call"] = (body, { receiver = UNDEFINED_VALUE, given }) =>
     dispatch(body, receiver, (variant): Plan => {
       const actual = tagOf(world, variant);
@@ -177,6 +216,12 @@ function methodValue(world: World, owner: Variant, key: string, member: Member &
         key: name,
         run: (one) => callMember(body, convert(one), key, () => given),
       });
+      const isNullish = variant === UNDEFINED || variant === NULL;
+      if (isUnwrapping ? actual !== tag : isNullish && key === "valueOf")
+        return {
+          key: "wrong",
+          run: () => throwError(body, "TypeError", "valueOf needs another kind of value"),
+        };
       if (tag === undefined)
         return key === "toString" && actual !== "Object"
           ? { key: actual, run: () => stringValue(`[object ${actual}]`) }

@@ -5,6 +5,7 @@ import { createClosure } from "./calls.ts";
 import { classNamed, classShape } from "./classes.ts";
 import { strictEquality } from "./comparisons.ts";
 import { lowerCondition } from "./conditions.ts";
+import { warnOfSkippedCode } from "./differences.ts";
 import { throwError, throwValue } from "./exceptions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
 import { declaredIn, hoistedVarOf, isVar } from "./hoisting.ts";
@@ -108,7 +109,8 @@ function lowerThrow(body: Body, node: ts.Expression): void {
 
 export function lowerStatics(body: Body, node: ts.ClassLikeDeclaration): void {
   // A class of a package is judged only if it is used.
-  if (!isJavaScript(node)) classShape(body.world, node);
+  if (isJavaScript(node)) warnOfSkippedCode(body, node);
+  else classShape(body.world, node);
   for (const member of node.members.filter(isStatic)) {
     if (ts.isClassStaticBlockDeclaration(member)) body.statement(member.body);
     else if (ts.isPropertyDeclaration(member))

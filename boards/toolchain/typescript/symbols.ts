@@ -22,6 +22,7 @@ import { SYMBOL_PREFIX } from "./syntax.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
+export const TAG_KEY: string = `${SYMBOL_PREFIX}toStringTag`;
 /** The names of the symbols from `Symbol.for` begin with this. */
 const REGISTERED = "for ";
 const NOT_A_KEY = "A symbol can be a key only if it is from Symbol.for, or is created at the top level";

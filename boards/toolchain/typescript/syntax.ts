@@ -110,7 +110,9 @@ export function bindingsOf(name: ts.BindingName): readonly ts.Declaration[] {
 export function keyOf(name: ts.Node): string | undefined {
   if (ts.isComputedPropertyName(name)) return SYMBOL_KEYS.get(name.expression.getText());
   if (ts.isPrivateIdentifier(name)) {
-    const owner = ts.findAncestor(name, ts.isClassLike);
+    const declares = (node: ts.Node): node is ts.ClassLikeDeclaration =>
+      ts.isClassLike(node) && node.members.some((member) => nameOf(member) === name.text);
+    const owner = ts.findAncestor(name, declares);
     return `\0${owner?.name?.text}${owner?.pos}${name.text}`;
   }
   if (ts.isNumericLiteral(name)) return `${Number(name.text)}`;

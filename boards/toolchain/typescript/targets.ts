@@ -6,7 +6,7 @@ import { type Condition, negated } from "./body.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { asDeclared, asDeclaredVariable } from "./declared-types.ts";
 import { dispatch, isOf, split } from "./dispatch.ts";
-import { throwError } from "./exceptions.ts";
+import { throwError, warnOfDifference } from "./exceptions.ts";
 import { unlessFrozen } from "./freezing.ts";
 import { readIndexed, writeIndexed } from "./indexing.ts";
 import { NULLISH, UNDEFINED } from "./inferred.ts";
@@ -15,7 +15,7 @@ import { memberOf } from "./member-lookup.ts";
 import { callGetter, callSetter, readMember, writeMember } from "./members.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { named } from "./names.ts";
-import { accessorKindOf } from "./properties.ts";
+import { accessorKindOf, rejectChange } from "./properties.ts";
 import { isAssignment, isPrivateKey, keyOf, unwrapped } from "./syntax.ts";
 import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, initializeVariable, readVariable } from "./variables.ts";
@@ -50,7 +50,9 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   if (target?.kind === "variable")
     return {
       read: () => readVariable(body, target.declaration),
-      write: (value) => assignVariable(body, target.declaration, value),
+      // The name of a function expression is a constant inside it.
+      write: (value) =>
+        isOwnName(target.declaration) ? rejectChange(body) : assignVariable(body, target.declaration, value),
     };
   const accessor = (declarations: readonly ts.ClassElement[], receiver: Value): Place => ({
     read: () => callGetter(body, declarations, receiver),
@@ -58,8 +60,12 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   });
   if (target?.kind === "accessor") return accessor(target.declarations, UNDEFINED_VALUE);
   if (target === undefined && ts.isPropertyAccessExpression(node)) {
-    if (node.expression.kind === ts.SyntaxKind.SuperKeyword)
-      return accessor(superMembers(body, node), readThis(body, node));
+    if (node.expression.kind === ts.SyntaxKind.SuperKeyword) {
+      const members = superMembers(body, node);
+      if (!members.some(ts.isAccessor))
+        warnOfDifference(body, "An assignment through `super` needs a setter");
+      return accessor(members, readThis(body, node));
+    }
     const object = body.hold(body.expression(node.expression));
     const key = keyOf(node.name) as string;
     return {
@@ -270,4 +276,8 @@ function isDeclaredName(node: ts.Node): boolean {
     (ts.isVariableDeclaration(parent) || ts.isParameter(parent) || ts.isBindingElement(parent)) &&
     parent.name === node
   );
+}
+
+function isOwnName(node: ts.Node): boolean {
+  return ts.isFunctionExpression(node.parent) && node.parent.name === node;
 }

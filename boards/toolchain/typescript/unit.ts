@@ -78,7 +78,7 @@ export interface Output {
   /** The expressions that never give a value. A cause is a message, or a function that never returns. */
   readonly deadEnds: { readonly node: ts.Node; readonly cause: string | Unit }[];
   /** The operations that are not supported for some of the kinds of value that can reach them. */
-  readonly risks: { readonly node: ts.Node; readonly cause: string }[];
+  readonly risks: { readonly node: ts.Node; readonly cause: string; readonly isSilent?: boolean }[];
   /** The shapes that each expression can have, if it can be an object. */
   readonly objects: Map<ts.Node, bigint>;
   /** Whether a type that the app declares has narrowed a value. */

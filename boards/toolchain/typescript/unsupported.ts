@@ -64,6 +64,8 @@ function statementProblem({ checker }: Program, node: ts.Node): string | undefin
       ? node.initializer
       : undefined;
   if (list && list.flags & ts.NodeFlags.Using) return "`using` is not supported. Write `try` and `finally`.";
+  if (ts.isForInStatement(node) && node.initializer.getText() === "let")
+    return "A variable named let is not supported. Give it another name.";
   if (ts.isWithStatement(node)) return "`with` is not supported. Write the object before each property.";
   if (
     ts.isEnumDeclaration(node) &&

@@ -1,6 +1,6 @@
 /**
- * The methods of `Array.prototype` that take a callback, for a value that is not an array. The callback gets
- * the value itself, and may change it. The front end runs the other methods on a copy.
+ * The methods of `Array.prototype` that must see a value that is not an array itself, mostly because their
+ * callback may change it. The front end runs the other methods on a copy.
  */
 import { setLength } from "./array.ts";
 import { isArray, isTypedArray, whole } from "./primitives";
@@ -11,6 +11,11 @@ type Visitor = (value: unknown, index: number, source: unknown) => unknown;
 type Reducer = (result: unknown, value: unknown, index: number, source: unknown) => unknown;
 
 export class ArrayLikeObject {
+  /** Only an array is spread, so the value itself becomes the first element. @specialize */
+  concat(this: Source, ...others: unknown[]): unknown[] {
+    if ((this ?? null) === null) throw new TypeError("Cannot convert undefined or null to object");
+    return ([this] as unknown[]).concat(...others);
+  }
   /** @specialize */
   forEach(this: Source, visit: Visitor): void {
     for (let index = 0, length = lengthOf(this); index < length; index++)
@@ -74,7 +79,10 @@ export class ArrayLikeObject {
 
 /** Returns the arguments for `apply`. @specialize */
 export function argumentList(source: unknown): unknown[] {
-  return source === undefined || source === null ? [] : indexedElements(source as Source);
+  if (source === undefined || source === null) return [];
+  if (typeof source !== "object" && typeof source !== "function")
+    throw new TypeError("an object is needed here");
+  return indexedElements(source as Source);
 }
 
 /** Copies the elements into an array, with holes for those that are absent. @specialize */

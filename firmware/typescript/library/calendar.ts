@@ -65,6 +65,7 @@ class IsoReader {
     const fields = new Float64Array(7);
     const era = this.sign();
     fields[0] = era === 0 ? this.digits(4, 9999) : era * this.digits(6, 999_999);
+    if (era < 0 && fields[0] === 0) this.isInRange = false;
     fields[1] = this.accept("-") ? this.digits(2, 12) - 1 : 0;
     fields[2] = this.accept("-") ? this.digits(2, 31) : 1;
     let offset = 0;

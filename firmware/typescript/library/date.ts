@@ -1,7 +1,7 @@
 /** `Date` and `performance`. A board's local time zone is UTC. */
 import { exactNow, now, wallMs } from "tardigrade/firmware";
 import { clipped, DAY_MS, fieldOf, modulo, parseTime, timeOf } from "./calendar.ts";
-import { callValueOf } from "./primitives";
+import { primitiveOf } from "./operators.ts";
 
 const INVALID = "Invalid Date";
 
@@ -20,9 +20,8 @@ export class DateObject {
 
   /** @specialize */
   static construct1(value: unknown): DateObject {
-    const own = callValueOf(value);
-    if (typeof own === "string" || typeof own === "function" || (typeof own === "object" && own !== null))
-      return new DateObject(parseTime(`${own}`));
+    const own = primitiveOf(value);
+    if (typeof own === "string") return new DateObject(parseTime(own));
     return new DateObject(clipped(+(own as never)));
   }
 

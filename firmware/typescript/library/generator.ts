@@ -2,6 +2,7 @@
 import { ClosableCursor, Cursor } from "./iterator.ts";
 import { iterate } from "./iterators.ts";
 import { resume } from "./primitives";
+import { isObject } from "./properties.ts";
 
 /** How a generator is continued. */
 const NEXT = 0;
@@ -82,10 +83,14 @@ export class ProtocolCursor extends ClosableCursor {
 
   constructor(private readonly iterator: Protocol) {
     super();
+    if (!isObject(iterator)) throw new TypeError("The iterator is not an object");
   }
 
   advance(): boolean {
-    return this.accept(this.iterator.next?.());
+    const result = checkedResult(this.iterator.next?.());
+    if (result.done) return false;
+    this.value = result.value;
+    return true;
   }
 
   take(): unknown {
@@ -93,7 +98,8 @@ export class ProtocolCursor extends ClosableCursor {
   }
 
   close(): void {
-    this.iterator.return?.();
+    const end: unknown = (this.iterator as never)["return" as string];
+    if (end !== undefined && end !== null) checkedResult((end as Method).call(this.iterator));
   }
 
   /** Works like the `step` of a generator. */
@@ -107,12 +113,16 @@ export class ProtocolCursor extends ClosableCursor {
   }
 
   private accept(result: unknown): boolean {
-    if (typeof result !== "object" || result === null)
-      throw new TypeError("The result of an iterator is not an object");
-    const { done, value } = result as { done?: unknown; value?: unknown };
+    const { done, value } = checkedResult(result);
     this.value = value;
     return !done;
   }
+}
+
+function checkedResult(result: unknown): { done?: unknown; value?: unknown } {
+  if ((typeof result !== "object" && typeof result !== "function") || result === null)
+    throw new TypeError("The result of an iterator is not an object");
+  return result as never;
 }
 
 export function yieldValue(generator: GeneratorCursor, value: unknown): void {

@@ -21,7 +21,7 @@ import {
   standardNameOf,
   unsupported,
 } from "./primitives";
-import { addKeys, ENUMERABLE, inheritsFrom, ObjectReflection } from "./properties.ts";
+import { addKeys, ENUMERABLE, inheritsFrom, isObject, ObjectReflection } from "./properties.ts";
 import { hasAtKey, indexKeysOf, rankOf } from "./sequence-keys.ts";
 
 type Entries = Record<string, unknown>;
@@ -181,6 +181,8 @@ export class AnyObject {
   }
 
   isPrototypeOf(object: unknown): boolean {
+    if ((this ?? null) === null && isObject(object))
+      throw new TypeError("Cannot convert undefined or null to object");
     return inheritsFrom(object, this) || (object !== this && isClassPrototypeOf(this, object));
   }
 

@@ -4,7 +4,8 @@
 
 import { DateObject } from "./date.ts";
 import { textToNumber } from "./number.ts";
-import { callValueOf, unsupported } from "./primitives";
+import { callToString, callValueOf, unsupported } from "./primitives";
+import { isObject } from "./properties.ts";
 
 export function valueToText(value: unknown): string {
   if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a string");
@@ -13,8 +14,24 @@ export function valueToText(value: unknown): string {
     (typeof value !== "object" && typeof value !== "function" && typeof value !== "bigint")
   )
     return `${value}`;
-  const text: unknown = value.toString();
-  return typeof text === "string" ? text : unsupported("toString() must return a string");
+  const text = ownTextOf(value);
+  return typeof text === "string" ? text : `${checkedPrimitive(isObject(text) ? callValueOf(value) : text)}`;
+}
+
+/** The conversions to a string and to a number share this code, which tells all kinds of object apart. */
+function ownTextOf(object: unknown): unknown {
+  return callToString(object);
+}
+
+/** @specialize */
+function checkedPrimitive(value: unknown): unknown {
+  if (
+    typeof value === "symbol" ||
+    typeof value === "function" ||
+    (typeof value === "object" && value !== null)
+  )
+    throw new TypeError("Cannot convert object to primitive value");
+  return typeof value === "bigint" ? unsupported("An object cannot be converted to a bigint") : value;
 }
 
 export function valueToNumber(value: unknown): number {
@@ -60,9 +77,12 @@ function dateAsText(value: unknown): unknown {
 }
 
 /** @specialize */
-function primitiveOf(value: unknown): unknown {
+export function primitiveOf(value: unknown): unknown {
   if (typeof value === "bigint") return unsupported("Arithmetic on a bigint is not supported");
+  if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a number");
+  if (value === null || (typeof value !== "object" && typeof value !== "function")) return value;
   const own = callValueOf(value);
-  if (typeof own === "symbol") throw new TypeError("Cannot convert a Symbol value to a number");
-  return own !== null && (typeof own === "object" || typeof own === "function") ? valueToText(value) : own;
+  return checkedPrimitive(
+    own !== null && (typeof own === "object" || typeof own === "function") ? ownTextOf(value) : own,
+  );
 }

@@ -79,6 +79,8 @@ export declare function isClassPrototypeOf(prototype: unknown, object: unknown):
 export declare function isFrozen(object: unknown): boolean;
 /** Calls `valueOf` if the object has one of its own, and returns the object otherwise. */
 export declare function callValueOf(object: unknown): unknown;
+/** Calls `toString` if that is a function, and returns the object otherwise. */
+export declare function callToString(object: unknown): unknown;
 /** Returns the name of an object's class. For a class as a value, it returns "class" and its heading. */
 export declare function kindNameOf(object: unknown): string;
 export declare function descriptionOf(symbol: unknown): string | undefined;

@@ -8,6 +8,7 @@ import {
   fixedKeys,
   hiddenKeys,
   isArray,
+  isClassPrototypeOf,
   isFrozen,
   listedValue,
   prototypeOf,
@@ -77,11 +78,10 @@ export function addKeys(keys: string[], source: unknown, bits: number): string[]
 
 /** Returns the state that a property has after `Object.defineProperty`. */
 export function describedState(before: number, descriptor: Unchecked): number {
-  const {
-    enumerable = before & ENUMERABLE,
-    writable = before & WRITABLE,
-    configurable = before & CONFIGURABLE,
-  } = descriptor as Record<string, unknown>;
+  const given = descriptor as Record<string, unknown>;
+  const enumerable = "enumerable" in given ? given.enumerable : before & ENUMERABLE;
+  const configurable = "configurable" in given ? given.configurable : before & CONFIGURABLE;
+  const writable = "writable" in given ? given.writable : before & WRITABLE;
   const state =
     PRESENT | (enumerable ? ENUMERABLE : 0) | (writable ? WRITABLE : 0) | (configurable ? CONFIGURABLE : 0);
   if (before !== 0 && (before & CONFIGURABLE) === 0 && (state | (before & WRITABLE)) !== before)
@@ -91,11 +91,21 @@ export function describedState(before: number, descriptor: Unchecked): number {
 
 /** @specialize */
 export function describesAccessors(descriptor: { get?: unknown; set?: unknown }): boolean {
-  return descriptor.get !== undefined || descriptor.set !== undefined;
+  const { get, set } = descriptor;
+  if (!("get" in descriptor || "set" in descriptor)) return false;
+  if (
+    "value" in descriptor ||
+    "writable" in descriptor ||
+    (get !== undefined && typeof get !== "function") ||
+    (set !== undefined && typeof set !== "function")
+  )
+    throw new TypeError("Invalid property descriptor");
+  return true;
 }
 
 /** @specialize */
 export function defineAll(target: unknown, descriptors: unknown): unknown {
+  if (!isObject(target)) throw new TypeError("an object is needed here");
   for (const key of keysOf(descriptors))
     Object.defineProperty(target, key, listedValue(descriptors, key) as Unchecked);
   return target;
@@ -104,6 +114,12 @@ export function defineAll(target: unknown, descriptors: unknown): unknown {
 /** @specialize */
 export function prototypeFor(base: { prototype?: unknown }): unknown {
   return base.prototype;
+}
+
+/** Implements `Object.getPrototypeOf`. @specialize */
+export function visiblePrototypeOf(object: unknown): unknown {
+  const prototype = prototypeOf(object);
+  return prototype === undefined ? (object as Unchecked)["__proto__" as string] : prototype;
 }
 
 /** Implements an assignment to `__proto__`. @specialize */
@@ -120,6 +136,12 @@ export function inheritsFrom(object: unknown, prototype: unknown): boolean {
   for (let one = prototypeOf(object); one !== undefined; one = prototypeOf(one))
     if (one === prototype) return true;
   return false;
+}
+
+/** Implements `instanceof` for a function with this `prototype`. @specialize */
+export function isInstance(value: unknown, prototype: unknown): boolean {
+  if (!isObject(prototype) && isObject(value)) throw new TypeError("an object is needed here");
+  return inheritsFrom(value, prototype) || (value !== prototype && isClassPrototypeOf(prototype, value));
 }
 
 export function inheritsFromObject(value: unknown): boolean {
@@ -147,12 +169,6 @@ export class ObjectReflection {
   /** @specialize */
   static defineProperties(target: unknown, descriptors: unknown): unknown {
     return defineAll(target, descriptors);
-  }
-
-  /** @specialize */
-  static getPrototypeOf(object: unknown): unknown {
-    const prototype = prototypeOf(object);
-    return prototype === undefined ? (object as Unchecked)["__proto__" as string] : prototype;
   }
 
   static getOwnPropertyNames(source: unknown): string[] {

@@ -21,10 +21,12 @@ export function hasAtKey(sequence: Indexed, key: string): boolean {
   return key === "length" || (index < lengthOf(sequence) && hasElement(sequence, index));
 }
 
-export function deleteAtKey(sequence: unknown, key: string): void {
-  if (!hasAtKey(sequence as Indexed, key)) return;
-  if (key === "length" || !isArray(sequence)) throw new TypeError("Cannot delete this property");
+/** Returns false if the property cannot be deleted. */
+export function deleteAtKey(sequence: unknown, key: string): boolean {
+  if (!hasAtKey(sequence as Indexed, key)) return true;
+  if (key === "length" || !isArray(sequence)) return false;
   copyElements(sequence, rankOf(key), createArray(1), 0, 1);
+  return true;
 }
 
 export function indexKeysOf(sequence: Indexed): string[] {

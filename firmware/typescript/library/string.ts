@@ -76,13 +76,14 @@ export class StringObject extends StringPatterns {
     return -1;
   }
   includes(this: string, wanted: unknown, from?: number): boolean {
-    return this.indexOf(`${wanted}`, from) >= 0;
+    return this.indexOf(searchedText(wanted), from) >= 0;
   }
   startsWith(this: string, wanted: unknown, from?: number): boolean {
-    return isStringAt(this, clampedIndex(from, this.length, 0), `${wanted}`);
+    const piece = searchedText(wanted);
+    return isStringAt(this, clampedIndex(from, this.length, 0), piece);
   }
   endsWith(this: string, wanted: unknown, end?: number): boolean {
-    const piece = `${wanted}`;
+    const piece = searchedText(wanted);
     const at = clampedIndex(end, this.length, this.length) - piece.length;
     return at >= 0 && isStringAt(this, at, piece);
   }
@@ -192,6 +193,12 @@ export function skipSpace(text: string, from: number): number {
   let at = from;
   while (at < text.length && isSpace(codeUnitAt(text, at))) at++;
   return at;
+}
+
+/** @specialize */
+function searchedText(wanted: unknown): string {
+  if (wanted instanceof RegExpObject) throw new TypeError("The argument must not be a regular expression");
+  return `${wanted}`;
 }
 
 function trimmedEnd(text: string): number {

@@ -77,6 +77,90 @@ test("the build names each line that can get a value which it does not support",
   ]);
 });
 
+test("conversions, descriptors and iterators follow Node's rules", SLOW, async () => {
+  using comparison = packageOf({
+    conversions: `const seven = { toString() { return 7; } }, eight = { toString: null, valueOf() { return 8; } };
+        const never = { toString() { return {}; } };
+        show(seven * 2, seven + 1, String(seven), String(eight), +{ valueOf: 1, toString: () => null });
+        show(outcome(() => +never), outcome(() => String(never)), new Date(seven).getTime());
+        show(Date.parse("-000000-01-01T00:00Z"), outcome(() => Number.prototype.valueOf.call(seven)));`,
+    descriptors: `const lamp = {}, get = () => 1;
+        for (const one of [{ get, value: 1 }, { get, writable: false }, { set: null }, 5])
+          show(outcome(() => Object.defineProperty({}, "level", one).level));
+        Object.defineProperty(lamp, "level", { get, enumerable: true, configurable: true });
+        show(Object.defineProperty(lamp, "level", { enumerable: undefined }).level, Object.keys(lamp));
+        show(Object.defineProperty(lamp, "level", { get: undefined }).level);
+        Object.defineProperty(lamp, "level", { writable: true, configurable: false }).level = 3;
+        show(delete lamp.level, delete lamp.other, delete [].length, lamp.level);`,
+    iterators: `const over = (iterator) => ({ [Symbol.iterator]: () => iterator });
+        for (const end of [null, () => ({}), () => 1])
+          show(outcome(() => { for (const one of over({ next: () => ({ value: 4 }), return: end })) return one; }));
+        show([...over({ next: () => ({ done: true, get value() { show("read"); } }) })]);
+        show(outcome(() => { const [] = over(null); }));`,
+  });
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
+
+test("classes, scopes and wrong calls of built-ins give Node's results and errors", SLOW, async () => {
+  using comparison = packageOf(
+    {
+      classes: `show(Valve.prototype.kind, (Valve.prototype.kind = "ball"), Valve.last, new Valve().open());
+        show(outcome(() => Valve.flowOf({})), outcome(() => Gate.count()), Valve.Meter.read(new Valve()));
+        show(Object.getPrototypeOf(Gate) === Valve, Object.getPrototypeOf(RangeError) === Error);
+        show((new Valve().size = 2), outcome(() => new Valve().peek()));`,
+      scopes: `show(outcome(() => ((low = high, high) => low)()), ((low, high = low) => high)(2));
+        show(outcome(() => { for (const one of [one]); }), (function own() { own = 1; return typeof own; })());
+        show(outcome(function own() { "other"; "use strict"; own = 1; }));`,
+      builtIns: `show(TypeError.prototype.name, Array.prototype.length, Function.prototype());
+        show(new Map()[Symbol.toStringTag], Object.prototype.toString.call(Math));
+        show(Array.prototype.concat.call({ length: 3 }, [1]));
+        function named() {}
+        named.name = "other";
+        named.prototype = 1;
+        show(named.name, outcome(() => ({}) instanceof named));`,
+      wrongCalls: `for (const call of [
+          () => Set(), () => Uint8Array(2), () => new Math(), () => new parseInt("1"), () => "a".includes(/a/),
+          () => Object.setPrototypeOf(null, {}), () => Object.defineProperties(1, {}), () => (() => 1).apply(null, 1),
+          () => Function.prototype.bind.call({}), () => Object.prototype.isPrototypeOf.call(null, {}),
+        ]) show(outcome(() => typeof call()));`,
+    },
+    `class Valve {
+      #flow = 3; static #count = 1; static last;
+      static Meter = class { static read(valve) { return valve.#flow; } };
+      static flowOf(one) { return one.#flow; } static count() { return this.#count; }
+      get kind() { return "gate"; } set kind(name) { Valve.last = name; } get size() { return 1; }
+      set #code(_) {} peek() { return this.#code; } open() { return 1; } open() { return 2; }
+    }
+    class Gate extends Valve {}`,
+  );
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
+
+test("the build names each line that goes on, but not as in Node", SLOW, () => {
+  const lines = {
+    "cannot be deleted": "delete JSON.parse; new Pump().start();",
+    "no common base class": "Object.getPrototypeOf(Uint8Array);",
+    "no classes of their own": "(function* () {}).prototype;",
+    "has a `then`": "({}).then = show;",
+    "does not know its length": "String.fromCharCode.length;",
+    "name from such a key": "({ ['on']() {} }).on.name;",
+    "has no size": "Map.prototype.size;",
+    "its `caller`": "(() => 1).caller = 1;",
+    "is no constructor": "new (function () {}.bind(null))();",
+  };
+  using comparison = packageOf(
+    Object.fromEntries(Object.values(lines).map((code, at) => [`case${at}`, code])),
+    "class Unused { [String(1)]() {} }\nclass Pump { start() { super.isOn = true; } }",
+  );
+  const { diagnostics, warnings } = translation(comparison.folder);
+  expect(diagnostics).toEqual([]);
+  expect(warnings.toSorted(new Intl.Collator("en", { numeric: true }).compare)).toEqual(
+    ["a computed name", "needs a setter", ...Object.keys(lines)].map((cause, at) =>
+      expect.stringMatching(`index.js:${at + 1}: .*may differ from Node.js: .*${cause}`),
+    ),
+  );
+});
+
 test("a package finds the global object, and its WeakMap keeps nothing alive", SLOW, async () => {
   using comparison = packageOf({
     root: `var root = (typeof global == "object" && global.Object === Object && global) || Function("return this")();
@@ -97,4 +181,13 @@ test("a package finds the global object, and its WeakMap keeps nothing alive", S
 test("a package that built with version 0.4.0 because a feature was absent still builds", SLOW, () => {
   using comparison = packageOf({ cache: 'show(typeof WeakMap === "function" ? new Proxy({}, {}) : {});' });
   expect(translation(comparison.folder).diagnostics).toEqual([]);
+});
+
+test("a package still builds if the methods that a computed key finds on a Date get it refused", SLOW, () => {
+  using comparison = packageOf({
+    dates: `for (const one of [{ size: 1 }, new Date(0)])
+      if (typeof one[outcome(() => "size")] === "function") new Proxy({}, {});`,
+  });
+  const { diagnostics, warnings } = translation(comparison.folder);
+  expect([diagnostics, warnings]).toEqual([[], [expect.stringMatching(/index.js:3: .*A computed key/)]]);
 });
