@@ -5,7 +5,7 @@ import { join, relative, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
-import { appMemoryBytes } from "../definitions/layouts.ts";
+import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
@@ -17,7 +17,7 @@ import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkDeclarations } from "./rehearsal/older-apps.ts";
 import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
-import type { SourceLines } from "./source-map.ts";
+import { locator, type SourceLines } from "./source-map.ts";
 import { type CheckedCode, checkFeatures } from "./target-check.ts";
 import { withRoomForChecks } from "./typescript/checking-build.ts";
 import { compileTypeScript } from "./typescript/compile.ts";
@@ -52,6 +52,8 @@ export interface BuiltApp {
 }
 
 const SYSTEM_MODULE = "tardi";
+const SMALLEST =
+  "The app is built in its smallest form, which runs more slowly. Above all, it searches the keys of a Map, a Set or a record one by one.";
 
 /** Which import needs which capability; the others are free. */
 const NEEDS: Readonly<Record<string, Capability>> = {
@@ -91,6 +93,8 @@ export async function buildApp(
     Pick<CompileOptions, "keepsFunctions"> & {
       readonly path: string;
       readonly board: string;
+      /** Gives an app in TypeScript its smallest form, as the build does if a native slot is too small. */
+      readonly isSmallest?: boolean;
       /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
       readonly wantsHeap?: boolean;
       /** Takes the place of the size in app.json. */
@@ -162,6 +166,13 @@ export async function buildApp(
     return { ...smaller, warnings: [warning, ...smaller.warnings] };
   }
   checkWear(rehearsed.stored, options.path);
+  const definition = boardNamed(board);
+  if (isTypeScript && definition.kind === "native" && !options.isDraft && !options.isSmallest) {
+    const { overflowsSlot } = await import("./native/slot-code.ts");
+    const app = { wasm, arenaBytes: rehearsed.arenaBytes, runtime: (await buildOwn("runtime")).wasm };
+    if (overflowsSlot(inLayout(definition, manifest.layout), app, locator(compiled)))
+      return buildApp({ ...options, isSmallest: true });
+  }
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
   return {
@@ -183,6 +194,7 @@ export async function buildApp(
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
       ...lacking,
+      ...(isTypeScript && options.isSmallest ? [SMALLEST] : []),
       ...rehearsed.warnings,
       ...(isTypeScript
         ? compiled.pitfalls

@@ -112,7 +112,7 @@ export function extendSlowly(array: u32, index: u32, box: u64): void {
 export function pushElement(array: u32, box: u64): u32 {
   const length = arrayLength(array);
   const storage = load<u32>(array);
-  if (length << 3 < sizeOf(storage)) {
+  if (!IS_SMALLEST && length << 3 < sizeOf(storage)) {
     store<u32>(array, length + 1, 4);
     store<u64>(storage + (length << 3), box);
   } else {
@@ -131,7 +131,7 @@ export function initializeElement(array: u32, index: u32, box: u64): void {
 export function fillElements(array: u32, from: u32, to: u32, box: u64): void {
   let at = elementAddress(array, from);
   const end = elementAddress(array, min(to, arrayLength(array)));
-  for (; at + 24 < end; at += 32) {
+  for (; !IS_SMALLEST && at + 24 < end; at += 32) {
     store<u64>(at, box);
     store<u64>(at, box, 8);
     store<u64>(at, box, 16);

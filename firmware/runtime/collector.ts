@@ -260,7 +260,8 @@ function updateObjects(): void {
       const at = header + ((entry << 16) >> 17);
       if (entry << 31 == 0 || load<u32>(at, 4) == REFERENCE_TAG) {
         const child = load<u32>(at) - HEADER_BYTES;
-        if (child >= start && child < to) store<u32>(at, linkOf(child));
+        if (IS_SMALLEST) visitAt(at);
+        else if (child >= start && child < to) store<u32>(at, linkOf(child));
       }
       if (entry >> 16 == 0) break;
     }
@@ -297,6 +298,10 @@ function visitArrayOrStorage(header: u32): void {
 function visitBoxes(from: u32, to: u32): void {
   for (let at = from; at < to; at += 8) {
     if (load<u32>(at, 4) != REFERENCE_TAG) continue;
+    if (IS_SMALLEST) {
+      visitAt(at);
+      continue;
+    }
     const child = load<u32>(at) - HEADER_BYTES;
     if (child - rangeStart >= rangeBytes) continue;
     if (waiting == 0) store<u32>(at, linkOf(child));

@@ -29,7 +29,7 @@ export function primitiveText(box: u64): u32 {
   if (isInteger(box)) return signedText(i32(box));
   if (!isNumber(box)) return referenceText(u32(box));
   const value = simpleNumber(box);
-  if (!findQuickly(value, -1)) {
+  if (IS_SMALLEST || !findQuickly(value, -1)) {
     if (value == 0) return signedText(0);
     if (!isFinite(value)) return changetype<u32>(isNaN(value) ? "NaN" : value < 0 ? "-Infinity" : "Infinity");
     findShortest(value);
@@ -38,7 +38,7 @@ export function primitiveText(box: u64): u32 {
 }
 
 export function fixedText(value: f64, decimals: i32): u32 {
-  if (findQuickly(value, decimals)) return positional(value, decimals);
+  if (!IS_SMALLEST && findQuickly(value, decimals)) return positional(value, decimals);
   if (!(abs(value) < 1e21)) return primitiveText(boxNumber(value));
   begin(value);
   roundTo(value, point + decimals);

@@ -35,6 +35,7 @@ let lastFound: u32 = 0;
 
 /** Returns the position of a key, or -1. */
 export function findKey(keys: u32, key: u64): i32 {
+  if (IS_SMALLEST) return findWithoutIndex(keys, withPlainZero(key));
   const storage = load<u32>(keys);
   const last = lastFound;
   if (last < arrayLength(keys) && load<u64>(storage + (last << 3)) == key) return last;
@@ -63,7 +64,7 @@ export function findKey(keys: u32, key: u64): i32 {
  */
 export function indexAfterInsertion(keys: u32, at: u32): u32 {
   const count = arrayLength(keys);
-  if (count <= UNINDEXED_MAX) return keys;
+  if (IS_SMALLEST || count <= UNINDEXED_MAX) return keys;
   let bytes = INDEX_BYTES_MIN;
   while (3 * bytes < 8 * count) bytes <<= 1;
   const index = attachmentOf(keys);
@@ -85,7 +86,7 @@ export function indexAfterInsertion(keys: u32, at: u32): u32 {
 
 /** Call this after keys were removed. It allocates nothing. */
 export function indexAfterRemoval(keys: u32): void {
-  if (attachmentOf(keys) == UNDEFINED) return;
+  if (IS_SMALLEST || attachmentOf(keys) == UNDEFINED) return;
   if (arrayLength(keys) <= UNINDEXED_MAX) attach(keys, UNDEFINED);
   else indexKeys(keys, 0);
 }
@@ -114,4 +115,14 @@ function hashOf(key: u64): i32 {
     if (at == last) hash += load<u16>(at);
   }
   return ((hash ^ (hash >> 15)) * GOLDEN) >> 16;
+}
+
+function findWithoutIndex(keys: u32, key: u64): i32 {
+  let at = i32(arrayLength(keys));
+  while (--at >= 0) {
+    const other = load<u64>(load<u32>(keys) + (at << 3));
+    if (other == key) break;
+    if (!isNumber(other | key) && u32(other) != HOLE && areEqualReferences(u32(other), u32(key))) break;
+  }
+  return at;
 }

@@ -34,7 +34,7 @@ export function allocate(bytes: u32, id: u32): u32 {
   const object = allocateUncleared(bytes, id);
   // Without a heap, memory is never used twice, so it is still zero.
   if (HEAP_BYTES == 0) return object;
-  if (bytes > 16) clear(object, object + bytes);
+  if (IS_SMALLEST || bytes > 16) clear(object, object + bytes);
   else if (bytes > 0) {
     store<u64>(object, 0);
     if (bytes > 8) store<u64>(object, 0, 8);
@@ -44,7 +44,7 @@ export function allocate(bytes: u32, id: u32): u32 {
 
 /** Writes zeros, in steps of 8 bytes. */
 export function clear(from: u32, to: u32): void {
-  for (; from + 24 < to; from += 32) {
+  for (; !IS_SMALLEST && from + 24 < to; from += 32) {
     store<u64>(from, 0);
     store<u64>(from, 0, 8);
     store<u64>(from, 0, 16);
@@ -212,11 +212,11 @@ function collectFor(bytes: u32, effortMax: u32): bool {
 }
 
 function greatestEffort(): u32 {
-  return isDefined(HAS_ATTACHMENTS) ? DROPS_INDEXES : TRIMS_ARRAYS;
+  return isDefined(HAS_ATTACHMENTS) && !IS_SMALLEST ? DROPS_INDEXES : TRIMS_ARRAYS;
 }
 
 function markWith(effort: u32): u32 {
-  if (isDefined(HAS_ATTACHMENTS) && effort == DROPS_INDEXES) dropIndexes();
+  if (isDefined(HAS_ATTACHMENTS) && !IS_SMALLEST && effort == DROPS_INDEXES) dropIndexes();
   return mark(effort != USUAL);
 }
 

@@ -8,6 +8,8 @@ declare const MEMORY_BYTES: u32;
 declare const HAS_LOG: bool;
 /** Whether the app can catch an exception anywhere. */
 declare const CATCHES: bool;
+/** Whether the app has its smallest form, which leaves out what only saves time. */
+declare const IS_SMALLEST: bool;
 /** The size of the root stack. */
 declare const ROOT_BYTES: u32;
 /** Whether every allocation collects, which tests of the collector ask for. */

@@ -51,6 +51,7 @@ const BOARD: Kinds<VirtualBoardOptions> = {
 const BUILD: Kinds<Parameters<typeof build>[0]> = {
   path: "string",
   board: "string",
+  isSmallest: "boolean",
   isDraft: "boolean",
   isDebug: "boolean",
   beforeRead: "function",

@@ -2,8 +2,9 @@
 import { buildOwn } from "../build.ts";
 import { PROCESSORS, type Processor } from "../compiler/processors.ts";
 import { compileRelocatable } from "../compiler/relocatable/compile.ts";
-import { type Compilable, ENTRIES, imageHeader } from "../native/image.ts";
+import { type Compilable, imageHeader } from "../native/image.ts";
 import { abiEntries } from "../native/module.ts";
+import { ENTRIES } from "../native/slot-code.ts";
 import { locator, type SourceFrame } from "../source-map.ts";
 
 const MAGIC = 0x5244_5254;

@@ -10,22 +10,15 @@ import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
 import { compileThumb, type ThumbOptions } from "../compiler/thumb/compile.ts";
 import { compilePlacedThumb2, type PlacedCode } from "../compiler/thumb2/placed.ts";
 import { isLargeSlot, trapFrames } from "../compiler/trap-word.ts";
-import { INSTANTIATE, type PlacedFunction } from "../compiler/units.ts";
+import type { PlacedFunction } from "../compiler/units.ts";
 import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { locator, type SourceFrame } from "../source-map.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
 import { loaderParts } from "./loader.ts";
 import { abiEntries, type BaseKind, baseKindOf, baseKindsOf, isUpdatable } from "./module.ts";
-import {
-  baseAddresses,
-  type FlashPart,
-  freeRamBytes,
-  type NativeImage,
-  placeOf,
-  sealApp,
-  spareStackOf,
-} from "./slot.ts";
+import { type FlashPart, type NativeImage, placeOf, sealApp } from "./slot.ts";
+import { HEADER_BYTES, slotOptions } from "./slot-code.ts";
 import type { SymbolSize } from "./stats.ts";
 
 export interface AppImage extends NativeImage {
@@ -44,9 +37,7 @@ export interface NativeBuild {
 /** As struct app_image has them. */
 const MAGIC = 0x4744_5254;
 const ABI = 1;
-export const ENTRIES = [INSTANTIATE, "start", "setup", "on_timer", "on_command", "on_shadow"];
 const TEXT_BYTES = 24;
-const HEADER_BYTES = 116;
 
 const SHORTENED =
   "The app fits its slot only in a smaller form. That form runs more slowly, and reports an access outside the app's memory without its line. Use --stats to see what takes the space.";
@@ -87,20 +78,8 @@ export async function compilerOptions(
   app: Omit<Compilable, "manifest" | "capabilities">,
   kind: BaseKind,
 ): Promise<ThumbOptions> {
-  const { symbols } = placeOf(board);
   return {
-    wasm: app.wasm,
-    runtime: (await buildOwn("runtime")).wasm,
-    flashAddress: symbols.SLOT_ADDRESS + HEADER_BYTES,
-    bytesMax: symbols.SLOT_BYTES - HEADER_BYTES,
-    ramAddress: symbols.RAM_ADDRESS,
-    freeRamBytes: freeRamBytes(board),
-    hasDivider: board.chip === "rp2040",
-    arenaBytes: app.arenaBytes,
-    stackLimit: symbols.app_stack_limit,
-    spareStack: spareStackOf(board),
-    base: baseAddresses(board, kind),
-    entries: ENTRIES,
+    ...slotOptions(board, { ...app, runtime: (await buildOwn("runtime")).wasm }, kind),
     names: app.names.map((name) => name.replace("~lib/tardigrade/", "")),
     locate: locator(app),
   };

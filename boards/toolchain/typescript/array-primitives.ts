@@ -66,7 +66,7 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
   findKey: (body, keys, key) =>
     body.compute(ofRange(-1, LENGTH_MAX), `$.findKey(${codeAs(keys, "reference")}, ${codeAs(key, "box")})`),
   indexAfterInsertion: (body, keys, at) => {
-    useAttachments(body);
+    if (!body.world.program.isSmallest) useAttachments(body);
     return body.allocate(keys.type, `$.indexAfterInsertion(${codeAs(keys, "reference")}, ${low32Of(at)})`);
   },
   truncate: (body, array, length) => {

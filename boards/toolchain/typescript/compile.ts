@@ -32,6 +32,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
   /** The app's main file. `entry` is the path that the translation gets. */
   readonly path: string;
   readonly manifest: Manifest;
+  readonly isSmallest?: boolean;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
   readonly heapBytes?: number;
@@ -127,6 +128,7 @@ function translated({
     heapBytes,
     wantsHeap,
     collectsAlways,
+    isSmallest: edit.isSmallest === true,
     checksInference: isCheckingBuild(),
     hasLargeStack: manifest.layout === "large",
     isDebug: edit.isDraft === true && edit.isDebug === true,

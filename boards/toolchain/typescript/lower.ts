@@ -73,8 +73,8 @@ export function lowerProgram(program: Program, setup: ts.Declaration, checksInfe
   if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
   const unsound = findUnsoundType(first.world, first.units);
   if (unsound === undefined) return first;
-  const exact = lower(false);
-  if (exact.problems.length === 0) return exact;
+  const exact = program.isSmallest ? undefined : lower(false);
+  if (exact?.problems.length === 0) return exact;
   // Without its types, an app can seem to reach code that is not supported. That is no reason to refuse it.
   return { ...first, warnings: [...first.warnings, problemAt(unsound, UNSOUND_TYPE)] };
 }

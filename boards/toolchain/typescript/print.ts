@@ -77,6 +77,7 @@ function settings(
     return stringValue(short.replace(/[^ -~]/g, "_")).code;
   };
   return `@global @lazy @inline const HEAP_BYTES: u32 = ${options.heapBytes};
+@global @lazy @inline const IS_SMALLEST: bool = ${program.isSmallest};
 @global @lazy @inline const ROOT_BYTES: u32 = ${rootBytes};
 @global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
 @global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};

@@ -21,6 +21,7 @@ export interface Program {
   readonly standard: readonly ts.SourceFile[];
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
+  readonly isSmallest: boolean;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
@@ -39,6 +40,8 @@ export type Origin = "app" | "library" | "primitive" | "sdk" | "standard";
 
 export interface ProgramOptions {
   readonly entry: string;
+  /** Gives up speed, and trusts the declared types, so that the app fits its slot. */
+  readonly isSmallest?: boolean;
   /** The folder firmware/typescript of this package. */
   readonly supportFolder: string;
   readonly read: (path: string) => string | null;
@@ -48,7 +51,7 @@ export interface ProgramOptions {
 const MISSING_MODULE = [2307, 2882];
 const IMPLICIT_ANY = [7006, 7019, 7031];
 
-export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Program {
+export function loadProgram({ entry, supportFolder, read, isSmallest = false }: ProgramOptions): Program {
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
@@ -88,6 +91,7 @@ export function loadProgram({ entry, supportFolder, read }: ProgramOptions): Pro
     ...checkTypes(code, { modules, imported }, () => resolveProgram(roots, read, "types").program),
     originOf,
     fileOf: (name) => files.get(name),
+    isSmallest,
     declarationOf: (name) => declarations.ofName(name),
     exportsOf: (module) => {
       const symbol = checker.getSymbolAtLocation(ts.getNameOfDeclaration(module) ?? module);

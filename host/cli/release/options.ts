@@ -57,6 +57,7 @@ export function addRelease(program: Command): void {
       "--final",
       "forbid a rollback once a board has confirmed this release, for example for a security fix",
     )
+    .option("--smallest", "make the app smaller and slower, for slots that are too small for it")
     .option("--json", "print the result as JSON")
     .action(async (app = "app.ts", options) =>
       (await import("./release-command.ts")).releaseCommand(app, options),

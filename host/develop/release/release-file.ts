@@ -11,7 +11,7 @@ import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/rel
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
 import { buildFirmware } from "../vendor/firmware.ts";
@@ -27,6 +27,7 @@ export interface ReleaseFileOptions {
   readonly trial: number;
   readonly nextKey?: string;
   readonly final?: boolean;
+  readonly smallest?: boolean;
   /** The file of an ESP32's firmware, or true to build it. */
   readonly firmware?: string | true;
 }
@@ -56,9 +57,7 @@ export async function writeRelease(
     options.firmware === undefined
       ? undefined
       : await firmwareOf(path, options.firmware, { boards, trust: nextKey }, progress);
-  const building = progress?.(`Building ${named}`);
-  const app = await buildFor(path, boards).finally(building?.clear);
-  const file = await makeRelease(app, {
+  const terms = {
     firmware,
     key,
     nextKey,
@@ -67,6 +66,22 @@ export async function writeRelease(
     trialMs: options.trial * 1000,
     sequence: options.sequence ?? Math.floor(Date.now() / 1000),
     ...(boards && { boards }),
+  };
+  const make = async (isSmallest: boolean) => {
+    const building = progress?.(`Building ${named}`);
+    const built = await buildFor(path, boards, isSmallest).finally(building?.clear);
+    return { app: built, file: await makeRelease(built, terms) };
+  };
+  const { app, file } = await make(options.smallest === true).catch((error) => {
+    // A firmware has the app linked into it already.
+    if (
+      !isTardigradeError(error) ||
+      !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code) ||
+      firmware ||
+      options.smallest
+    )
+      throw error;
+    return make(true);
   });
   const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
   const imageBytes: Record<string, number> = {};
@@ -77,8 +92,12 @@ export async function writeRelease(
 }
 
 /** Checks the app against each Wi-Fi board, and against a Pico unless no board has a Pico's pins. */
-async function buildFor(path: string, boards: readonly string[] | undefined): Promise<BuiltApp> {
-  const build = { path, board: "virtual" };
+async function buildFor(
+  path: string,
+  boards: readonly string[] | undefined,
+  isSmallest: boolean,
+): Promise<BuiltApp> {
+  const build = { path, board: "virtual", isSmallest };
   let app: BuiltApp | undefined;
   for (const pins of boards?.flatMap((name) => wifiBoard(name) ?? []) ?? [])
     app = await buildApp({ ...build, pins });

@@ -4,7 +4,7 @@ import type { Mutant } from "../table.ts";
 export const ROWS: readonly Mutant[] = [
   {
     name: "an app that has outgrown its slot with the collector is refused",
-    file: "boards/toolchain/native/image.ts",
+    file: "boards/toolchain/native/slot-code.ts",
     find: "bytesMax: symbols.SLOT_BYTES - HEADER_BYTES,",
     replace: "",
     test: "test/boards/typescript/language.test.ts",

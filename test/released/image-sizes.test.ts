@@ -1,0 +1,98 @@
+// @module-tag long
+/** An app that fitted its slot with a released compiler fits it today, if need be in its smallest form. */
+import { writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
+import { buildApp } from "../../boards/toolchain/build.ts";
+import { compileThumb } from "../../boards/toolchain/compiler/thumb/compile.ts";
+import { relocatableImage } from "../../boards/toolchain/component/app-image.ts";
+import { compilerOptions } from "../../boards/toolchain/native/image.ts";
+import { newKeyPem } from "../../boards/toolchain/release/keys.ts";
+import { writeRelease } from "../../host/develop/release/release-file.ts";
+import { firmwareOf } from "../../host/testing/firmware.ts";
+import { appWriter } from "../support/boards/written-app.ts";
+import { IS_DEEP } from "../support/tier.ts";
+import { capacityApp } from "./capacity-apps.ts";
+import { SIZE_APPS } from "./size-apps.ts";
+
+type Name = keyof typeof SIZE_APPS;
+type Sizes = readonly [pico: number, rv32imc: number, cortexM3: number];
+
+/** These are the fewest bytes that each version could make of an app. */
+const SIZES: Readonly<Record<Name, { "0.3.0": Sizes; "0.4.0": Sizes }>> = {
+  "a checksum": { "0.3.0": [3432, 3774, 3546], "0.4.0": [4396, 5502, 5068] },
+  "a controller": { "0.3.0": [7964, 9070, 8304], "0.4.0": [8888, 11238, 10106] },
+  "a median filter": { "0.3.0": [6836, 7782, 7086], "0.4.0": [8808, 11344, 10108] },
+  "a text protocol": { "0.3.0": [10076, 11254, 10356], "0.4.0": [11428, 14406, 13060] },
+  "settings in JSON": { "0.3.0": [15224, 16758, 15492], "0.4.0": [15228, 20354, 18496] },
+  "async functions": { "0.3.0": [11176, 12264, 11270], "0.4.0": [11684, 15426, 13964] },
+  "maps and sets": { "0.3.0": [5564, 6062, 5752], "0.4.0": [7516, 9880, 9102] },
+  "a type that can be wrong": { "0.3.0": [6312, 6882, 6508], "0.4.0": [6760, 8776, 8100] },
+  "one Map": { "0.3.0": [3400, 3690, 3640], "0.4.0": [5092, 6676, 6296] },
+  "one record": { "0.3.0": [6192, 7024, 6508], "0.4.0": [7872, 10414, 9432] },
+  "a recursive parser": { "0.3.0": [7624, 8842, 8148], "0.4.0": [7516, 9864, 8896] },
+  "a search tree": { "0.3.0": [3244, 3566, 3460], "0.4.0": [4032, 5180, 4846] },
+  "all of those": { "0.3.0": [39840, 42342, 40188], "0.4.0": [39608, 53788, 49852] },
+};
+const SHORT_TIER: readonly Name[] = ["maps and sets", "a type that can be wrong", "a search tree"];
+/** The runtime has grown since 0.3.0. On a Pico, the shorter code of a larger app makes up for that. */
+const SMALL_APP = { bytesMax: 12_000, growthBytesMax: 1500 };
+/** The sizes of 0.3.0 are not reached for a component, whose code is never shortened. */
+const COMPONENT_GROWTH_MAX = { factor: 1.2, bytes: 1800 };
+
+const write = appWriter();
+const MANIFEST = { language: "typescript", capabilities: ["commands", "log"] };
+const LONG = { timeout: 240_000 };
+
+test.each(IS_DEEP ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
+  "an app with %s is no larger than with 0.4.0, and keeps its distance from 0.3.0",
+  LONG,
+  async (name) => {
+    const app = await buildApp({
+      path: write([capacityApp(SIZE_APPS[name])], MANIFEST),
+      board: "pico",
+      isSmallest: true,
+    });
+    const options = await compilerOptions(boardNamed("pico") as NativeDefinition, app, "extended");
+    const images = [
+      compileThumb({ ...options, bytesMax: 0 }, true),
+      await relocatableImage("rv32imc", app),
+      await relocatableImage("cortex-m3", app),
+    ];
+    const [pico, ...components] = SIZES[name]["0.3.0"];
+    const limits = [
+      pico + (pico < SMALL_APP.bytesMax ? SMALL_APP.growthBytesMax : 0),
+      ...components.map((bytes) => bytes * COMPONENT_GROWTH_MAX.factor + COMPONENT_GROWTH_MAX.bytes),
+    ];
+    for (const [at, { bytes }] of images.entries()) {
+      expect(bytes.length).toBeLessThanOrEqual(SIZES[name]["0.4.0"][at] as number);
+      expect(bytes.length).toBeLessThanOrEqual(limits[at] as number);
+    }
+  },
+);
+
+test("an app that overflows a Pico's slot is built and released in its smallest form", LONG, async () => {
+  const table = Array.from({ length: 28_000 }, (_, at) => String.fromCharCode(0x4e01 + 2 * (at % 9973))).join(
+    "",
+  );
+  const code = `${SIZE_APPS["a type that can be wrong"].replace("function step", "function report")}
+    function step(n: number) {
+      for (let key = 4; key < 400; key++) names.set(4 + (key & 15), "k" + key);
+      console.log("${table}".charCodeAt(n & 255), names.get(19), names.size);
+      if (n > 1) report(n);
+    }`;
+  const path = write([capacityApp(code)], { ...MANIFEST, heapBytes: 2048 });
+  const app = await buildApp({ path, board: "pico" });
+  expect(app.warnings).toEqual([
+    expect.stringContaining("smallest form"),
+    expect.stringMatching(/app\.ts:\d+: This value may not be of the type/),
+  ]);
+  const { gateway, clock } = await (await firmwareOf(app, path)).start();
+  await gateway.command("step");
+  await clock.advance(200);
+  expect(gateway.logs()).toEqual([`${table.charCodeAt(1)} k399 16`]);
+  const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9 };
+  writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
+  for (const chosen of [{ board: ["pico"] }, { board: ["rv32imc"], smallest: true }])
+    expect((await writeRelease(path, { ...release, ...chosen })).warnings).toEqual(app.warnings);
+});
