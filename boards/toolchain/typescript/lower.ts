@@ -99,8 +99,8 @@ export function lowerProgram(
   if (first.problems.length > 0 || !first.units.some(({ output }) => output.reliesOnTypes)) return first;
   const unsound = findUnsoundType(first.world, first.units);
   if (unsound === undefined) return first;
-  const exact = lower(false);
-  if (exact.problems.length === 0) return exact;
+  const exact = program.isSmallest ? undefined : lower(false);
+  if (exact?.problems.length === 0) return exact;
   // Without its types, an app can seem to reach code that is not supported. That is no reason to refuse it.
   return { ...first, warnings: [...first.warnings, problemAt(unsound, UNSOUND_TYPE)] };
 }
@@ -210,9 +210,10 @@ function risksOf({ output: { risks, deadEnds } }: Unit): readonly Problem[] {
       ({ node, cause }) =>
         !deadEnds.some((end) => end.cause === cause && ts.findAncestor(node, (one) => one === end.node)),
     )
-    .map(({ node, cause }) =>
-      problemAt(node, `This may get a value for which it throws a TypeError: ${cause}.`),
-    );
+    .map(({ node, cause, isSilent }) => {
+      const effect = isSilent ? "differ from Node.js" : "get a value for which it throws a TypeError";
+      return problemAt(node, `This may ${effect}: ${cause}.`);
+    });
 }
 
 export function isRecursive(unit: Unit): boolean {

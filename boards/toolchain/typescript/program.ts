@@ -25,6 +25,7 @@ export interface Program {
   readonly warnings: readonly Problem[];
   /** What has changed since an earlier build, if this one can go on from there. */
   readonly edits: Edits | undefined;
+  readonly isSmallest: boolean;
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
@@ -43,6 +44,8 @@ export type Origin = "app" | "library" | "primitive" | "sdk" | "standard";
 
 export interface ProgramOptions {
   readonly entry: string;
+  /** Gives up speed, and trusts the declared types, so that the app fits its slot. */
+  readonly isSmallest?: boolean;
   /** The folder firmware/typescript of this package. */
   readonly supportFolder: string;
   readonly read: (path: string) => string | null;
@@ -55,7 +58,7 @@ const MISSING_MODULE = [2307, 2882];
 const IMPLICIT_ANY = [7006, 7019, 7031];
 
 export function loadProgram(options: ProgramOptions, kept?: KeptSources): Program {
-  const { entry, supportFolder, read, savesFlash = false } = options;
+  const { entry, supportFolder, read, savesFlash = false, isSmallest = false } = options;
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
@@ -102,6 +105,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     edits,
     originOf,
     fileOf: (name) => files.get(name),
+    isSmallest,
     declarationOf: (name) => declarations.ofName(name),
     exportsOf: (module) => {
       const symbol = checker.getSymbolAtLocation(ts.getNameOfDeclaration(module) ?? module);

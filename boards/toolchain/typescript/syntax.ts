@@ -113,7 +113,9 @@ const firstPositions = new WeakMap<ts.Node, number>();
 export function keyOf(name: ts.Node): string | undefined {
   if (ts.isComputedPropertyName(name)) return SYMBOL_KEYS.get(name.expression.getText());
   if (ts.isPrivateIdentifier(name)) {
-    const owner = ts.findAncestor(name, ts.isClassLike);
+    const declares = (node: ts.Node): node is ts.ClassLikeDeclaration =>
+      ts.isClassLike(node) && node.members.some((member) => nameOf(member) === name.text);
+    const owner = ts.findAncestor(name, declares);
     if (owner && !firstPositions.has(owner)) firstPositions.set(owner, owner.pos);
     return `\0${owner?.name?.text}${owner && firstPositions.get(owner)}${name.text}`;
   }

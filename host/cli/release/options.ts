@@ -25,7 +25,7 @@ export function addRelease(program: Command): void {
     .option("--out <file>", "output file (default: NAME-VERSION.wasm)")
     .option(
       "--board <names>",
-      "restrict the release to these types of board, as `tardi devices` shows them, such as pico,rv32imc",
+      "restrict the release to these types of board, as `tardi devices` shows them, such as pico,rv32imc; a release for only Picos or Wi-Fi boards gets quicker code",
       commaList,
     )
     .option(
@@ -57,6 +57,7 @@ export function addRelease(program: Command): void {
       "--final",
       "forbid a rollback once a board has confirmed this release, for example for a security fix",
     )
+    .option("--smallest", "make the app smaller and slower, for slots that are too small for it")
     .option("--json", "print the result as JSON")
     .action(async (app = "app.ts", options) =>
       (await import("./release-command.ts")).releaseCommand(app, options),
