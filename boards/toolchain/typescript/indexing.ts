@@ -20,7 +20,7 @@ import { fixedKeysPlan, nullishPlan, readMember, writeMember } from "./members.t
 import { useNewerFeature } from "./names.ts";
 import { addProperty, deleteAdded, hasAdded, readAdded, rejectChange } from "./properties.ts";
 import type { Shape } from "./shapes.ts";
-import { symbolShapesIn, withKey } from "./symbols.ts";
+import { isSymbol, symbolShapesIn, withKey } from "./symbols.ts";
 import { isPrivateKey } from "./syntax.ts";
 import { booleanValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
@@ -150,7 +150,7 @@ export function hasProperty(body: Body, object: Value, key: Value): Value {
   const name = nameIn(key);
   const always = (result: boolean): Plan => ({ key: result, run: () => booleanValue(result) });
   return dispatch(body, object, (variant): Plan => {
-    if (typeof variant === "number")
+    if (typeof variant === "number" || variant === world.shapes.bigint || isSymbol(world, variant))
       return { key: "primitive", run: () => throwError(body, "TypeError", "`in` needs an object") };
     if (name !== undefined && isStandardMember(variant, name)) return always(true);
     if (variant === dictionaryShape(world))

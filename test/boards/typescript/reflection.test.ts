@@ -85,7 +85,7 @@ test("conversions, descriptors and iterators follow Node's rules", SLOW, async (
         show(outcome(() => +never), outcome(() => String(never)), new Date(seven).getTime());
         show(Date.parse("-000000-01-01T00:00Z"), outcome(() => Number.prototype.valueOf.call(seven)));`,
     descriptors: `const lamp = {}, get = () => 1;
-        for (const one of [{ get, value: 1 }, { get, writable: false }, { set: null }, 5])
+        for (const one of [{ get, value: 1 }, { get, writable: false }, { set: null }, 5, Symbol()])
           show(outcome(() => Object.defineProperty({}, "level", one).level));
         Object.defineProperty(lamp, "level", { get, enumerable: true, configurable: true });
         show(Object.defineProperty(lamp, "level", { enumerable: undefined }).level, Object.keys(lamp));
