@@ -6,7 +6,7 @@
  * name of a function expression, and a name that code outside strict mode just assigns to.
  */
 import ts from "typescript";
-import { declaredIn, varsIn } from "./hoisting.ts";
+import { declaredIn, isVar, varsIn } from "./hoisting.ts";
 import { importsOf, isCommonJs, isImport, isJavaScript, isSloppy, moduleNameOf } from "./module-syntax.ts";
 import type { Resolved } from "./resolution.ts";
 import {
@@ -123,6 +123,10 @@ function scopeOf(node: ts.Node): Scope {
   if (ts.isBlock(node))
     for (const one of parametersOf(node.parent).flatMap(({ name }) => bindingsOf(name)))
       scope.delete(nameOf(one) ?? "");
+  // In the same way, `var arguments` declares no second variable.
+  const hasArguments = ts.isBlock(node) && isFunctionNode(node.parent) && !ts.isArrowFunction(node.parent);
+  const redeclared = scope.get("arguments");
+  if (hasArguments && redeclared && isVar(redeclared)) scope.delete("arguments");
   return scope;
 }
 

@@ -44,6 +44,7 @@ test("hidden keys, array-like objects, hoisted functions and dates are as in Nod
         function step() { return 0; }
         for (let n = 1; n < 3; n++) { seen.push(step()); function step() { return n; } }
         show(seen, step());
+        (function () { show(arguments.length); var arguments = "own"; show(arguments); })(1, 2);
         (function (kept) { let also = 2; { function kept() {} function also() {} } show(kept, also); })(1);
         (function () { "use strict"; { function mode() { return "inner"; } } show(mode()); })();`,
       prototypes: `const all = [Lamp.prototype, Array.prototype, Object.prototype];
