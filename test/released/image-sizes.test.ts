@@ -37,8 +37,8 @@ const SIZES: Readonly<Record<Name, { "0.3.0": Sizes; "0.4.0": Sizes }>> = {
 const SHORT_TIER: readonly Name[] = ["maps and sets", "a type that can be wrong", "a search tree"];
 /** The runtime has grown since 0.3.0. On a Pico, the shorter code of a larger app makes up for that. */
 const SMALL_APP = { bytesMax: 12_000, growthBytesMax: 1500 };
-/** The sizes of 0.3.0 are not reached for a component, whose code is never shortened. */
-const COMPONENT_GROWTH_MAX = { factor: 1.2, bytes: 1800 };
+/** For a component it takes a larger app than these, which fill less than half of the default slot. */
+const COMPONENT_GROWTH_BYTES_MAX = 1800;
 
 const write = appWriter();
 const MANIFEST = { language: "typescript", capabilities: ["commands", "log"] };
@@ -62,7 +62,7 @@ test.each(IS_DEEP ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
     const [pico, ...components] = SIZES[name]["0.3.0"];
     const limits = [
       pico + (pico < SMALL_APP.bytesMax ? SMALL_APP.growthBytesMax : 0),
-      ...components.map((bytes) => bytes * COMPONENT_GROWTH_MAX.factor + COMPONENT_GROWTH_MAX.bytes),
+      ...components.map((bytes) => bytes + COMPONENT_GROWTH_BYTES_MAX),
     ];
     for (const [at, { bytes }] of images.entries()) {
       expect(bytes.length).toBeLessThanOrEqual(SIZES[name]["0.4.0"][at] as number);

@@ -123,6 +123,8 @@ export class Code {
   outgoingWords = 0;
   /** Its module has asked for the passes of the folder `tuning`. */
   isTuned = false;
+  /** Whether size matters more than speed (relocatable/shorten.ts). */
+  isShortened = false;
   #registers = MACHINE.length;
 
   register(max = WORD_MAX): Register {

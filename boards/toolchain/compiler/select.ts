@@ -87,6 +87,10 @@ export class Selection {
     this.#constants = constants;
   }
 
+  get isShortened(): boolean {
+    return this.#code.isShortened;
+  }
+
   add(one: Instruction): void {
     switch (one.op) {
       case "parameters":

@@ -19,7 +19,12 @@ import {
   requireCompiler,
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
-import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
+import {
+  MAY_GROW,
+  SHORT_CODE_SECTION,
+  SPARE_STACK_SECTION,
+  TUNING_SECTION,
+} from "../compiler/tuning/hints.ts";
 import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
@@ -78,7 +83,7 @@ export async function compileTypeScript(
     ].flat(),
     isGenerated: true,
     hasDeviceMath: true,
-    sectionOf: (names) => hintSections(names, translation),
+    sectionOf: (names) => hintSections(names, translation, options.isSmallest === true),
     neverInlined: NEVER_INLINED,
     isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
   };
@@ -133,10 +138,15 @@ async function compileChanges(
   });
 }
 
-function hintSections(names: readonly string[], { growing, wantsSpareStack }: Translation): Uint8Array {
+function hintSections(
+  names: readonly string[],
+  { growing, wantsSpareStack }: Translation,
+  isSmallest: boolean,
+): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
-  return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack]);
+  const short = isSmallest ? customSection(SHORT_CODE_SECTION, new Uint8Array()) : [];
+  return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack, ...short]);
 }
 
 async function translated({

@@ -1,9 +1,10 @@
-// @needs qemu-arm qemu-riscv
+// @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
 /** The back ends for RISC-V and Thumb-2, in QEMU. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import type { LoadModule } from "../../support/compiler/loaded.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
+import { shortened } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
 import { compilerSuite } from "./compiler-suite.ts";
 import { wasmCoreSuite } from "./wasm-core-suite.ts";
@@ -18,6 +19,9 @@ describe.each(PROCESSOR_NAMES)("%s", (processor) => {
 
   compilerSuite(loadModule, 400);
   wasmCoreSuite(loadModule);
+  describe("with shortened code", () => {
+    compilerSuite((wasm, arenaBytes) => loadModule(shortened(wasm), arenaBytes), 400);
+  });
 
   test("a C function finds arguments of 32 and 64 bits, in registers and on the stack", () => {
     const wide = [1, 2, 3, 4, 5].map((high) => `(i64.const ${high * 2 ** 32 + 10 ** high})`).join(" ");

@@ -8,6 +8,7 @@ import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.t
 import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
+import { shortened } from "../../support/compiler/tuned.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
@@ -63,9 +64,11 @@ async function compareInQemu(comparison: Comparison): Promise<void> {
   const { wasm, arenaBytes } = await comparison.built();
   for (const processor of PROCESSOR_NAMES) {
     using qemu = await qemuProcessor(processor);
-    const { call, readArena } = qemu.load(wasm, arenaBytes);
-    for (const name of ["start", "setup"]) expect(call(name, []), processor).toBeInstanceOf(Array);
-    expect(outputIn(Buffer.from(readArena())), processor).toBe(expected);
+    for (const module of [wasm, shortened(wasm)]) {
+      const { call, readArena } = qemu.load(module, arenaBytes);
+      for (const name of ["start", "setup"]) expect(call(name, []), processor).toBeInstanceOf(Array);
+      expect(outputIn(Buffer.from(readArena())), processor).toBe(expected);
+    }
   }
   if (IS_DEEP) expect(await outputOfC(join(comparison.folder, "app.ts")), "exported C").toBe(expected);
 }

@@ -1,6 +1,10 @@
 /** Makes any module ask for the compiler's tuning, as an app in TypeScript does. */
 import { decode } from "../../../boards/toolchain/compiler/decode.ts";
-import { MAY_GROW, TUNING_SECTION } from "../../../boards/toolchain/compiler/tuning/hints.ts";
+import {
+  MAY_GROW,
+  SHORT_CODE_SECTION,
+  TUNING_SECTION,
+} from "../../../boards/toolchain/compiler/tuning/hints.ts";
 import { customSection } from "../../../boards/toolchain/watched/edit.ts";
 import { wasmOf } from "./wat.ts";
 
@@ -14,4 +18,9 @@ export function tunedWithRareArms(wat: string): Uint8Array<ArrayBuffer> {
   let arms = 0;
   const mark = "(i32.store8 (i32.const 0) (i32.const 0))";
   return tuned(wasmOf(wat.replace(/\((then|else) /g, (arm) => (arms++ % 3 === 0 ? arm + mark : arm))));
+}
+
+/** Makes a module ask for short relocatable code, as an app in its smallest form does. */
+export function shortened(wasm: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(Buffer.concat([wasm, customSection(SHORT_CODE_SECTION, new Uint8Array())]));
 }

@@ -10,6 +10,7 @@ export interface BackEnd extends Target {
   readonly pointerTag: number;
   /** These registers hold the limits of the most frequent memory checks throughout the program. */
   readonly limitRegisters: readonly number[];
+  readonly subroutines: Subroutines;
   /** Looks at a whole function before its instructions are selected. */
   prepare(code: Code): void;
   /** Returns the function that the host calls, `enter` in firmware/component/image/relocatable.h. */
@@ -19,6 +20,8 @@ export interface BackEnd extends Target {
 
 export interface Surroundings {
   readonly pinned: Pinned;
+  /** Whether size matters more than speed. */
+  readonly isShortened: boolean;
   /** Returns the offset of a function in the host's table of imports. */
   importOffset(name: string): number;
   /** Returns the label of a stub that all functions share. `write` runs once for each key. */
@@ -29,13 +32,30 @@ export interface Surroundings {
 export type Straight = Exclude<Instruction, { op: "check" | "trap" | "jump" | "branch" }>;
 
 /** Encodes the parts of one function. blocks.ts puts them in order. */
-export interface Encoder {
+export interface BlockEncoder<Part> {
+  epilogue(): Part[];
+  straight(one: Straight): Part[];
+  branchIf(test: Test, to: Label): Part[];
+  jump(to: Label): Part;
+  /** Returns a call whose return address says where the trap was. */
+  trap(kind: TrapKind): Part;
+}
+
+export interface Encoder extends BlockEncoder<Item> {
+  readonly savesReturnAddress: boolean;
   /** It traps unless `neededBytes` of stack are free. With 0 it does not check. */
   prologue(neededBytes: number, site: Site): Item[];
-  epilogue(): Item[];
-  straight(one: Straight): Item[];
-  branchIf(test: Test, to: Label): Item[];
+  /** Returns a jump to the callee, which then returns to the caller of a subroutine. */
+  tailCall(one: Straight & { op: "call" }): Item[];
+}
+
+/** What shorten.ts needs to know about a processor. */
+export interface Subroutines {
+  /** A short conditional branch reaches a little further than this. */
+  readonly nearBytes: number;
+  readonly returnFromCall: Item;
+  call(to: Label): Item;
   jump(to: Label): Item;
-  /** Returns a call whose return address says where the trap was. */
-  trap(kind: TrapKind): Item;
+  /** Returns code that reports a failed bounds check without its place, whatever the stack holds. */
+  outOfBounds(around: Surroundings): Item[];
 }

@@ -12,16 +12,21 @@ import {
   type Site,
   type Test,
 } from "../ir.ts";
-import type { Encoder } from "./back-end.ts";
-import type { Item } from "./link.ts";
+import type { BlockEncoder } from "./back-end.ts";
+import type { Mark } from "./link.ts";
 
 /** An epilogue of at most so many halfwords is repeated. A function has only one copy of a longer one. */
 const REPEATED_HALFWORDS_MAX = 2;
 
 const trapOf = ({ instructions: [first] }: Block) => (first?.op === "trap" ? first : undefined);
 
-export function encodeBlocks(code: Code, encoder: Encoder): readonly Item[] {
-  const writer = new BlockWriter(encoder);
+/** With `outOfBounds`, all bounds checks branch to that label. */
+export function encodeBlocks<Part>(
+  code: Code,
+  encoder: BlockEncoder<Part>,
+  outOfBounds?: Label,
+): readonly (Part | Mark)[] {
+  const writer = new BlockWriter(encoder, outOfBounds);
   const blocks = code.blocks.filter((block, index) => index === 0 || trapOf(block) === undefined);
   for (const [index, block] of blocks.entries()) {
     writer.items.push({ label: block });
@@ -30,14 +35,16 @@ export function encodeBlocks(code: Code, encoder: Encoder): readonly Item[] {
   return writer.items;
 }
 
-class BlockWriter {
-  readonly items: Item[] = [];
-  readonly #encoder: Encoder;
+class BlockWriter<Part> {
+  readonly items: (Part | Mark)[] = [];
+  readonly #encoder: BlockEncoder<Part>;
+  readonly #outOfBounds: Label | undefined;
   readonly #traps = new Map<string, Label>();
-  readonly #waiting: Item[] = [];
+  readonly #waiting: (Part | Mark)[] = [];
   #exit: Label | undefined;
 
-  constructor(encoder: Encoder) {
+  constructor(encoder: BlockEncoder<Part>, outOfBounds: Label | undefined) {
+    this.#outOfBounds = outOfBounds;
     this.#encoder = encoder;
   }
 
@@ -85,6 +92,7 @@ class BlockWriter {
   }
 
   #trapLabel({ kind, site }: { readonly kind: TrapKind; readonly site: Site }): Label {
+    if (kind === "memory" && this.#outOfBounds !== undefined) return this.#outOfBounds;
     const key = JSON.stringify([kind, site]);
     const known = this.#traps.get(key);
     if (known !== undefined) return known;
@@ -95,7 +103,7 @@ class BlockWriter {
   }
 
   /** Adds items behind which nothing runs on. */
-  #end(...last: Item[]): void {
+  #end(...last: (Part | Mark)[]): void {
     this.items.push(...last, ...this.#waiting.splice(0));
   }
 }

@@ -8,6 +8,7 @@ import type { Label, Site } from "../ir.ts";
 import { Layout } from "../layout.ts";
 import type { Program } from "../lower.ts";
 import { pinConstants } from "../select.ts";
+import { SHORT_CODE_SECTION } from "../tuning/hints.ts";
 import { planOf } from "../tuning/plan.ts";
 import { fitsWindow, HEADER_BYTES } from "../tuning/window.ts";
 import {
@@ -26,6 +27,8 @@ import { encodeBlocks } from "./blocks.ts";
 import { CONTEXT_BYTES } from "./context.ts";
 import { hoistInvariants, joinSignedLoads, sinkIntoArms } from "./improve.ts";
 import { type Item, link } from "./link.ts";
+import { encodePieces, fixed, type Piece } from "./pieces.ts";
+import { shorten } from "./shorten.ts";
 
 /** What places the code in a slot adds its entries and a table of imports. */
 const SPARE_BYTES = 1024;
@@ -89,6 +92,7 @@ export function compileRelocatable(target: BackEnd, options: RelocatableOptions)
   let importCount = 0;
   const around: Surroundings = {
     pinned: pinConstants(units.flatMap(limitsOf), target.limitRegisters),
+    isShortened: module.customSections.has(SHORT_CODE_SECTION),
     importOffset: (name) => {
       const index = importOf(imports, name);
       importCount = Math.max(importCount, index + 1);
@@ -100,24 +104,29 @@ export function compileRelocatable(target: BackEnd, options: RelocatableOptions)
       return items;
     },
   };
-  const functions = units.flatMap((unit): Item[] => {
+  const functions = units.map((unit): Piece[] => {
+    unit.code.isShortened = around.isShortened;
     joinSignedLoads(unit.code);
     sinkIntoArms(unit.code);
-    hoistInvariants(unit.code);
+    if (!around.isShortened) hoistInvariants(unit.code);
     target.prepare(unit.code);
     const { frame, neededBytes } = allocateUnit(unit, target, around.pinned);
     const encoder = target.encoder(frame, around);
     return [
-      { label: unit.label },
-      ...encoder.prologue(neededBytes, unit.site),
-      ...encodeBlocks(unit.code, encoder),
-      { label: unit },
+      fixed({ label: unit.label }, ...encoder.prologue(neededBytes, unit.site)),
+      ...(around.isShortened
+        ? encodePieces(unit.code, encoder)
+        : [{ items: encodeBlocks(unit.code, encoder), isMovable: false }]),
+      fixed({ label: unit }),
     ];
   });
+  const code = around.isShortened
+    ? shorten(functions, target.subroutines, around)
+    : functions.flat().flatMap(({ items }) => items);
   const { halfwords, offsetOf, sites } = link([
     ...target.entry(around),
     ...[...stubs.values()].flatMap((items) => [{ label: items }, ...items]),
-    ...functions,
+    ...code,
   ]);
   if (plan && layout.constants.length + 2 * halfwords.length > (options.bytesMax ?? Infinity) - SPARE_BYTES)
     return compileRelocatable(target, { ...options, bytesMax: undefined });

@@ -16,8 +16,10 @@ export interface Reference {
   /** The shortest comes first. */
   readonly forms: readonly Form[];
 }
-/** A number is a finished halfword. A site stands behind a call, and names the source of that call. */
-export type Item = number | Reference | { readonly label: Label } | { readonly site: Site };
+/** A mark takes no room. A site stands behind a call, and names the source of that call. */
+export type Mark = { readonly label: Label } | { readonly site: Site };
+/** A number is a finished halfword. */
+export type Item = number | Reference | Mark;
 
 export interface Linked {
   readonly halfwords: readonly number[];

@@ -48,8 +48,12 @@ export class Rv32Encoder implements Encoder {
     this.#saved = [...new Array(32).keys()].filter((register) => (frame.saved >> register) & 1);
   }
 
+  get savesReturnAddress(): boolean {
+    return this.#saved.includes(RA);
+  }
+
   prologue(neededBytes: number, site: Site): Item[] {
-    const save = saveRegisters(this.#saved, this.#frame.bytes);
+    const save = this.#saveRegisters();
     if (neededBytes === 0) return save;
     const enough = {};
     return [
@@ -72,7 +76,7 @@ export class Rv32Encoder implements Encoder {
   }
 
   trap(kind: TrapKind): Item {
-    return trapCall(this.#around, kind, this.#saved.includes(RA) ? this.#frame.bytes - 4 : undefined);
+    return trapCall(this.#around, kind, this.savesReturnAddress ? this.#frame.bytes - 4 : undefined);
   }
 
   branchIf({ condition, uses }: Test, to: Label): Item[] {
@@ -111,6 +115,24 @@ export class Rv32Encoder implements Encoder {
         return isRegister(y) ? rv.withRegister(op, to, id(x), y.id) : rv.withImmediate(op, to, id(x), y);
       }
     }
+  }
+
+  tailCall({ callee, uses }: Straight & { op: "call" }): Item[] {
+    if (callee.kind === "base")
+      return [...rv.load(T1, IMPORTS, this.#around.importOffset(callee.name)), rv.jumpTo(T1)];
+    return [callee.kind === "own" ? rv.jump(callee.function) : rv.jumpTo(id(uses.at(-1)))];
+  }
+
+  #saveRegisters(): Item[] {
+    const save = saveRegisters(this.#saved, this.#frame.bytes);
+    // The call of a stub takes two halfwords.
+    if (!this.#around.isShortened || save.length <= 2) return save;
+    return [
+      rv.jump(
+        this.#around.stub(`save ${save}`, () => [...save, rv.jumpTo(T0)]),
+        T0,
+      ),
+    ];
   }
 
   /** The limits of checks lie close together, so most are one addition away from a pinned one. */

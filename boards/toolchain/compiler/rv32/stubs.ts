@@ -2,7 +2,7 @@
 import { TRAP_KINDS, type TrapKind } from "../../../../protocols/table.ts";
 import type { Label } from "../ir.ts";
 import { alignUp } from "../layout.ts";
-import type { Surroundings } from "../relocatable/back-end.ts";
+import type { Subroutines, Surroundings } from "../relocatable/back-end.ts";
 import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import * as rv from "./instructions.ts";
@@ -51,6 +51,19 @@ export function trapCall(around: Surroundings, kind: TrapKind, returnOffset?: nu
 
 const importStub = (around: Surroundings, name: string): Label =>
   around.stub(name, () => [...rv.load(T1, IMPORTS, around.importOffset(name)), rv.jumpTo(T1)]);
+
+export const SUBROUTINES: Subroutines = {
+  nearBytes: 3600,
+  returnFromCall: rv.jumpTo(RA),
+  call: (to) => rv.jump(to, RA),
+  jump: rv.jump,
+  outOfBounds: (around) => [
+    ...rv.constant(A0, TRAP_KINDS.indexOf("memory")),
+    ...rv.load(A1, ARENA, CONTEXT.code),
+    ...rv.move(A2, A1),
+    rv.jump(importStub(around, "app_trap")),
+  ],
+};
 
 /** The stub loads t2 from the address in t1, or stores it there. It returns through t0. */
 export function accessStub(

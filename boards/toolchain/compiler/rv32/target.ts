@@ -9,7 +9,7 @@ import { binary } from "../words.ts";
 import { Rv32Encoder } from "./encode.ts";
 import { ARENA, lowPart, RA, SP } from "./instructions.ts";
 import { markMisaligned, selectRv32 } from "./select.ts";
-import { entry } from "./stubs.ts";
+import { entry, SUBROUTINES } from "./stubs.ts";
 
 /** a0 to a7. */
 const ARGUMENTS = [10, 11, 12, 13, 14, 15, 16, 17];
@@ -60,6 +60,7 @@ export function rv32BackEnd({ needsAlignment }: { readonly needsAlignment: boole
     pushedBytesMax: 0,
     pointerTag: 0,
     entry,
+    subroutines: SUBROUTINES,
     encoder: (frame, around) => new Rv32Encoder(frame, around),
   };
 }

@@ -9,7 +9,7 @@ import {
   type Site,
   type Test,
 } from "../ir.ts";
-import type { Encoder, Straight, Surroundings } from "../relocatable/back-end.ts";
+import type { Encoder, Straight, Subroutines, Surroundings } from "../relocatable/back-end.ts";
 import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import type { Frame } from "../target.ts";
@@ -32,6 +32,30 @@ export function entry({ pinned }: Surroundings): Item[] {
   ];
 }
 
+export const SUBROUTINES: Subroutines = {
+  nearBytes: 230,
+  returnFromCall: bx(LR),
+  call: arm.call,
+  jump: arm.jump,
+  outOfBounds: (around) => [
+    // The host expects a stack at a multiple of eight.
+    ...arm.move(0, SP),
+    ...arm.withImmediate("bic", 0, 0, 7),
+    ...arm.move(SP, 0),
+    ...arm.constant(0, TRAP_KINDS.indexOf("memory")),
+    ...arm.accessAt(arm.LOAD_WORD, 1, arm.ARENA, CONTEXT.code),
+    ...arm.move(2, 1),
+    arm.jump(importStub(around, "app_trap")),
+  ],
+};
+
+function importStub(around: Surroundings, name: string): Label {
+  return around.stub(name, () => [
+    ...arm.accessAt(arm.LOAD_WORD, IP, arm.ARENA, CONTEXT.imports),
+    ...arm.accessAt(arm.LOAD_WORD, arm.PC, IP, around.importOffset(name)),
+  ]);
+}
+
 export class Thumb2Encoder implements Encoder {
   readonly #frame: Frame;
   readonly #around: Surroundings;
@@ -39,6 +63,10 @@ export class Thumb2Encoder implements Encoder {
   constructor(frame: Frame, around: Surroundings) {
     this.#frame = frame;
     this.#around = around;
+  }
+
+  get savesReturnAddress(): boolean {
+    return this.#frame.bytes > 0;
   }
 
   prologue(neededBytes: number, site: Site): Item[] {
@@ -65,7 +93,7 @@ export class Thumb2Encoder implements Encoder {
       ...arm.move(1, LR),
       ...arm.accessAt(arm.LOAD_WORD, 2, SP, pushedBytes - 4),
       ...(pushedBytes % 8 === 0 ? [] : arm.withImmediate("sub", SP, SP, 4)),
-      arm.jump(this.#import("app_trap")),
+      arm.jump(importStub(this.#around, "app_trap")),
     ]);
     return arm.call(stub);
   }
@@ -121,6 +149,11 @@ export class Thumb2Encoder implements Encoder {
     }
   }
 
+  tailCall({ callee, uses }: Straight & { op: "call" }): Item[] {
+    if (callee.kind === "base") return [arm.jump(importStub(this.#around, callee.name))];
+    return [callee.kind === "own" ? arm.jump(callee.function) : bx(id(uses.at(-1)))];
+  }
+
   #pinnedOr(operand: Operand): Operand {
     return isRegister(operand) ? operand : (this.#around.pinned.get(operand) ?? operand);
   }
@@ -139,15 +172,8 @@ export class Thumb2Encoder implements Encoder {
   }
 
   #call({ callee, site, uses }: Straight & { op: "call" }): Item[] {
-    if (callee.kind === "base") return [arm.call(this.#import(callee.name))];
+    if (callee.kind === "base") return [arm.call(importStub(this.#around, callee.name))];
     return [callee.kind === "own" ? arm.call(callee.function) : blx(id(uses.at(-1))), { site }];
-  }
-
-  #import(name: string): Label {
-    return this.#around.stub(name, () => [
-      ...arm.accessAt(arm.LOAD_WORD, IP, arm.ARENA, CONTEXT.imports),
-      ...arm.accessAt(arm.LOAD_WORD, arm.PC, IP, this.#around.importOffset(name)),
-    ]);
   }
 
   #checkStack(neededBytes: number, pushedBytes: number, site: Site): Item[] {

@@ -5,7 +5,7 @@
 import { CONDITIONS, type Condition, type Label } from "../ir.ts";
 import type { Form, Reference } from "../relocatable/link.ts";
 import * as thumb from "../thumb/instructions.ts";
-import { field, LR, SP } from "../thumb/instructions.ts";
+import { field, IP, LR, SP } from "../thumb/instructions.ts";
 
 /** r11 points to the arena. */
 export const ARENA = 11;
@@ -173,9 +173,9 @@ export const compareRegisters = (x: number, y: number): number[] => [
 
 export function compareConstant(x: number, value: number): number[] {
   if (areLow(x) && value <= 255) return [thumb.immediate("cmp", x, value)];
-  return isImmediate(value)
-    ? withImmediate("sub", PC, x, value, true)
-    : withImmediate("add", PC, x, -value >>> 0, true);
+  if (isImmediate(value)) return withImmediate("sub", PC, x, value, true);
+  if (isImmediate(-value)) return withImmediate("add", PC, x, -value >>> 0, true);
+  return [...constant(IP, value), ...compareRegisters(x, IP)];
 }
 
 /** The next instruction runs only if the condition holds. */

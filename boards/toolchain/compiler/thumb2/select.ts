@@ -57,6 +57,10 @@ export function selectThumb2(one: Instruction, s: Selection): void {
         index % 2 === 1 && !isRegister(use) && fits(use, index) ? use : s.anyRegister(use),
       ),
     });
+  if (s.isShortened && uses.length === 2 && isRegister(x) && !isRegister(y)) {
+    // The encoder puts a check's limit into ip, so that more checks are alike and can be shared.
+    if (one.op === "check" || (one.op === "add" && y <= OFFSET_MAX)) return s.emit(one);
+  }
   switch (one.op) {
     case "add":
     case "and":

@@ -18,7 +18,7 @@ import { originOf, placesOf } from "../relocatable/context.ts";
 import type { Constraints } from "../target.ts";
 import { THUMB } from "../thumb/target.ts";
 import { binary, compare } from "../words.ts";
-import { entry, Thumb2Encoder } from "./encode.ts";
+import { entry, SUBROUTINES, Thumb2Encoder } from "./encode.ts";
 import { ARENA, OFFSET_MAX, OFFSET_MIN } from "./instructions.ts";
 import { combine, selectThumb2 } from "./select.ts";
 
@@ -76,6 +76,7 @@ export function thumb2BackEnd({ hasFpu }: { readonly hasFpu: boolean }): BackEnd
     pushedBytesMax: 32,
     pointerTag: 1,
     entry,
+    subroutines: SUBROUTINES,
     encoder: (frame, around) => new Thumb2Encoder(frame, around),
   };
 }
