@@ -24,7 +24,8 @@ const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
 const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "minijinja-js", "abstract-logging"];
-const COMPILERS = ["assemblyscript", "typescript"];
+/** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */
+const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/typescript/translate.ts"];
 /** Only the fleet server needs these. */
 const DATABASES = ["pg", "@electric-sql/pglite"];
 /** Bundled CommonJS expects these names, which an ES module lacks. */
