@@ -1,7 +1,7 @@
 /** Real MQTT brokers for tests: mosquitto as a process, aedes in this one. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -79,7 +79,10 @@ export async function startMosquitto(
     started.stderr?.on("data", (bytes: Buffer) => {
       said += bytes.toString();
     });
-    await reachable(port, started, () => said);
+    // mosquitto opens its listeners one after another, so the first can answer while the next still refuses.
+    const config = await readFile(join(folder, "mosquitto.conf"), "utf8");
+    for (const [, listener] of config.matchAll(/^listener (\d+)/gm))
+      await reachable(Number(listener), started, () => said);
     return started;
   };
   let child = await start();
