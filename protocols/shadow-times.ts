@@ -1,7 +1,6 @@
 /**
- * Writes the field `timers` of a desired shadow, and reads the field `changes` of a report. The board's side
- * is firmware/system/shadow.ts. Both fields are lists of little-endian items. An item begins with the index
- * of an entry of the same message.
+ * The fields `timers` and `changes` of a shadow. The board's side is firmware/system/shadow.ts. Both fields
+ * are lists of little-endian items. An item begins with the index of an entry of the same message.
  *
  * ```
  *   timer    u8 index    u32 milliseconds from now    f64 the value after that time; a boolean is 0 or 1
@@ -9,6 +8,9 @@
  * ```
  *
  * If a timer's index has its highest bit set, a change of the value at the board cancels the timer.
+ *
+ * In a report, a change says when the app changed the value. In a desired shadow, it says that the board must
+ * skip the entry if the app has changed the value after that time.
  */
 import type { Shadow } from "./messages.generated.ts";
 
@@ -27,6 +29,12 @@ export interface ShadowTimer {
   readonly yields?: boolean;
 }
 
+export interface ShadowChange {
+  /** The position of the entry in the message. */
+  readonly index: number;
+  readonly uptimeMs: number;
+}
+
 /** Returns the field `timers`. Firmware before protocol 1.18 ignores it. */
 export function encodeTimers(timers: readonly ShadowTimer[]): Uint8Array {
   const view = new DataView(new ArrayBuffer(timers.length * TIMER_BYTES));
@@ -35,6 +43,18 @@ export function encodeTimers(timers: readonly ShadowTimer[]): Uint8Array {
     view.setUint8(at, yields ? index | YIELDS : index);
     view.setUint32(at + 1, Math.min(Math.max(Math.ceil(inMs), 0), TIMER_MS_MAX), true);
     view.setFloat64(at + 5, Number(value), true);
+  }
+  return new Uint8Array(view.buffer);
+}
+
+/** Returns the field `changes` of a desired shadow. Firmware before protocol 1.18 ignores it. */
+export function encodeChanges(changes: readonly ShadowChange[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(changes.length * CHANGE_BYTES));
+  for (const [position, { index, uptimeMs }] of changes.entries()) {
+    const at = position * CHANGE_BYTES;
+    view.setUint8(at, index);
+    view.setUint32(at + 1, uptimeMs % 2 ** 32, true);
+    view.setUint8(at + 5, uptimeMs / 2 ** 32);
   }
   return new Uint8Array(view.buffer);
 }

@@ -1727,7 +1727,7 @@ export const MESSAGES = [
         name: "changes",
         type: "bytes",
         max: LIMITS.SHADOW_ENTRIES_MAX * 6,
-        doc: "When the app itself changed reported entries; protocols/shadow-times.ts documents the layout.",
+        doc: "When the app itself changed reported entries, or after when such a change outranks a desired entry; protocols/shadow-times.ts documents the layout.",
       }),
       stamp(
         "The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.",

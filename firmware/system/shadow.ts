@@ -200,8 +200,11 @@ export function shadowApply(): bool {
     const name = list + entry * 3 + 2;
     const slot = find(parsePointer(name), parseLength(name));
     if (slot == 0 || load<u8>(slot, TYPE) != parseValueType(name + 1)) continue;
-    // The gateway repeats a message whose answer is late. That must not undo what the app has done since.
-    if (version == before && loadBytes(slot + CHANGED_AT, TIME_BYTES) != 0) continue;
+    // A message that is repeated or late must not undo what the app has done since.
+    const changedMs = loadBytes(slot + CHANGED_AT, TIME_BYTES);
+    if (version == before && changedMs != 0) continue;
+    const decided = findItem(6, CHANGE_BYTES, entry);
+    if (decided != 0 && changedMs > loadBytes(decided + 1, TIME_BYTES)) continue;
     forgetTimes(slot);
     if (load<u8>(slot, TYPE) == VALUE_TEXT) {
       if (setText(slot, parsePointer(name + 1), parseLength(name + 1))) changed = true;
@@ -220,18 +223,24 @@ function forgetTimes(slot: usize): void {
   memory.fill(slot + TIMER_END, 0, 2 * TIME_BYTES);
 }
 
+/** Returns the address of an entry's item in the parsed field `timers` or `changes`, or 0. */
+function findItem(key: u8, itemBytes: usize, entry: i32): usize {
+  const field = parseFind(key);
+  if (field < 0) return 0;
+  const end = parsePointer(field) + parseLength(field);
+  for (let item = parsePointer(field); item + itemBytes <= end; item += itemBytes)
+    if (<i32>(load<u8>(item) & ~YIELDS) == entry) return item;
+  return 0;
+}
+
 /** Starts the timer that the parsed message has for an entry, if it has one. */
 function startTimer(slot: usize, entry: i32): void {
-  const field = parseFind(5);
-  if (field < 0) return;
-  const end = parsePointer(field) + parseLength(field);
-  for (let item = parsePointer(field); item + TIMER_BYTES <= end; item += TIMER_BYTES) {
-    if (<i32>(load<u8>(item) & ~YIELDS) != entry) continue;
-    store<u64>(slot, loadBytes(item + 5, 8), TIMER_VALUE);
-    // The end is rounded up, so it is never early and never 0.
-    storeTime(slot + TIMER_END, hal_now_us() / 1000 + 1 + loadBytes(item + 1, 4));
-    store<u8>(slot, load<u8>(slot, TIMER_END_HIGH) | (load<u8>(item) & YIELDS), TIMER_END_HIGH);
-  }
+  const item = findItem(5, TIMER_BYTES, entry);
+  if (item == 0) return;
+  store<u64>(slot, loadBytes(item + 5, 8), TIMER_VALUE);
+  // The end is rounded up, so it is never early and never 0.
+  storeTime(slot + TIMER_END, hal_now_us() / 1000 + 1 + loadBytes(item + 1, 4));
+  store<u8>(slot, load<u8>(slot, TIMER_END_HIGH) | (load<u8>(item) & YIELDS), TIMER_END_HIGH);
 }
 
 /** Returns the uptime in microseconds at which shadowExpire() is due, or NEVER. */

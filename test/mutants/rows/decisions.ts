@@ -420,4 +420,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "stored",
     test: UNSEEN,
   },
+  {
+    name: "decisions: a late message undoes a later turn of the knob",
+    file: "host/gateway/features/outputs/board-channel.ts",
+    find: "changes.length > 0 ?",
+    replace: "false ?",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a switch that never sleeps gets an hour before its alert",
+    file: "host/gateway/features/outputs/output-alerts.ts",
+    find: "&& !isUrgent",
+    replace: "",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a press after a person's value is taken for the end of a run",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "outlastsEnds = winner !== undefined &&",
+    replace: "outlastsEnds = winner !== undefined && isRunning(winner) &&",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a press before a short power cut counts as a default",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: " && undo.monotonicMs >= startedMs",
+    replace: "",
+    test: UNSEEN,
+  },
 ];

@@ -4,8 +4,9 @@
  */
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Hello, Shadow } from "../../../../protocols/messages.generated.ts";
-import { encodeTimers } from "../../../../protocols/shadow-times.ts";
+import { encodeChanges, encodeTimers, type ShadowChange } from "../../../../protocols/shadow-times.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { isHeld } from "../../arbiter/arbiter.ts";
 import { DeviceUptime } from "../../ingest/device-uptime.ts";
 import type { Session } from "../../ingest/session.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
@@ -14,13 +15,19 @@ import type { DesiredStore } from "../shadows/desired-store.ts";
 import { lockedStatesOf } from "../shadows/refusals.ts";
 import { TIMER_MARGIN_MS, type Unsent } from "./channel.ts";
 import { type Moment, REPEAT_MS, timerOf } from "./delivery.ts";
+import { mayBeMeasured } from "./device-terms.ts";
 
 /** A timestamp in a message has a key, a head and 64 bits. */
 const STAMP_BYTES = 10;
+/** The field `changes` has a head of 3 bytes, and must leave the 33 bytes that sealing a message can add. */
+const CHANGES_ROOM_BYTES = 36;
+const CHANGES_SINCE_MINOR = 18;
 /** So many of the longest names and texts fit into a message with their timers. The rest follows. */
 const TIMED_ENTRIES_MAX = 8;
 /** After a hello, the board gets this long to report what was changed at it while it was offline. */
 const REPORT_MS = 2000;
+/** A decision gets this long to arrive, so that a value which the app changes all the time can be set. */
+const TRANSIT_MS = 2000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class BoardChannel {
@@ -106,9 +113,27 @@ export class BoardChannel {
     for (const { delivery, value } of unsent) delivery.sent(value, now);
     this.#sent = { version, targets: new Map(unsent.map(({ state, delivery }) => [state, delivery.target])) };
     this.#repeatMs = now.monotonicMs + REPEAT_MS;
-    const hasRoom = encodeMessage(shadow).length + STAMP_BYTES <= LIMITS.MESSAGE_BYTES_MAX;
-    this.#host.send(row.id, hasRoom ? { ...shadow, hlc: appender.lastStamp } : shadow);
+    const changes = this.#decisionTimes(row, unsent, now);
+    const dated = changes.length > 0 ? { ...shadow, changes: encodeChanges(changes) } : shadow;
+    const spareBytes = LIMITS.MESSAGE_BYTES_MAX - encodeMessage(shadow).length - STAMP_BYTES;
+    const fitting = spareBytes >= CHANGES_ROOM_BYTES + (dated.changes?.length ?? 0) ? dated : shadow;
+    this.#host.send(row.id, spareBytes >= 0 ? { ...fitting, hlc: appender.lastStamp } : shadow);
     return this.#repeatMs;
+  }
+
+  /**
+   * Returns the uptime at which each decision was made, so that the board keeps a later change. If a wrong
+   * clock makes it keep an earlier one, it reports that, and the next message names the time of that change.
+   */
+  #decisionTimes(row: DeviceRow, unsent: readonly Unsent[], now: Moment): ShadowChange[] {
+    const session = this.#host.openSession(row.id);
+    if (session === undefined || session.minor < CHANGES_SINCE_MINOR) return [];
+    const nowUptimeMs = session.uptime.atLeastUs(now.monotonicMs) / 1000;
+    return unsent.flatMap(({ state, decision, output }, index) => {
+      if (isHeld(decision) || mayBeMeasured(this.#host, row, state)) return [];
+      const decidedMs = nowUptimeMs - Math.max(now.wallMs - decision.atMs, 0);
+      return { index, uptimeMs: Math.max(decidedMs, output.seen?.changeUptimeMs ?? 0) + TRANSIT_MS };
+    });
   }
 
   #reportedVersion(row: DeviceRow, { boot }: Moment): number {

@@ -47,6 +47,8 @@ const STILL_MS = 45_000;
 /** After so many writes without an answer, a device that may be asleep is tried less often. */
 const QUICK_SENDS_MAX = 12;
 const JUST_STARTED_MS = 90_000;
+/** Devices count their uptime in whole seconds, and the message takes a moment to arrive. */
+const UPTIME_SLACK_MS = 2000;
 export const BY_DEVICE = { id: SLOTS.device, by: "the device", source: "device", rank: "ordinary" } as const;
 
 export interface Moment {
@@ -146,6 +148,11 @@ export class Delivery {
     return this.#movedMs !== undefined && this.failure === undefined;
   }
 
+  /** The device has answered one of this node's writes at once, so it does not sleep. */
+  get isAwake(): boolean {
+    return this.#recheck.isAwake;
+  }
+
   isSafe(value: Value | undefined): boolean {
     return isOff(value) && !this.#traits.isLock;
   }
@@ -231,8 +238,10 @@ export class Delivery {
   /** Takes the uptime of a third-party device, and finds out whether it has restarted. */
   started(output: Output, uptimeMs: number, now: Moment): Output {
     const isNew = uptimeMs < JUST_STARTED_MS;
-    const before =
-      isNew && this.mayUndo(now) && winnerOf(output)?.id === SLOTS.device ? this.#undo?.output : undefined;
+    const undo = isNew && this.mayUndo(now) && winnerOf(output)?.id === SLOTS.device ? this.#undo : undefined;
+    // A change that was reported before the device started cannot be its default.
+    const startedMs = now.monotonicMs - uptimeMs - UPTIME_SLACK_MS;
+    const before = undo !== undefined && undo.monotonicMs >= startedMs ? undo.output : undefined;
     const { seen } = before ?? output;
     if (seen === undefined || (this.isWatched && !isNew)) return output;
     const hasRestarted = seen.atMs > now.wallMs ? isNew : now.wallMs - uptimeMs >= seen.atMs;
@@ -396,9 +405,8 @@ export class Delivery {
   /** Returns the values that this node or another may have sent since the last report that counted. */
   #unconfirmedValues(output: Output): readonly Value[] {
     const winner = winnerOf(output);
-    // No node has sent the end of a run while a longer one was confirmed and still running.
-    const outlastsEnds =
-      winner !== undefined && isRunning(winner) && output.seen?.answers === deliveryName(winner);
+    // No node has sent the end of a run if the decision that was confirmed before it still wins.
+    const outlastsEnds = winner !== undefined && output.seen?.answers === deliveryName(winner);
     const newer = output.decisions.filter(
       (one) =>
         one.revision > (output.seen?.revision ?? 0) &&

@@ -62,7 +62,9 @@ function* problemsOf(
     isAnswered(output, now.boot) &&
     isUndeclared(host, row, state);
   if (delivery.differsSinceMs !== undefined && !isForeign && !isAppsOwn) {
-    const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent;
+    // While a node is missing, the device may still be connected to it, and nothing else would show that.
+    const isUrgent = typeof value === "boolean" && (delivery.isAwake || host.copies?.hearsAll === false);
+    const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
     const cause =
       host.presence(row.id) === "offline" ? `${row.id} is offline.` : differenceOf(device, state, output);
     yield {

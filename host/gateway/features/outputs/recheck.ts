@@ -32,6 +32,10 @@ export class Recheck {
     this.#last = { event: "lost sight", atMs: nowMs };
   }
 
+  get isAwake(): boolean {
+    return this.#isAwake === true;
+  }
+
   lostSight(atMs: number): void {
     this.#last = { event: "lost sight", atMs };
   }

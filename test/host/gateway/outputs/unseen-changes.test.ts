@@ -1,6 +1,6 @@
 // @module-tag slow
 /** Somebody changes an output while the gateway is down or its reports are lost. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Overrides } from "../../../../host/config/overrides.ts";
 import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import type { Reconciler } from "../../../../host/gateway/features/outputs/reconciler.ts";
@@ -9,6 +9,10 @@ import { OFF, ON, PLUG, rig, whenWet } from "../../../support/outputs/plug-rig.t
 
 const LAMP = "zigbee2mqtt-lamp";
 const ALWAYS = { name: "always", while: "true" };
+const VALVES = {
+  "plain.rules": [{ family: "z", topic: "z/{device}/state", fields: [{ path: "open", state: "open" }] }],
+  "plain.controls": [{ family: "z", state: "open", topic: "z/{device}/set", on: "1", off: "0" }],
+};
 
 /** The lamp reports only after a write. */
 async function lamp(settings: Overrides) {
@@ -127,10 +131,7 @@ test.each([true, false])(
 );
 
 test("an off is sent although the last report says off, but only once to a device that may sleep", async () => {
-  const site = await new AutomatedSite({
-    "plain.rules": [{ family: "z", topic: "z/{device}/state", fields: [{ path: "open", state: "open" }] }],
-    "plain.controls": [{ family: "z", state: "open", topic: "z/{device}/set", on: "1", off: "0" }],
-  }).open();
+  const site = await new AutomatedSite(VALVES).open();
   const writes: string[] = [];
   const valve = site.addMqttDevice("valve", {
     subscribe: "z/valve/set",
@@ -198,21 +199,81 @@ test.each([
   },
 );
 
-test("a press is not taken for the end of a run that another run has outlasted", async () => {
-  const run = (name: string, waitSeconds: number) => ({
-    name,
-    device: "room",
-    when: "wet",
-    steps: [ON, { waitSeconds }, OFF],
-  });
-  const { site, plug, wet } = await rig({ automations: [run("short", 60), run("long", 900)] });
-  await wet(true, 70);
-  // This is what a node knows that has just taken the plug over.
-  ((site.node.host as GatewayHost).serviceOf("outputs") as Reconciler).find(PLUG)?.handedOver();
+test.each([false, true])(
+  "a press is not taken for the end of a shorter run (set again: %s)",
+  async (isSet) => {
+    const run = (name: string, waitSeconds: number) => ({
+      name,
+      device: "room",
+      when: "wet",
+      steps: [ON, { waitSeconds }, OFF],
+    });
+    const { site, plug, wet, set } = await rig({ automations: [run("short", 60), run("long", 900)] });
+    await wet(true, 10);
+    if (isSet) await set(true);
+    await site.pass(60);
+    // This is what a node knows that has just taken the plug over.
+    ((site.node.host as GatewayHost).serviceOf("outputs") as Reconciler).find(PLUG)?.handedOver();
+    plug.press();
+    await site.pass(30);
+    expect(plug.isOn).toBe(false);
+  },
+);
+
+test("a press just before a short power cut is not taken for the plug's default", async () => {
+  const { site, plug, set } = await rig();
+  await site.pass(120);
+  await set(true);
+  await site.pass(3);
   plug.press();
-  await site.pass(30);
+  await site.pass(3);
+  site.inject("power cut", { at: plug, for: "5s" });
+  await site.pass(60);
   expect(plug.isOn).toBe(false);
 });
+
+test("a decision that arrives late does not undo a knob that was turned after it", async () => {
+  const site = await new AutomatedSite({}).open();
+  type Parts = { knob: { isPressed: boolean } };
+  const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
+  await site.pass(5);
+  const host = site.node.host as GatewayHost;
+  const held = vi.spyOn(host, "send").mockReturnValue(true);
+  await site.settle(site.request("shadow/set", { device: "pump", desired: { target: 3 } }));
+  await site.pass(3);
+  const late = held.mock.calls.filter(([, { kind }]) => kind === "shadow");
+  knob.isPressed = true;
+  await site.pass(0.1);
+  knob.isPressed = false;
+  await site.pass(0.1);
+  expect(late).toHaveLength(1);
+  held.mockRestore();
+  for (const call of late) host.send(...call);
+  await site.pass(0.5);
+  expect(site.gateway.outputs("pump")).toMatchObject([{ reported: 1 }]);
+  await site.pass(30);
+  expect(site.gateway.outputs("pump")).toMatchObject([{ reported: 1, status: "confirmed" }]);
+});
+
+test.each([true, false])(
+  "an unanswered off is named soon if the device does not sleep: %s",
+  async (isAwake) => {
+    const site = await new AutomatedSite(VALVES).open();
+    const valve = site.addMqttDevice("valve", {});
+    const set = (open: boolean) =>
+      site.settle(site.request("shadow/set", { device: "z-valve", desired: { open } }));
+    await site.pass(2);
+    valve.publish("z/valve/state", { open: false });
+    await site.pass(2);
+    await set(true);
+    await site.pass(isAwake ? 1 : 28);
+    valve.publish("z/valve/state", { open: true });
+    await site.pass(2);
+    await set(false);
+    await site.pass(90);
+    expect(site.openAlerts().some((one) => one.startsWith("OUTPUT_DIFFERS"))).toBe(isAwake);
+  },
+);
 
 test("head office corrects a press that came after a run had ended without the gateway", async () => {
   const set = (running: boolean) => ({ device: "pump", set: { running } });
