@@ -139,7 +139,8 @@ export function layersOf(
     mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
     canStoreStatesAtEntry: () => (copies?.siteVersion ?? FIRST_VERSION) >= STATES_AT_ENTRY_VERSION,
     onStandInEnded: (device) => {
-      if (!ownership.serves(device)) presence.leave(device);
+      // A device that has left a stand-in may have gone to another node, which this one could not hear.
+      if (!ownership.serves(device) || presence.isGone(device)) presence.leave(device);
       // A board greets again, and its owner answers.
       if (!isProxied(device)) ingest.release(device);
     },

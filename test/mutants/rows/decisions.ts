@@ -448,4 +448,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: UNSEEN,
   },
+  {
+    name: "decisions: a node that returns believes a last will from its time alone",
+    file: "host/gateway/layers.ts",
+    find: " || presence.isGone(device)",
+    replace: "",
+    test: UNSEEN,
+  },
 ];

@@ -232,6 +232,18 @@ test("a press just before a short power cut is not taken for the plug's default"
   expect(plug.isOn).toBe(false);
 });
 
+test("an owner that was cut off reaches a plug that has moved to another node meanwhile", async () => {
+  const site = await new AutomatedSite({}, 3).open();
+  const plugs = [..."abcdef"].map((name) => site.addTasmotaPlug(name, { reportsEvery: "1h" }));
+  await site.pass(30);
+  const plug = plugs.find(({ id, node }) => node === site.ownerOf(id)) ?? expect.unreachable();
+  site.inject("network outage", { at: plug.node, for: "2m" });
+  await site.pass(150);
+  await site.settle(site.request("shadow/set", { device: plug.id, desired: { power: true } }));
+  await site.pass(3);
+  expect(plug.isOn).toBe(true);
+});
+
 test("a decision that arrives late does not undo a knob that was turned after it", async () => {
   const site = await new AutomatedSite({}).open();
   type Parts = { knob: { isPressed: boolean } };
