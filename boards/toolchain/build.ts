@@ -184,7 +184,7 @@ export async function buildApp(
   checkWear(rehearsed.stored, options.path);
   const definition = boardNamed(board);
   if (isTypeScript && definition.kind === "native" && !options.isDraft && !options.isSmallest) {
-    const { overflowsSlot } = await import("./native/slot-code.ts");
+    const { overflowsSlot } = await import("./slot-fit.ts");
     const app = { wasm, arenaBytes: rehearsed.arenaBytes, runtime: (await buildOwn("runtime")).wasm };
     if (overflowsSlot(inLayout(definition, manifest.layout), app, locator(compiled)))
       return buildApp({ ...options, isSmallest: true });

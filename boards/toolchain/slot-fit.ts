@@ -1,6 +1,6 @@
 /**
- * The quick code for unknown numbers takes flash and stack. An app that fitted its board without that code
- * must still fit, so the build asks here whether there is room for it.
+ * Says whether an app fits its board. The quick code for unknown numbers takes flash and stack, and an app
+ * that fitted without that code must still fit. An app that overflows even then gets its smallest form.
  */
 import { isTardigradeError } from "../../protocols/error.ts";
 import { boardNamed, isPico, type NativeDefinition, PICO_BOARDS } from "../definitions/definition.ts";
@@ -9,25 +9,23 @@ import { WIFI_BOARDS, wifiBoard } from "../definitions/targets.ts";
 import type { Label } from "./compiler/ir.ts";
 import { PROCESSORS } from "./compiler/processors.ts";
 import { compileRelocatable } from "./compiler/relocatable/compile.ts";
-import { compileThumb, type MachineCode } from "./compiler/thumb/compile.ts";
+import { compileThumb, type MachineCode, type ThumbOptions } from "./compiler/thumb/compile.ts";
 import { compilePlacedThumb2 } from "./compiler/thumb2/placed.ts";
 import type { Manifest } from "./manifest.ts";
-import { abiEntries } from "./native/module.ts";
-import { baseAddresses, freeRamBytes, placeOf } from "./native/slot.ts";
+import { abiEntries, baseKindOf } from "./native/module.ts";
+import { placeOf } from "./native/slot.ts";
+import { HEADER_BYTES, type Placed, slotOptions } from "./native/slot-code.ts";
 import { appStackBytes } from "./watched/stack.ts";
 
-/** The smallest app slot that our projects for Wi-Fi boards define (ports/pico-sdk-flash.c). */
-const WIFI_SLOT_BYTES = 96 * 1024;
-/** This covers an image's header and entries, which are not compiled here. */
+/** The smallest app slot that our ports of the C component define (ports/pico-sdk-flash.c). */
+export const DEFAULT_SLOT_BYTES = 96 * 1024;
+/** This covers an image's header, which is not compiled here. */
 const MARGIN_BYTES = 512;
 /** Machine code takes less than so many times its WebAssembly, plus what the tuning adds. */
 const GROWTH_MAX = 3;
 const TUNING_BYTES_MAX = 12 * 1024;
 
-interface Measured {
-  readonly wasm: Uint8Array<ArrayBuffer>;
-  readonly runtime: Uint8Array<ArrayBuffer>;
-  readonly arenaBytes: number;
+interface Measured extends Placed {
   readonly layout: Manifest["layout"];
 }
 
@@ -47,33 +45,34 @@ export function hasRoomOn(board: string, app: Measured): boolean {
 }
 
 function fitsWifiBoards(app: Measured): boolean {
-  if (isFarBelow(WIFI_SLOT_BYTES, app)) return true;
+  if (isFarBelow(DEFAULT_SLOT_BYTES, app)) return true;
   const options = { ...app, imports: abiEntries().map(({ name }) => name), names: [], locate: () => [] };
   return WIFI_BOARDS.flatMap(({ processor }) => processor ?? []).every(
     (one) =>
-      compileRelocatable(PROCESSORS[one].backEnd, options).bytes.length + MARGIN_BYTES <= WIFI_SLOT_BYTES,
+      compileRelocatable(PROCESSORS[one].backEnd, options).bytes.length + MARGIN_BYTES <= DEFAULT_SLOT_BYTES,
   );
 }
 
 function fitsNative(board: NativeDefinition, app: Measured): boolean {
-  const { symbols } = placeOf(board);
-  const bytesMax = symbols.SLOT_BYTES - MARGIN_BYTES;
+  const bytesMax = placeOf(board).slot.bytes - MARGIN_BYTES;
   if (isFarBelow(bytesMax, app)) return true;
-  const options = {
-    ...app,
-    flashAddress: symbols.SLOT_ADDRESS,
-    ramAddress: symbols.RAM_ADDRESS,
-    freeRamBytes: freeRamBytes(board),
-    stackLimit: symbols.app_stack_limit,
-    base: baseAddresses(board),
-    entries: [],
-    names: [],
-    locate: () => [],
-  };
+  const { bytesMax: _wholeSlot, ...options } = nativeOptions(board, app, () => []);
   if (board.runsThumb2) return compilePlacedThumb2({ ...options, bytesMax }).bytes.length <= bytesMax;
   // Without a limit, the code keeps all its tuning, which an app should not lose to the quick code.
   const code = compileThumb(options);
   return code.bytes.length <= bytesMax && deepestCallBytes(code) <= appStackBytes(board);
+}
+
+/** Lines count, because only the checks of one line can share their code. */
+export function overflowsSlot(board: NativeDefinition, app: Placed, locate: ThumbOptions["locate"]): boolean {
+  const bytesMax = placeOf(board).slot.bytes - HEADER_BYTES;
+  if (GROWTH_MAX * app.wasm.length < bytesMax) return false;
+  const compile = board.runsThumb2 ? compilePlacedThumb2 : compileThumb;
+  return compile(nativeOptions(board, app, locate)).bytes.length > bytesMax;
+}
+
+function nativeOptions(board: NativeDefinition, app: Placed, locate: ThumbOptions["locate"]): ThumbOptions {
+  return { ...slotOptions(board, app, baseKindOf(app.wasm, { takesUpdates: false })), names: [], locate };
 }
 
 function isFarBelow(bytesMax: number, { wasm }: Measured): boolean {

@@ -1,18 +1,15 @@
-/** Places an app's code in the slot of a native board, and says whether it fits. */
+/** Places an app's code in the slot of a native board. */
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import { compileThumb, type ThumbOptions } from "../compiler/thumb/compile.ts";
-import { compilePlacedThumb2 } from "../compiler/thumb2/placed.ts";
+import type { ThumbOptions } from "../compiler/thumb/compile.ts";
 import { INSTANTIATE } from "../compiler/units.ts";
-import { type BaseKind, baseKindOf } from "./module.ts";
+import type { BaseKind } from "./module.ts";
 import { baseAddresses, freeRamBytes, placeOf, spareStackOf } from "./slot.ts";
 
 /** As struct app_image has them. */
 export const ENTRIES = [INSTANTIATE, "start", "setup", "on_timer", "on_command", "on_shadow"];
 export const HEADER_BYTES = 116;
-/** Without its tuning, machine code takes less than so many times its WebAssembly. */
-const GROWTH_MAX = 3;
 
-type Placed = Pick<ThumbOptions, "wasm" | "runtime" | "arenaBytes">;
+export type Placed = Pick<ThumbOptions, "wasm" | "runtime" | "arenaBytes">;
 
 export function slotOptions(
   board: NativeDefinition,
@@ -34,13 +31,4 @@ export function slotOptions(
     base: baseAddresses(board, kind),
     entries: ENTRIES,
   };
-}
-
-/** Lines count, because only the checks of one line can share their code. */
-export function overflowsSlot(board: NativeDefinition, app: Placed, locate: ThumbOptions["locate"]): boolean {
-  const bytesMax = placeOf(board).slot.bytes - HEADER_BYTES;
-  if (GROWTH_MAX * app.wasm.length < bytesMax) return false;
-  const options = slotOptions(board, app, baseKindOf(app.wasm, { takesUpdates: false }));
-  const compile = board.runsThumb2 ? compilePlacedThumb2 : compileThumb;
-  return compile({ ...options, names: [], locate }).bytes.length > bytesMax;
 }
