@@ -93,6 +93,13 @@ test("an app that overflows a Pico's slot is built and released in its smallest 
   expect(gateway.logs()).toEqual([`${table.charCodeAt(1)} k399 16`]);
   const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9 };
   writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
-  for (const chosen of [{ board: ["pico"] }, { board: ["rv32imc"], smallest: true }])
-    expect((await writeRelease(path, { ...release, ...chosen })).warnings).toEqual(app.warnings);
+  expect((await writeRelease(path, { ...release, board: ["pico"] })).warnings).toEqual(app.warnings);
+  const forSlot = (slotBytes: number) => writeRelease(path, { ...release, board: ["rv32imc"], slotBytes });
+  const hosted = await forSlot(68_000);
+  expect(hosted.warnings).toEqual([
+    expect.stringContaining("exceeds a slot of 68000 bytes"),
+    ...app.warnings,
+  ]);
+  expect(hosted.imageBytes.rv32imc).toBeLessThanOrEqual(68_000);
+  await expect(forSlot(32_768)).rejects.toThrow(/takes \d+ bytes on rv32imc, and a slot has 32768/);
 });

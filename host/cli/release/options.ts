@@ -57,7 +57,11 @@ export function addRelease(program: Command): void {
       "--final",
       "forbid a rollback once a board has confirmed this release, for example for a security fix",
     )
-    .option("--smallest", "make the app smaller and slower, for slots that are too small for it")
+    .option(
+      "--slot-bytes <n>",
+      "size of an app slot in your own firmware; an app that exceeds it is made smaller and slower (default: 98304)",
+      integer(1024, 0xffff_ffff),
+    )
     .option("--json", "print the result as JSON")
     .action(async (app = "app.ts", options) =>
       (await import("./release-command.ts")).releaseCommand(app, options),

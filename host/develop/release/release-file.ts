@@ -11,6 +11,7 @@ import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/rel
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
+import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
@@ -27,7 +28,8 @@ export interface ReleaseFileOptions {
   readonly trial: number;
   readonly nextKey?: string;
   readonly final?: boolean;
-  readonly smallest?: boolean;
+  /** The size of an app slot in the user's own firmware. */
+  readonly slotBytes?: number;
   /** The file of an ESP32's firmware, or true to build it. */
   readonly firmware?: string | true;
 }
@@ -41,6 +43,8 @@ export interface WrittenRelease {
   readonly publicKey: string;
   readonly nextKey: string;
 }
+
+type Made = Pick<WrittenRelease, "imageBytes" | "warnings"> & { readonly file: Uint8Array };
 
 export async function writeRelease(
   named: string,
@@ -67,28 +71,48 @@ export async function writeRelease(
     sequence: options.sequence ?? Math.floor(Date.now() / 1000),
     ...(boards && { boards }),
   };
-  const make = async (isSmallest: boolean) => {
+  const make = async (isSmallest: boolean): Promise<Made> => {
     const building = progress?.(`Building ${named}`);
-    const built = await buildFor(path, boards, isSmallest).finally(building?.clear);
-    return { app: built, file: await makeRelease(built, terms) };
+    const app = await buildFor(path, boards, isSmallest).finally(building?.clear);
+    const file = await makeRelease(app, terms);
+    const imageBytes: Record<string, number> = {};
+    for (const board of readRelease(file).boards)
+      imageBytes[board] = (await prepareUpdate(file, board)).image.length;
+    return { file, imageBytes, warnings: app.warnings };
   };
-  const { app, file } = await make(options.smallest === true).catch((error) => {
-    // A firmware has the app linked into it already.
-    if (
-      !isTardigradeError(error) ||
-      !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code) ||
-      firmware ||
-      options.smallest
-    )
-      throw error;
-    return make(true);
-  });
+  // A firmware has the app linked into it already.
+  const { file, imageBytes, warnings } = await (firmware
+    ? make(false)
+    : makeFitting(make, options.slotBytes));
   const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
-  const imageBytes: Record<string, number> = {};
-  for (const board of release.boards) imageBytes[board] = (await prepareUpdate(file, board)).image.length;
   const { out = `${release.name}-${release.version}.wasm` } = options;
   writeNamedFile(out, file);
-  return { out, release, imageBytes, warnings: app.warnings, publicKey: key.publicKey, nextKey };
+  return { out, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
+}
+
+/** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
+async function makeFitting(make: (isSmallest: boolean) => Promise<Made>, slotBytes?: number): Promise<Made> {
+  const bytesMax = slotBytes ?? DEFAULT_SLOT_BYTES;
+  const overflowing = ({ imageBytes }: Made): string[] =>
+    Object.entries(imageBytes).flatMap(([board, bytes]) =>
+      (isProcessor(board) || wifiBoard(board)) && bytes > bytesMax ? board : [],
+    );
+  const usual = await make(false).catch((error) => {
+    if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
+  });
+  if (usual !== undefined && overflowing(usual).length === 0) return usual;
+  const smallest = await make(true);
+  const [board] = overflowing(smallest);
+  if (board !== undefined && slotBytes !== undefined)
+    throw new TardigradeError(
+      "UPDATE_SIZE",
+      `Even in its smallest form, the app takes ${smallest.imageBytes[board]} bytes on ${board}, and a slot has ${slotBytes}. Make the app smaller, or name only your boards with --board.`,
+    );
+  if (usual === undefined) return smallest;
+  const helped = overflowing(usual).filter((one) => !overflowing(smallest).includes(one));
+  if (helped.length === 0) return usual;
+  const reason = `The usual form of the app exceeds a slot of ${bytesMax} bytes on ${helped.join(", ")}. If your slots are larger, give their size with --slot-bytes. If you have no such boards, name yours with --board.`;
+  return { ...smallest, warnings: [reason, ...smallest.warnings] };
 }
 
 /** Checks the app against each Wi-Fi board, and against a Pico unless no board has a Pico's pins. */

@@ -60,7 +60,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "an app that overflows its slot is not built in its smallest form",
-    file: "boards/toolchain/native/slot-code.ts",
+    file: "boards/toolchain/slot-fit.ts",
     find: ".bytes.length > bytesMax",
     replace: ".bytes.length < 0",
     test: "test/released/image-sizes.test.ts",
@@ -106,5 +106,12 @@ export const ROWS: readonly Mutant[] = [
     find: "to === undefined) origins.clear();",
     replace: "to === undefined) return true;",
     test: "test/boards/compiler/relocatable.test.ts",
+  },
+  {
+    name: "a release overflows the slots of a host",
+    file: "host/develop/release/release-file.ts",
+    find: "helped.length === 0",
+    replace: "true",
+    test: "test/released/image-sizes.test.ts",
   },
 ];
