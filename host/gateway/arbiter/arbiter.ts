@@ -40,11 +40,11 @@ export function isHeld({ rank, isEnforced }: Decision): boolean {
   return rank === "interlock" || rank === "condition" || isEnforced === true;
 }
 
-/** Returns whether a change at the device would leave one of its outputs wrong. */
-export function hasHeldOutput(outputs: Outputs = {}): boolean {
+/** Returns whether a change at the device, or its restart, would leave one of its outputs wrong. */
+export function hasOutputAtRisk(outputs: Outputs = {}): boolean {
   return Object.values(outputs).some((output) => {
     const winner = winnerOf(output);
-    return winner !== undefined && isHeld(winner);
+    return winner !== undefined && (isHeld(winner) || !isOff(presentValue(winner) ?? false));
   });
 }
 

@@ -24,7 +24,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: a held board gets four minutes to find a gateway that has started",
     file: "host/gateway/features/alerts/watches/silence.ts",
-    find: "heard === undefined && hasHeldOutput(row.outputs)",
+    find: "heard === undefined && hasOutputAtRisk(row.outputs)",
     replace: "false",
     test: UNSEEN,
   },
@@ -454,5 +454,26 @@ export const ROWS: readonly Mutant[] = [
     find: " || presence.isGone(device)",
     replace: "",
     test: UNSEEN,
+  },
+  {
+    name: "decisions: a board that should be on gets four minutes after a start",
+    file: "host/gateway/arbiter/arbiter.ts",
+    find: " || !isOff(presentValue(winner) ?? false)",
+    replace: "",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: a polled change overrules a decision that was made after it",
+    file: "host/gateway/links/modbus/modbus-device.ts",
+    find: "isPolled: true",
+    replace: "isPolled: false",
+    test: UNSEEN,
+  },
+  {
+    name: "decisions: an old state looks new after the clock was set back",
+    file: "host/gateway/features/expressions/stored-samples.ts",
+    find: "isAhead ? 0",
+    replace: "false ? 0",
+    test: "test/host/gateway/outputs/clock-steps.test.ts",
   },
 ];

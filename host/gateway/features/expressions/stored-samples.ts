@@ -3,7 +3,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { RollupPoint } from "../../../store/history/history.ts";
 import type { Span } from "../../../store/history/streams.ts";
-import type { DeviceRow } from "../../state/device-row.ts";
+import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
 import { searchLogs } from "../../state/log-index.ts";
 import { changesBefore, type StateHistorySource } from "../../state/state-history.ts";
 import type { Sample, Subject } from "./sample.ts";
@@ -80,8 +80,14 @@ function readStates(source: StateHistorySource, { row, name }: SeriesName, span:
   }
   // A state that an earlier version has stored has no history.
   const [value, newest] = [row.reported.entries[name], samples[0]];
-  const present = sampleOf(Math.max(Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
-  if (present?.value !== undefined && present.value !== newest?.value) samples.unshift(present);
+  if (value !== undefined && value !== newest?.value) {
+    // After the clock was set back, the change may lie in the future. The last message has not repeated it.
+    const [last] =
+      row.lastSeenMs > span.toMs ? [] : changesBefore(source, row, name, Number.MAX_SAFE_INTEGER);
+    const isAhead = last?.value === value && last.timeMs > row.lastSeenMs + AHEAD_MS_MAX;
+    const present = sampleOf(Math.max(isAhead ? 0 : Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
+    if (present !== undefined && present.value !== newest?.value) samples.unshift(present);
+  }
   return { samples: samples.reverse(), isCut: samples.length >= SAMPLES_MAX };
 }
 

@@ -80,6 +80,8 @@ export interface Report {
   readonly change?: Change | undefined;
   /** The app may report a measurement in place of the setting, so another value means nothing. */
   readonly mayBeMeasured?: boolean;
+  /** A change counts from the report before, so that it loses to a decision between the two. */
+  readonly isPolled?: boolean;
 }
 
 /**
@@ -123,6 +125,7 @@ export class Delivery {
   /** Names the winner and the ends of the timed decisions. */
   target = "";
   #sentMs = Number.NEGATIVE_INFINITY;
+  #reportedMs = 0;
   #unanswered: Value[] = [];
   #refusals = 0;
   /** What has happened since the last write. */
@@ -282,6 +285,7 @@ export class Delivery {
         ? output
         : this.#interpret(output, winner, report, now);
     this.reported = report.value;
+    this.#reportedMs = now.monotonicMs;
     this.isWatched = true;
     this.#recheck.reported(now.monotonicMs);
     this.#restartedMs = undefined;
@@ -376,10 +380,11 @@ export class Delivery {
       : this.answered(output, value, true, now);
   }
 
-  #changed(stored: Output, { value, change }: Report, now: Moment): Output {
+  #changed(stored: Output, { value, change, isPolled }: Report, now: Moment): Output {
     const { wallMs, monotonicMs, boot } = now;
     const isUncertain = change === undefined && !this.isWatched;
-    const atMs = Math.min(change?.atMs ?? (isUncertain ? (stored.seen?.atMs ?? 0) : wallMs), wallMs);
+    const earliestMs = isPolled ? Math.ceil(wallMs - (monotonicMs - this.#reportedMs)) : wallMs;
+    const atMs = Math.min(change?.atMs ?? (isUncertain ? (stored.seen?.atMs ?? 0) : earliestMs), wallMs);
     // Just after a start, an end from before the change may still be waiting for its run.
     const output = expire(stored, wallMs, atMs);
     const winner = winnerOf(output);

@@ -226,12 +226,12 @@ export class DeviceReconciler {
     return { uptimeMs, atMs, later: book.get(this.id, state).decisions.findLast(isLater) };
   }
 
-  takeObservation({ states, uptimeMs }: Observation): void {
+  takeObservation({ states, uptimeMs, isPolled = false }: Observation): void {
     const before = this.outputs;
     for (const state of Object.keys(before)) {
       if (uptimeMs !== undefined)
         this.change(state, (output) => this.deliveryOf(state).started(output, uptimeMs, this.now));
-      if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true });
+      if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
     }
     if (!this.isIdle || this.outputs !== before) this.passSoon();
   }

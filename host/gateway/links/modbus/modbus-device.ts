@@ -187,7 +187,7 @@ export class ModbusDevice {
     for (const { register, value } of values)
       if (value !== undefined && isState(register) && !this.#setter.isWriting(register))
         states[register.name] = value;
-    this.#port.observed?.({ states });
+    this.#port.observed?.({ states, isPolled: true });
   }
 
   #report(): void {

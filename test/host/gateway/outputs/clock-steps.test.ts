@@ -43,3 +43,15 @@ test("a step forwards does not shorten an override to off", async () => {
   await site.pass(60);
   expect(plug.isOn).toBe(true);
 });
+
+test("a state that was true before its automation starts nothing when the clock is set back", async () => {
+  const { site, plug, wet, heat } = await rig();
+  await wet(true, 10);
+  site.cutPower(10);
+  await site.pass(60);
+  await site.settle(site.configure(whenWet(ON)));
+  await heat(20, 30);
+  site.stepClocks(-60 * MINUTE_MS);
+  for (let count = 0; count < 6; count += 1) await heat(20, 20);
+  expect(plug.isOn).toBe(false);
+});

@@ -6,6 +6,7 @@ import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import type { Reconciler } from "../../../../host/gateway/features/outputs/reconciler.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 import { OFF, ON, PLUG, rig, whenWet } from "../../../support/outputs/plug-rig.ts";
+import { DEVICE_SETTINGS, POLL_MS } from "../../../support/outputs/settings.ts";
 
 const LAMP = "zigbee2mqtt-lamp";
 const ALWAYS = { name: "always", while: "true" };
@@ -97,6 +98,32 @@ test.each([true, false])(
     expect(site.openAlerts()).toEqual(isHeld ? ["DEVICE_SILENT pump is silent"] : []);
   },
 );
+
+test("a missing board is named sooner after a start if it should be on", async () => {
+  const site = await new AutomatedSite({}).open();
+  await site.addBoard("pump", "test/fixtures/judged-relay/app.ts");
+  await site.pass(400);
+  await site.settle(site.request("shadow/set", { device: "pump", desired: { running: true } }));
+  await site.pass(5);
+  site.cutPower(30);
+  site.inject("network outage", { at: "pump" });
+  await site.pass(30 + 100);
+  expect(site.openAlerts()).toEqual(["DEVICE_SILENT pump is silent"]);
+});
+
+test("a change that a poll finds counts from the poll before", async () => {
+  const site = await new AutomatedSite(DEVICE_SETTINGS).open();
+  let coil = 0;
+  site.addModbusDevice("drive", { read: () => [coil], write: () => undefined });
+  await site.pass(60);
+  await site.settle(site.request("shadow/set", { device: "drive", desired: { run: false } }));
+  await site.pass(24);
+  const changedMs = site.world.nowMs;
+  coil = 1;
+  await site.pass(20);
+  const { by, atMs = 0 } = site.gateway.outputs("drive")[0]?.decision ?? {};
+  expect([by, Math.ceil((changedMs - atMs) / POLL_MS)]).toEqual(["the device", 1]);
+});
 
 test("a decision needs a new report after an override that the device may have obeyed", async () => {
   const site = new AutomatedSite({});

@@ -3,7 +3,7 @@
  * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
  */
 
-import { hasHeldOutput } from "../../../arbiter/arbiter.ts";
+import { hasOutputAtRisk } from "../../../arbiter/arbiter.ts";
 import { AWAKE_MS, type Heard } from "../../../runtime/presence.ts";
 import { NO_RHYTHM_MS } from "../../../runtime/presence-rhythm.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
@@ -22,8 +22,8 @@ const PATIENCE = 3;
 const AWAKE_MS_MAX = 5 * MINUTE_MS;
 /** For a device to find a gateway that has just begun to serve it. */
 const ARRIVAL_MS = 2 * MINUTE_MS;
-/** A device gets less time for that if its output may be breaking an interlock or a condition meanwhile. */
-const HELD_ARRIVAL_MS = 80_000;
+/** A device gets less time for that if one of its outputs may not be as decided meanwhile. */
+const URGENT_ARRIVAL_MS = 80_000;
 /** The patience with a well-known device that is online is worked out again this often. */
 const RELEARN_MS = 5 * MINUTE_MS;
 /** With usual keep-alive times, a broker publishes a last will within this time of a failure. */
@@ -126,13 +126,13 @@ export function silenceWatch(parts: WatchParts): Watch {
     const [id, nowMs] = [`silent ${row.id}`, clock.monotonicMs()];
     if (isOnline) return findings.clear(id);
     if (findings.has(id)) return;
-    const isUrgent = heard === undefined && hasHeldOutput(row.outputs);
-    if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? HELD_ARRIVAL_MS : ARRIVAL_MS)) return;
+    const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
+    if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
     const isGone = host.isGone(row.id);
     // A device without readings has nothing to say, but a board that stays awake must answer when asked.
     const answerMs = heard && arrivalMs !== NEVER ? heard.limitMs + ARRIVAL_MS : NEVER;
     const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? answerMs : quietMs;
-    const awakeMs = isUrgent && arrivalMs !== NEVER ? HELD_ARRIVAL_MS : arrivalMs;
+    const awakeMs = isUrgent && arrivalMs !== NEVER ? URGENT_ARRIVAL_MS : arrivalMs;
     const limitMs = Math.min(patienceMs, heard === undefined || isGone ? awakeMs : NEVER);
     const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
     // What it said while nobody listened is not known; and one that speaks seldom may have gone just now.
