@@ -37,6 +37,8 @@ void component_link_close(void);
 bool component_link_is_closed(void);
 void component_link_open(void);
 bool component_link_is_connecting(void);
+/** Returns true while the board must stay awake for a change of its settings. Only mqtt.c has it. */
+bool component_link_is_needed(void);
 /** Releases the pins that were in use before a reset. */
 void component_release_pins(const tardi_port_t* port);
 /** Runs the calls that tardi_post() has queued. */

@@ -15,13 +15,18 @@
 #define STREAM_POLL_US 20000u
 /** A board needs some time to join its network. Only after this is the lack of one an error. */
 #define JOIN_US 30000000u
+/** The radio stays off this long between two settings, so that its late events cannot end the next join. */
+#define RADIO_OFF_US 1000000u
+/** No message of the system begins with this byte. See protocols/wifi-change.ts. */
+#define FRAME_MARK 0xffu
 
 static const tardi_mqtt_t* settings;
 /** Other tasks read it. */
 static volatile int status = TARDI_CONNECTING;
 static bool has_stream;
-/** When the board last woke up and began to join its network. */
+/** When the board last began to join its network. */
 static uint64_t opened_us;
+static const tardi_settings_channel_t* channel;
 
 const char* component_link_problem(const tardi_port_t* port) {
   settings = port->mqtt;
@@ -31,6 +36,8 @@ const char* component_link_problem(const tardi_port_t* port) {
   const tardi_radio_t* radio = port->radio;
   if (radio && (!radio->join || !radio->status || !radio->leave || !radio->switch_off))
     return "The port's radio needs join, status, leave and switch_off.";
+  channel = port->settings_channel;
+  if (channel && (!radio || channel->mqtt != settings)) channel = 0;
   mqttc_instantiate();
   mqttc_start();
   if (mqttc_connect(settings->keep_alive_s, settings->will) == 0) return 0;
@@ -57,7 +64,26 @@ static void supervise(const tardi_radio_t* radio) {
   if (action == SWITCH_OFF) radio->switch_off();
 }
 
+/** Takes the next step towards a link with other settings. */
+static void reopen(void) {
+  static enum { OPEN, CLOSING, RADIO_OFF } step;
+  static uint64_t due_us;
+  if (step == OPEN) {
+    component_link_close();
+    step = CLOSING;
+  } else if (step == CLOSING && !has_stream) {
+    component_port.radio->switch_off();
+    due_us = port_now_us() + RADIO_OFF_US;
+    step = RADIO_OFF;
+  } else if (step == RADIO_OFF && port_now_us() >= due_us) {
+    channel->change();
+    component_link_open();
+    step = OPEN;
+  }
+}
+
 uint64_t component_poll_link(uint64_t (*poll_base)(void)) {
+  if (channel && channel->need() == TARDI_LINK_REOPEN) reopen();
   if (component_port.radio) supervise(component_port.radio);
   uint64_t deadline_us = mqttc_poll();
   bool was_writing = mqttc_is_writing() != 0;
@@ -83,24 +109,28 @@ void component_link_open(void) {
 bool component_link_is_connecting(void) {
   return status != 0;
 }
+bool component_link_is_needed(void) {
+  return channel && channel->need() != TARDI_LINK_FREE;
+}
 
 /* What the system needs */
 
 /** `to` is what the client returned for the start of a packet: an address, or a negative status. */
-static uint32_t commit(uint32_t to, uint32_t from, uint32_t length) {
+static uint32_t commit(uint32_t to, const uint8_t* from, uint32_t length) {
   if ((int32_t)to < 0) return to;
-  memcpy(mqttc_arena + to, system_arena + from, length);
+  memcpy(mqttc_arena + to, from, length);
   mqttc_commit();
   return 0;
 }
 uint32_t hal_link_send(uint32_t from, uint32_t length) {
-  return commit(mqttc_begin_message(length), from, length);
+  return commit(mqttc_begin_message(length), system_arena + from, length);
 }
 uint32_t hal_topic_route(void) {
   return 2;
 }
 uint32_t hal_topic_send(uint32_t action, uint32_t from, uint32_t topic_length, uint32_t payload_length) {
-  return commit(mqttc_begin_topic(action, topic_length, payload_length), from, topic_length + payload_length);
+  uint32_t to = mqttc_begin_topic(action, topic_length, payload_length);
+  return commit(to, system_arena + from, topic_length + payload_length);
 }
 
 /* What the client needs */
@@ -137,7 +167,7 @@ void hal_mqtt_status(uint32_t code) {
   static int recorded;
   int next = -(int)code;
   bool is_joining = (next == TARDI_NETWORK_DOWN || next == TARDI_NO_ADDRESS) &&
-                    port_now_us() - (TARDI_USES_POWER ? opened_us : 0) < JOIN_US;
+                    port_now_us() - opened_us < JOIN_US;
   /* The record waits in the outbox, and later shows the gateway why the board was offline. */
   if (next != recorded && !is_joining) {
     recorded = next;
@@ -156,7 +186,22 @@ void hal_mqtt_warning(uint32_t code) {
   system_link_failed(code);
 }
 
+/** Without a channel, the answer is the frame's header with the state 0. The sender repeats a lost frame. */
+static void answer_frame(uint8_t* frame, uint32_t length) {
+  const uint8_t* answer = frame;
+  if (channel) answer = channel->receive(frame, &length);
+  else {
+    frame[1] = 0;
+    length = TARDI_FRAME_HEADER_BYTES;
+  }
+  commit(mqttc_begin_message(length), answer, length);
+}
+
 void hal_mqtt_message(uint32_t from, uint32_t length) {
+  if (length >= TARDI_FRAME_HEADER_BYTES && mqttc_arena[from] == FRAME_MARK) {
+    answer_frame(mqttc_arena + from, length);
+    return;
+  }
   memcpy(system_arena + system_receive_buffer(), mqttc_arena + from, length);
   system_link_receive(length);
 }

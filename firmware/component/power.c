@@ -106,10 +106,11 @@ static uint64_t poll_power_down(const tardi_power_t* power) {
 uint64_t component_poll_with_sleep(void) {
   const tardi_power_t* power = component_port.power;
   if (!power) return base_poll();
-  if (state == AWAKE && component_link_is_connecting() && port_now_us() - woke_us < CONNECT_US)
-    system_link_connecting();
+  bool is_needed = TARDI_USES_MQTT && component_link_is_needed();
+  bool is_awaited = component_link_is_connecting() && port_now_us() - woke_us < CONNECT_US;
+  if (state == AWAKE && (is_needed || is_awaited)) system_link_connecting();
   uint64_t deadline_us = wants_power_down ? NEVER : base_poll();
-  if (state == AWAKE && wants_sleep && (power->sleep || wants_power_down)) {
+  if (state == AWAKE && wants_sleep && !is_needed && (power->sleep || wants_power_down)) {
     state = LEAVING;
     component_link_close();
     return 0;

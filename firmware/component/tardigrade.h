@@ -135,6 +135,21 @@ typedef struct {
   void (*switch_off)(void);
 } tardi_radio_t;
 
+/** A link that is free may close for a sleep. One that must reopen does so with other settings. */
+typedef enum { TARDI_LINK_FREE, TARDI_LINK_STAY, TARDI_LINK_REOPEN } tardi_link_need_t;
+#define TARDI_FRAME_HEADER_BYTES 18u
+
+/** Serves `tardi wifi change`. The ports for ESP-IDF and the Pico W provide it. */
+typedef struct {
+  /** The settings that it changes. The channel is off if the port has other ones, or no radio. */
+  const tardi_mqtt_t* mqtt;
+  /** Takes a frame that has at least its header. Returns the answer, and sets `length` to its length. */
+  const uint8_t* (*receive)(const uint8_t* frame, uint32_t* length);
+  tardi_link_need_t (*need)(void);
+  /** Follows TARDI_LINK_REOPEN, once the stream is closed and the radio is off. */
+  void (*change)(void);
+} tardi_settings_channel_t;
+
 #if TARDI_USES_MQTT
 /** Returns 0 while the board is connected, and otherwise why it is not. Any task may call this. */
 int tardi_mqtt_status(void);
@@ -350,6 +365,8 @@ typedef struct {
   void (*pin_limit)(uint32_t pin, uint64_t us, bool is_off_high);
   /** Lets go of the I2C pins until the next transfer, so that Tardigrade can clear a stuck bus. */
   void (*i2c_release)(void);
+  /** It is not copied. Set it to NULL if the board must take new settings only over its cable. */
+  const tardi_settings_channel_t* settings_channel;
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

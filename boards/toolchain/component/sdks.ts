@@ -32,7 +32,9 @@ export function sdkNamed(name: string): Sdk {
 
 const inPorts = (names: string): string[] => names.split(" ").map((name) => `component/ports/${name}`);
 const DRIVERS = [...inPorts("drivers.h"), "port/common/ring.h"];
-const CONSOLE = inPorts("improv.c improv.h wifi-console.c wifi-console.h");
+const CONSOLE = inPorts(
+  "hmac-sha256.h improv.c improv.h remote-wifi.c remote-wifi.h wifi-console.c wifi-console.h",
+);
 /** The sources of each SDK's port, below firmware/. They use only the public header and the SDK's. */
 const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
   cmake: [],
@@ -45,7 +47,7 @@ const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
   freertos: inPorts("tardigrade-freertos.h freertos.c"),
   "pico-sdk": [
     ...inPorts("pico-sdk.c pico-sdk.h pico-sdk-drivers.c pico-sdk-flash.c pico-sdk-timed-pins.c"),
-    ...inPorts("pico-sdk-interrupts.c"),
+    ...inPorts("pico-sdk-interrupts.c settings-sectors.h"),
     ...DRIVERS,
   ],
   zephyr: [...inPorts("zephyr.c zephyr-port.h zephyr-drivers.c"), ...DRIVERS],

@@ -9,6 +9,7 @@
 #include "esp_netif.h"
 #include "esp_wifi.h"
 #include "nvs_flash.h"
+#include "remote-wifi.h"
 
 #define NAMESPACE "tardigrade"
 #define KEY "wifi"
@@ -153,7 +154,7 @@ bool tardi_esp_save_settings(const uint8_t* bytes, uint32_t length) {
   nvs_close(nvs);
   return result == ESP_OK;
 }
-const tardi_wifi_settings_t* tardi_esp_wifi_settings(void) {
+tardi_wifi_settings_t* tardi_esp_wifi_settings(void) {
   return owns_radio ? &settings : NULL;
 }
 void tardi_esp_use_network(const char* name, const char* its_password) {
@@ -164,6 +165,12 @@ void tardi_esp_use_network(const char* name, const char* its_password) {
 const char* tardi_esp_wifi_status(void) {
   if (is_resting) return "resting";
   return tardi_wifi_status(join_status, tardi_esp_network_status(), tardi_mqtt_status());
+}
+
+static void use_settings(void) {
+  join_status = "joining";
+  tardi_esp_use_network(settings.network, settings.password);
+  tardi_esp_stream(settings.authority);
 }
 
 /** It is never called in a program that has replaced the port's `mqtt`. */
@@ -217,6 +224,10 @@ int tardi_esp_add_wifi(tardi_port_t* port) {
   closed.open = refuse_to_open;
   if (!has_settings) mqtt.stream = &closed;
   port->mqtt = &mqtt;
+  /* NVS erases the old value of a key only after it has written the new one. */
+  if (owns_radio)
+    tardi_remote_wifi_add(port, (tardi_remote_wifi_t){&settings, stored, &mqtt, use_settings,
+                                                      tardi_esp_wifi_status, tardi_esp_save_settings});
   return 0;
 }
 #endif

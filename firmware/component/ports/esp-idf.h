@@ -42,7 +42,7 @@ bool tardi_esp_needs_settings(void);
 
 bool tardi_esp_start_console(void);
 /* improv.h and wifi-console.h describe these four. */
-const tardi_wifi_settings_t* tardi_esp_wifi_settings(void);
+tardi_wifi_settings_t* tardi_esp_wifi_settings(void);
 void tardi_esp_use_network(const char* name, const char* password);
 bool tardi_esp_save_settings(const uint8_t* bytes, uint32_t length);
 const char* tardi_esp_wifi_status(void);

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#include "remote-wifi.h"
+
 #define HEADER "IMPROV\1"
 enum { TYPE_AT = 7, LENGTH_AT, DATA_AT };
 enum { TYPE_STATE = 1, TYPE_ERROR, TYPE_CALL, TYPE_RESULT };
@@ -28,7 +30,7 @@ struct network {
 static uint8_t packet[DATA_AT + UINT8_MAX + 1];
 static uint32_t filled, last_byte_ms, attempt_ms;
 /** One of the two may be in use, and the other on trial. */
-static struct network networks[2], *stored, *on_trial;
+static struct network networks[2], *on_trial;
 
 static uint8_t sum_of(const uint8_t* bytes, uint32_t length) {
   uint8_t sum = 0;
@@ -94,8 +96,8 @@ static uint8_t try_network(const tardi_improv_t* board, const uint8_t* from, con
   from = read_text(from, end, given.name, sizeof given.name);
   if (read_text(from, end, given.password, sizeof given.password) != end || given.name[0] == 0)
     return ERROR_INVALID_PACKET;
-  if (!board->settings) return ERROR_UNABLE_TO_CONNECT;
-  on_trial = stored == networks ? networks + 1 : networks;
+  if (!board->settings || !tardi_remote_wifi_lock()) return ERROR_UNABLE_TO_CONNECT;
+  on_trial = board->settings->network == networks[0].name ? networks + 1 : networks;
   *on_trial = given;
   attempt_ms = last_byte_ms;
   board->use_network(on_trial->name, on_trial->password);
@@ -141,10 +143,10 @@ void tardi_improv_poll(const tardi_improv_t* board, uint32_t now_ms) {
   settings.network = on_trial->name;
   settings.password = on_trial->password;
   bool is_stored = has_joined && tardi_wifi_settings_save(&settings, board->save);
-  if (is_stored) stored = on_trial;
-  else if (stored) board->use_network(stored->name, stored->password);
+  if (is_stored) *board->settings = settings;
   else board->use_network(board->settings->network, board->settings->password);
   on_trial = NULL;
+  tardi_remote_wifi_unlock();
   if (!is_stored) send_byte(board, TYPE_ERROR, has_joined ? ERROR_OTHER : ERROR_UNABLE_TO_CONNECT);
   send_state(board, is_stored ? STATE_PROVISIONED : STATE_READY, SET_NETWORK);
 }

@@ -8,8 +8,8 @@
 
 typedef struct {
   const char *app, *version, *chip;
-  /** The settings that the board has started with, or NULL if it has none or does not own its radio. */
-  const tardi_wifi_settings_t* settings;
+  /** The settings in use, or NULL if the board has none or does not own its radio. */
+  tardi_wifi_settings_t* settings;
   /** Makes the radio join this network. The strings are not copied. */
   void (*use_network)(const char* name, const char* password);
   /** Returns 0 while the board has an address in the network that it was given last. */

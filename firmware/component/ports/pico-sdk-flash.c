@@ -1,7 +1,7 @@
 /**
  * Tardigrade's part of the flash. Change its layout with target_compile_definitions().
  *
- *   │ program … │ data │ Wi-Fi settings │ app slots │ journal │ left to the SDK's Bluetooth stack │
+ *   │ program … │ spare │ data │ Wi-Fi settings │ app slots │ journal │ left to the SDK's Bluetooth stack │
  */
 #include <string.h>
 
@@ -9,6 +9,7 @@
 #include "pico-sdk.h"
 #include "pico/bootrom.h"
 #include "pico/flash.h"
+#include "settings-sectors.h"
 
 #ifndef TARDI_JOURNAL_OFFSET
 #define TARDI_JOURNAL_OFFSET (PICO_FLASH_SIZE_BYTES - 8 * FLASH_SECTOR_SIZE)
@@ -101,19 +102,18 @@ static int data_erase(uint32_t offset) {
   return erase_at(DATA_OFFSET + offset);
 }
 
-/* The settings follow their length. That is written last, so a power cut leaves none rather than a part. */
+static const settings_sectors_t sectors = {(const uint8_t*)FLASH_BASE, SETTINGS_OFFSET,
+                                           DATA_OFFSET - FLASH_SECTOR_SIZE, erase_at, program_at};
 
+bool tardi_pico_has_spare_sector(void) {
+  extern char __flash_binary_end;
+  return (int32_t)((uintptr_t)&__flash_binary_end - XIP_BASE) <= (int32_t)sectors.spare;
+}
 const uint8_t* tardi_pico_settings(uint32_t* length) {
-  const uint8_t* stored = (const uint8_t*)(FLASH_BASE + SETTINGS_OFFSET);
-  memcpy(length, stored, sizeof *length);
-  if (*length > FLASH_SECTOR_SIZE - sizeof *length) *length = 0;
-  return stored + sizeof *length;
+  return sectors_read(&sectors, length);
 }
 bool tardi_pico_save_settings(const uint8_t* bytes, uint32_t length) {
-  uint32_t stored_length;
-  return erase_at(SETTINGS_OFFSET) == 0 && program_at(SETTINGS_OFFSET + sizeof length, bytes, length) == 0 &&
-         program_at(SETTINGS_OFFSET, (const uint8_t*)&length, sizeof length) == 0 &&
-         memcmp(tardi_pico_settings(&stored_length), bytes, length) == 0 && stored_length == length;
+  return (tardi_pico_has_spare_sector() ? sectors_save : sectors_overwrite)(&sectors, bytes, length);
 }
 
 int tardi_pico_add_flash(tardi_port_t* port) {

@@ -8,12 +8,13 @@
 #include "pico-sdk.h"
 #include "pico/cyw43_arch.h"
 #include "pico/rand.h"
+#include "remote-wifi.h"
 #include "tardigrade-streams.h"
-#include "wifi-console.h"
 
 /** The settings point into this copy, because the flash can change while they are in use. */
 static uint8_t stored[TARDI_WIFI_SETTINGS_BYTES_MAX];
 static tardi_wifi_settings_t settings;
+static tardi_mqtt_t mqtt;
 static const char *network, *password;
 static bool has_settings, is_asleep, is_radio_on;
 /** The last attempt was for the present network, and the board has not left it since. */
@@ -78,7 +79,7 @@ void tardi_pico_poll_wifi(void) {
 
 /* What the console needs */
 
-const tardi_wifi_settings_t* tardi_pico_wifi_settings(void) {
+tardi_wifi_settings_t* tardi_pico_wifi_settings(void) {
   return has_settings ? &settings : NULL;
 }
 void tardi_pico_use_network(const char* name, const char* its_password) {
@@ -122,27 +123,33 @@ static int random_bytes(uint8_t* bytes, uint32_t length) {
   return 0;
 }
 
-void tardi_pico_add_wifi(tardi_port_t* port) {
+static void use_settings(void) {
   static const tardi_stream_t tcp = {tcp_open, tcp_read, tcp_send, tcp_end, true};
-  static const tardi_power_t power = {.sleep = set_asleep};
-  static const tardi_radio_t radio = {join, radio_status, leave, switch_off};
   static tardi_tls_t tls = {.random_bytes = random_bytes, .ignores_dates = true};
-  static tardi_mqtt_t mqtt;
-  uint32_t length;
-  const uint8_t* in_flash = tardi_pico_settings(&length);
-  if (length > sizeof stored) length = 0;
-  memcpy(stored, in_flash, length);
-  has_settings = tardi_wifi_settings_parse(stored, length, &settings);
   if (has_settings) join_status = "joining";
-  else settings = TARDI_WIFI_UNSET;
   tardi_pico_use_network(settings.network, settings.password);
   tls.ca = settings.authority;
   const tardi_stream_t* secure = tls.ca[0] != 0 ? tardi_tls_stream(&tcp, &tls) : NULL;
   /* An unusable certificate must not stop the app and the console. Plain TCP refuses an mqtts:// broker. */
   if (tls.ca[0] != 0 && !secure) tardi_refuse(0, "");
-  mqtt = (tardi_mqtt_t){TARDI_WIFI_MQTT(settings), .stream = secure ? secure : &tcp};
+  mqtt.stream = secure ? secure : &tcp;
+}
+
+void tardi_pico_add_wifi(tardi_port_t* port) {
+  static const tardi_power_t power = {.sleep = set_asleep};
+  static const tardi_radio_t radio = {join, radio_status, leave, switch_off};
+  uint32_t length;
+  const uint8_t* in_flash = tardi_pico_settings(&length);
+  if (length > sizeof stored) length = 0;
+  memcpy(stored, in_flash, length);
+  has_settings = tardi_wifi_settings_parse(stored, length, &settings);
+  if (!has_settings) settings = TARDI_WIFI_UNSET;
+  mqtt = (tardi_mqtt_t){TARDI_WIFI_MQTT(settings)};
+  use_settings();
   port->mqtt = &mqtt;
   port->signal_dbm = signal_dbm;
   if (has_settings) port->radio = &radio;
   if (TARDI_USES_POWER) port->power = &power;
+  tardi_remote_wifi_add(port, (tardi_remote_wifi_t){&settings, stored, &mqtt, use_settings,
+                                                    tardi_pico_wifi_status, tardi_pico_save_settings});
 }

@@ -35,12 +35,14 @@ void tardi_pico_poll_wifi(void);
 void tardi_pico_add_console(tardi_port_t* port);
 void tardi_pico_poll_console(void);
 /* improv.h and wifi-console.h describe these four. */
-const tardi_wifi_settings_t* tardi_pico_wifi_settings(void);
+tardi_wifi_settings_t* tardi_pico_wifi_settings(void);
 void tardi_pico_use_network(const char* name, const char* password);
 int tardi_pico_network_status(void);
 const char* tardi_pico_wifi_status(void);
 #endif
 
+/** Returns false if the program fills the sector that protects the settings while they are saved. */
+bool tardi_pico_has_spare_sector(void);
 /** Returns the Wi-Fi settings in the flash. Their length is 0 if there are none. */
 const uint8_t* tardi_pico_settings(uint32_t* length);
 bool tardi_pico_save_settings(const uint8_t* bytes, uint32_t length);

@@ -67,6 +67,7 @@ static int check_dates(void* unused, mbedtls_x509_crt* certificate, int depth, u
 }
 
 static int parse_certificates(mbedtls_x509_crt* chain, const char* pem) {
+  mbedtls_x509_crt_free(chain);
   mbedtls_x509_crt_init(chain);
   return mbedtls_x509_crt_parse(chain, (const unsigned char*)pem, strlen(pem) + 1);
 }
@@ -80,6 +81,7 @@ static const char* use_certificates(void) {
   mbedtls_ssl_conf_verify(&config, check_dates, NULL);
   if (!settings->certificate) return NULL;
   const unsigned char* pem = (const unsigned char*)settings->key;
+  mbedtls_pk_free(&key);
   mbedtls_pk_init(&key);
   if (!pem || parse_certificates(&own, settings->certificate) != 0 ||
 #if MBEDTLS_VERSION_MAJOR == 3
@@ -193,6 +195,9 @@ static const char* configure(void) {
 #if defined(MBEDTLS_USE_PSA_CRYPTO) || defined(MBEDTLS_SSL_PROTO_TLS1_3) || MBEDTLS_VERSION_MAJOR >= 4
   if (psa_crypto_init() != PSA_SUCCESS) return "Mbed TLS cannot start its PSA interface.";
 #endif
+  /* An earlier call may have set the stream up with other settings. */
+  mbedtls_ssl_free(&session);
+  mbedtls_ssl_config_free(&config);
   mbedtls_ssl_config_init(&config);
   mbedtls_ssl_init(&session);
   if (mbedtls_ssl_config_defaults(&config, MBEDTLS_SSL_IS_CLIENT, MBEDTLS_SSL_TRANSPORT_STREAM,

@@ -44,8 +44,9 @@ typedef struct {
 } tardi_tls_t;
 
 /**
- * Returns TLS over another stream, with Mbed TLS 2.28, 3 or 4 (streams/tardi-mbedtls.c). Call it once. If the
- * settings are unusable, it returns NULL, and tardi_start() and tardi_init() fail and name the cause.
+ * Returns TLS over another stream, with Mbed TLS 2.28, 3 or 4 (streams/tardi-mbedtls.c). There is one
+ * such stream, and a further call while it is closed replaces its settings. If the settings are unusable, it
+ * returns NULL, and tardi_start() and tardi_init() fail and name the cause.
  */
 const tardi_stream_t* tardi_tls_stream(const tardi_stream_t* below, const tardi_tls_t* settings);
 
