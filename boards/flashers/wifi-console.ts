@@ -8,7 +8,12 @@ import { crc32 } from "node:zlib";
 import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import { WILLS, type Will } from "../simulators/virtual/mqtt-client.ts";
-import { checkNetworkPassword, checkWifiPlace, type WifiPlace } from "./wifi-settings.ts";
+import {
+  checkGatewayAddress,
+  checkNetworkPassword,
+  checkWifiPlace,
+  type WifiPlace,
+} from "./wifi-settings.ts";
 
 export interface BrokerPlace extends Omit<WifiPlace, "host" | "port"> {
   readonly brokers: readonly Pick<WifiPlace, "host" | "port">[];
@@ -33,11 +38,35 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 export function checkBrokerPlace(place: BrokerPlace): void {
   const { brokers, willTopic } = place;
   for (const broker of brokers) checkWifiPlace({ ...place, ...broker });
-  if (brokers.length > BROKERS_MAX)
-    refuse(`Name at most ${BROKERS_MAX} nodes. The board learns the others from those.`);
+  checkBrokers(brokers);
   if (willTopic !== undefined && !/^[^+#\p{Cc}]{1,128}$/u.test(willTopic))
     refuse("The topic of a last will has 1 to 128 characters, and neither + nor #.");
   if (!isSite(place.site)) refuse("A site's name has up to 31 characters from a-z, 0-9 and -.");
+}
+
+/** Throws ARGUMENT. */
+export function checkBrokers(brokers: BrokerPlace["brokers"]): void {
+  for (const broker of brokers) checkGatewayAddress(broker);
+  if (brokers.length > BROKERS_MAX)
+    refuse(`Name at most ${BROKERS_MAX} nodes. The board learns the others from those.`);
+}
+
+/** Throws ARGUMENT. */
+export function checkDevicePassword(secret: string): void {
+  if (Buffer.byteLength(secret) > SECRET_BYTES_MAX || /\p{Cc}/u.test(secret))
+    refuse(`A device's password has up to ${SECRET_BYTES_MAX} bytes, and no control characters.`);
+}
+
+/** Throws ARGUMENT. */
+export function checkSettingsBytes(bytes: Uint8Array): void {
+  if (bytes.length > SETTINGS_BYTES_MAX)
+    refuse(
+      `A board keeps ${SETTINGS_BYTES_MAX} bytes of settings, and these have ${bytes.length}. Name fewer nodes or certificates.`,
+    );
+}
+
+export function brokerUrls(brokers: BrokerPlace["brokers"], tls: boolean): string {
+  return brokers.map(({ host, port }) => `${tls ? "mqtts" : "mqtt"}://${host}:${port}`).join();
 }
 
 /** Returns the certificates of a PEM file, and so never a private key that is in it too. Throws ARGUMENT. */
@@ -62,13 +91,12 @@ export function authorityOf(text: string, file: string): string {
 export function settingsLine(place: BrokerPlace, password: string, secret: string): string {
   checkBrokerPlace(place);
   checkNetworkPassword(password);
-  if (Buffer.byteLength(secret) > SECRET_BYTES_MAX || /\p{Cc}/u.test(secret))
-    refuse(`A device's password has up to ${SECRET_BYTES_MAX} bytes, and no control characters.`);
+  checkDevicePassword(secret);
   const { network, tls, brokers, site, device, authority, will = "retained", willTopic = "" } = place;
   const fields = [
     network,
     password,
-    brokers.map(({ host, port }) => `${tls ? "mqtts" : "mqtt"}://${host}:${port}`).join(),
+    brokerUrls(brokers, tls),
     site,
     device,
     secret,
@@ -77,10 +105,7 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
     ...(will === "retained" && willTopic === "" ? [] : [`${WILLS.indexOf(will)}${willTopic}`]),
   ];
   const bytes = Buffer.from(fields.map((field) => `${field}\0`).join(""));
-  if (bytes.length > SETTINGS_BYTES_MAX)
-    refuse(
-      `A board keeps ${SETTINGS_BYTES_MAX} bytes of settings, and these have ${bytes.length}. Name fewer nodes or certificates.`,
-    );
+  checkSettingsBytes(bytes);
   const crc = Buffer.alloc(4);
   crc.writeUInt32LE(crc32(bytes));
   return `tardi-wifi set ${crc.toString("hex")}${bytes.toString("hex")}`;

@@ -35,8 +35,18 @@ const PASSWORD = /^(|[ -~]{8,63}|[0-9a-f]{64})$/i;
 export function checkWifiPlace({ network, host, port, device }: WifiPlace): void {
   if (!isDeviceId(device))
     refuse(`"${device.slice(0, 40)}" is not a valid device id: use up to 31 characters from a-z, 0-9 and -.`);
+  checkNetworkName(network);
+  checkGatewayAddress({ host, port });
+}
+
+/** Throws ARGUMENT. */
+export function checkNetworkName(network: string): void {
   if (network === "" || Buffer.byteLength(network) > NETWORK_BYTES_MAX || /\p{Cc}/u.test(network))
     refuse(`A Wi-Fi network's name must have 1 to ${NETWORK_BYTES_MAX} bytes, and no control characters.`);
+}
+
+/** Throws ARGUMENT. */
+export function checkGatewayAddress({ host, port }: Pick<WifiPlace, "host" | "port">): void {
   if (!HOST.test(host) || !Number.isInteger(port) || port < 1 || port > 65_535)
     refuse("Write the gateway as HOST or HOST:PORT, with an IPv4 address or a name of up to 64 characters.");
   if (/^(localhost|127\.[\d.]+|0\.0\.0\.0)$/i.test(host))

@@ -9,7 +9,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import { TICKET_MS } from "../../protocols/uplink.ts";
-import { type InputOf, type OutputOf, READING_VERBS, type Verb } from "../gateway/operations/table.ts";
+import { type InputOf, type OutputOf, roleForVerb, type Verb } from "../gateway/operations/table.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import type { BrokerLogin } from "../io/mqtt/login.ts";
@@ -174,7 +174,7 @@ export class BridgeClient {
           if (!isForbidden(error)) return;
           this.#pending.delete(transaction);
           pending.cancelTimeout();
-          const role = READING_VERBS.some((reading) => reading === verb) ? "viewer" : "operator";
+          const role = roleForVerb(verb);
           reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
         });
       const waitAgain = (): void => {

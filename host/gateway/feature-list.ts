@@ -23,6 +23,7 @@ export { shadows } from "./features/shadows/index.ts";
 export { sightings } from "./features/sightings/index.ts";
 export { sparkplug } from "./features/sparkplug/index.ts";
 export { traces } from "./features/traces/index.ts";
+export { wifiChanges } from "./features/wifi/index.ts";
 export { firmata } from "./links/firmata/index.ts";
 export { modbus } from "./links/modbus/index.ts";
 export { plain } from "./links/plain/index.ts";

@@ -1,4 +1,5 @@
 /** What comes from the broker goes to the layer that it is for; the broker itself comes and goes. */
+import { isWifiAnswer } from "../../protocols/wifi-change.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { Layers } from "./layers.ts";
 import { Inbox } from "./links/inbox.ts";
@@ -12,7 +13,8 @@ export async function subscribe(
 ): Promise<void> {
   const inbox = new Inbox({
     ...{ site, clock, monitor, audit, isProxied },
-    receive,
+    receive: (device, payload) =>
+      isWifiAnswer(payload) ? features.wifiAnswered(device, payload) : receive(device, payload),
     serves: (device) => ownership.serves(device),
     takes: (device, delivery) => storing.takesFromBoard(device, delivery),
     isShedding: () => storing.isShedding,

@@ -48,8 +48,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi flash firmata --board uno --port /dev/ttyACM0",
   ],
   "wifi set": ["tardi wifi set cooler-01 --network Barn --gateway 192.0.2.5"],
+  "wifi change": ["tardi wifi change cooler-01 --network Greenhouse --username ada"],
   "boards run": ["tardi boards run --image image --prefix lamp --count 3"],
-  "boards check": ["tardi boards check /dev/ttyUSB0 --quick"],
+  "boards check": [
+    "tardi boards check /dev/ttyUSB0 --quick",
+    "tardi boards check --board esp32-c3 --device probe-1",
+  ],
   release: ["tardi release app.ts --key release.key", "tardi release app.ts --board esp32-c3 --firmware"],
   update: [
     "tardi update lamp-01 lamp-1.1.0.wasm",

@@ -21,7 +21,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Set up boards:": {
     ports: "list serial ports and connected boards",
     flash: "write firmware to a board",
-    wifi: "set up Wi-Fi on a Pico",
+    wifi: "set up or change a board's Wi-Fi",
     boards: "run virtual boards, or test a real board",
   },
   "Update firmware:": {

@@ -4,11 +4,13 @@ import { type Command, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
+import { brokerUrl, integer, withPassword } from "../arguments.ts";
+import { withSite } from "../site/site-options.ts";
 
 export function addWifi(program: Command): void {
   const wifi = program
     .command("wifi")
-    .description("set up Wi-Fi on an ESP32, a Pico W, or a Pico with an ESP-AT module, over its USB cable");
+    .description("set up Wi-Fi on an ESP32, a Pico W, or a Pico with an ESP-AT module");
   const atPort = (name: string) =>
     wifi
       .command(name)
@@ -25,7 +27,7 @@ export function addWifi(program: Command): void {
     );
   writing("set <device>")
     .description(
-      "connect the board to a Wi-Fi network; prompts for the Wi-Fi password and the device password, or " +
+      "connect a board on a USB cable to a Wi-Fi network; prompts for the Wi-Fi password and the device password, or " +
         "reads them as two lines of standard input",
     )
     .requiredOption("--network <name>", "name (SSID) of a 2.4 GHz network")
@@ -55,6 +57,7 @@ export function addWifi(program: Command): void {
         );
       return (await import("./commands.ts")).wifiSet(device, options);
     });
+  addChange(wifi);
   atPort("status")
     .description("show whether the board reaches its gateway, and if not, why")
     .action(async (options) =>
@@ -69,4 +72,33 @@ export function addWifi(program: Command): void {
         ? (await import("./esp32-commands.ts")).esp32Forget(options)
         : (await import("./commands.ts")).wifiForget(options),
     );
+}
+
+function addChange(wifi: Command): void {
+  const change = wifi
+    .command("change <device>")
+    .description(
+      "send new settings to an ESP32 or Pico W through its gateway, as an admin; the board returns to its old " +
+        "ones if they fail; prompts for the passwords, or reads them as lines of standard input",
+    )
+    .option("--network <name>", "name (SSID) of the new 2.4 GHz network")
+    .option(
+      "--gateway <host[:port]>",
+      "new addresses of the nodes, with commas between them (default port: 8883)",
+    )
+    .option("--ca <file>", "certificates of the private authorities that the board trusts from now on")
+    .option("--no-ca", "for an ESP32: trust the public authorities from now on")
+    .option("--new-password", "also prompt for a new password with which the device logs in")
+    .option("--new-url <url>", "URL of the broker of another gateway to which the board moves", brokerUrl)
+    .option("--data <folder>", "data folder of the gateway, in place of the device's present password")
+    .option("--trial <seconds>", "how long the board tries the new settings", integer(20, 3600), 120)
+    .option(
+      "--wait <seconds>",
+      "how long to wait for a board that is offline or asleep",
+      integer(0, 604_800),
+      60,
+    );
+  withSite(change).action(async (device, options) =>
+    (await import("./change-command.ts")).wifiChange(device, withPassword(options)),
+  );
 }

@@ -56,11 +56,8 @@ export async function saveEsp32Wifi(
       "ARGUMENT",
       "A Pico W knows no public authorities. Name the one that signed the broker's certificate, such as --ca data/authority.pem",
     );
-  const brokers = options.gateway.split(",").map((address) => {
-    const [, host = "", port = tls ? 8883 : 1883] = /^([^:]*)(?::(\d+))?$/.exec(address.trim()) ?? [];
-    return { host, port: Number(port) };
-  });
-  const authority = ca === undefined ? "" : authorityOf(await readText(ca), ca);
+  const brokers = brokersOf(options.gateway, tls);
+  const authority = ca === undefined ? "" : await readAuthority(ca);
   const place = { device, network, brokers, tls, site, authority, will, willTopic };
   checkBrokerPlace(place);
   await withConsole(options, computer, async (send) => {
@@ -162,16 +159,26 @@ function isPicoW({ board }: Esp32Options): boolean {
   return wifiBoard(board)?.sdk === "pico-sdk";
 }
 
-function explained(status: string): string {
+/** Reads the option --gateway. */
+export function brokersOf(gateway: string, tls: boolean): BrokerPlace["brokers"] {
+  return gateway.split(",").map((address) => {
+    const [, host = "", port = tls ? 8883 : 1883] = /^([^:]*)(?::(\d+))?$/.exec(address.trim()) ?? [];
+    return { host, port: Number(port) };
+  });
+}
+
+/** Returns the cause and the remedy for a status of the board. */
+export function explained(status: string): string {
   const [code, error] = Object.entries(ERRORS).find(([, { number }]) => status === `error ${number}`) ?? [];
   if (error !== undefined) return `Wi-Fi: joined, but not connected to the broker (${code}). ${error.help}`;
   return `Wi-Fi: ${status}. ${REMEDIES.get(status) ?? ""}`.trim();
 }
 
-function readText(file: string): Promise<string> {
-  return readFile(file, "utf8").catch((cause: Error) => {
+export async function readAuthority(file: string): Promise<string> {
+  const text = await readFile(file, "utf8").catch((cause: Error) => {
     throw new TardigradeError("FILE_UNREADABLE", `${file} cannot be read: ${cause.message}`, { cause });
   });
+  return authorityOf(text, file);
 }
 
 function pause({ clock }: Computer, ms: number): Promise<void> {

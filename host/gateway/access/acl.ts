@@ -10,6 +10,7 @@
  *   | <device>/get                     |                | write  | write           |
  *   | bridge/brokers                   | read           | read   | read            |
  *   | bridge/request/<verb that reads> |                | write  | write           |
+ *   | bridge/request/wifi/...          |                |        | only an admin   |
  *   | bridge/request/<other verbs>     |                |        | write           |
  *
  * A user hears requests and responses only of the verbs that its role may send. With `mqtt.privateResponses`
@@ -27,7 +28,7 @@ import type { ErrorCode } from "../../../protocols/table.ts";
 import { appTopicPrefix, BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
 import { filterCovers, topicMatches } from "../../../protocols/topic-filter.ts";
 import type { BrokerRules } from "../../io/seams.ts";
-import { READING_VERBS } from "../operations/table.ts";
+import { ADMIN_VERBS, READING_VERBS, roleForVerb } from "../operations/table.ts";
 import type { AccessFile, DeviceCredential } from "./access-file.ts";
 import { commandTopics } from "./command-topics.ts";
 import type { NamedTopic, NamedTopics } from "./named-topic.ts";
@@ -67,8 +68,7 @@ export function topicRules(
   };
   const asks = (client: BrokerClient, verb: string): PublishDecision => {
     if (client.principal.kind === "device") return "TOPIC_FOREIGN";
-    const reads = (READING_VERBS as readonly string[]).includes(verb);
-    return mayAs(client.principal, reads ? "viewer" : "operator") ? "route" : "FORBIDDEN";
+    return mayAs(client.principal, roleForVerb(verb)) ? "route" : "FORBIDDEN";
   };
   const onDevice = (client: BrokerClient, device: string, channel: string): PublishDecision => {
     switch (channel) {
@@ -196,12 +196,12 @@ export function aclFile(
     `user ${users.gateway}`,
     "topic readwrite #",
   ];
-  const people = [
-    ...(users.operators ?? []).map((operator) => ({ name: operator, role: "operator" as const })),
-    ...(access?.users ?? []),
-  ];
-  for (const person of people)
+  for (const operator of users.operators ?? []) lines.push("", `user ${operator}`, ...rulesOf(at, true));
+  for (const person of access?.users ?? []) {
     lines.push("", `user ${person.name}`, ...rulesOf(at, person.role !== "viewer"));
+    if (person.role === "operator")
+      lines.push(...ADMIN_VERBS.map((verb) => `topic deny ${at}/${BRIDGE}/+/${verb}`));
+  }
   for (const { id, topics } of access?.devices ?? []) {
     if (topics.length > 0)
       lines.push("", `user ${id}`, ...topics.map((filter) => `topic readwrite ${filter}`));

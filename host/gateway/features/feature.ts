@@ -151,6 +151,8 @@ export interface OpenFeature extends Subscriptions {
   handedOver?(device: string, error: TardigradeError): void;
   /** Whoever asks on `<device>/get` wants its state published. */
   stateWanted?(device: string): void;
+  /** A board has answered a frame of protocols/wifi-change.ts. */
+  wifiAnswered?(device: string, answer: Uint8Array): void;
   /** `bridge/request/...` */
   request?(delivery: Delivery): void;
   /** The broker can be reached, and may have forgotten what it retained. */

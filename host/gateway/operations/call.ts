@@ -35,7 +35,7 @@ export const AT_OWNER: Pick<AtOwner<{ readonly device?: string }>, "device"> = {
 
 /** The part of an operation in the gateway's table that the dispatcher uses. */
 export interface Callable {
-  readonly role: "viewer" | "operator";
+  readonly role: "viewer" | "operator" | "admin";
   readonly mqtt: { readonly verb: string };
   readonly feature: string | undefined;
   readonly atOwner?: AtOwner<Readonly<Record<string, unknown>>>;

@@ -65,8 +65,11 @@ export interface Operation<
 > {
   /** One sentence without a full stop, for OpenAPI and the reference. */
   readonly summary: string;
-  /** A viewer's operations only read. An operator's change something, and are written to the audit log. */
-  readonly role: "viewer" | "operator";
+  /**
+   * A viewer's operations only read. The others change something, and are written to the audit log. Only the
+   * broker checks for an admin, so an admin's operation has no HTTP route.
+   */
+  readonly role: "viewer" | "operator" | "admin";
   readonly input: InputSchema;
   readonly output: OutputSchema;
   readonly http?: Route<Input, NoInfer<Output>, Fields>;

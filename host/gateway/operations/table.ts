@@ -17,8 +17,15 @@ const verbsOf = (rows: readonly ListedOperation[]): readonly Verb[] =>
   [...new Set(rows.map(({ mqtt }) => mqtt.verb as Verb))].sort();
 
 export const VERBS = verbsOf(OPERATIONS);
-/** The verbs that change nothing. The others need the role operator. */
+/** The verbs that change nothing. */
 export const READING_VERBS = verbsOf(OPERATIONS.filter(({ role }) => role === "viewer"));
+export const ADMIN_VERBS = verbsOf(OPERATIONS.filter(({ role }) => role === "admin"));
+
+/** Returns the role that a request needs. */
+export function roleForVerb(verb: string): ListedOperation["role"] {
+  if (ADMIN_VERBS.includes(verb as Verb)) return "admin";
+  return READING_VERBS.includes(verb as Verb) ? "viewer" : "operator";
+}
 
 type PartsOf<V extends Verb> = Extract<Row, { readonly verb: V }>;
 

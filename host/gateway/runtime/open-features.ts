@@ -73,6 +73,9 @@ export class OpenFeatures {
   stateWanted(device: string): void {
     this.#each((feature) => feature.stateWanted?.(device));
   }
+  wifiAnswered(device: string, answer: Uint8Array): void {
+    this.#each((feature) => feature.wifiAnswered?.(device, answer));
+  }
   request(delivery: Delivery): void {
     this.#each((feature) => feature.request?.(delivery));
   }

@@ -23,6 +23,8 @@ const VALID: Fields = {
   "rollout/steer id": 1,
   alert: "a",
   action: "pause",
+  "wifi/change action": "try",
+  "wifi/step action": "ask",
   match: {},
   forMs: 1000,
   timeMs: 5,
@@ -154,6 +156,8 @@ test("every operation has a route, except a short form, the steps of servers, an
     "release/part",
     "uplink/resend",
     "uplink/rules",
+    "wifi/change",
+    "wifi/step",
   ]);
 });
 

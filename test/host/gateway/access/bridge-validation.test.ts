@@ -62,6 +62,8 @@ const LATER: typeof RELEASED = {
   "automation/runs": { name: "a" },
   "dashboard/save": { id: "a", title: "A", tiles: [], version: 0 },
   "dashboard/remove": { id: "a" },
+  "wifi/change": { device, action: "try", base64: "" },
+  "wifi/step": { device, action: "ask", base64: "" },
   "uplink/resend": { fromMs: 0 },
   "rule/preview": {
     above: 1,

@@ -125,6 +125,7 @@ test.each([
   ["devices", " ".repeat(20_000), "PAYLOAD_OVERSIZE"],
   ["nothing", {}, "REQUEST_UNKNOWN"],
   ["command", { device: { toString: 1 }, name: [] }, "REQUEST_INVALID"],
+  ["wifi/change", { device: "pot", action: "try", base64: "" }, "FORBIDDEN"],
   ["command", { ...RUN, forwarded: { by: "admin", node: "a", untilMs: 1e15 } }, "FORBIDDEN"],
 ])("a bad request %# is refused and audited", async (verb, body, code) => {
   const { ask, audit } = await started("operator");

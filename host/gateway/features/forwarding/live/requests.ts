@@ -77,6 +77,11 @@ export class UplinkRequests {
   }
 
   #mustAllow({ role, isStep, mqtt: { verb } }: ListedOperation, request: Request): void {
+    if (role === "admin")
+      throw new TardigradeError(
+        "FORBIDDEN",
+        `The request "${verb}" needs an admin at the site's own broker.`,
+      );
     if ("forwarded" in request || (isStep && verb !== UPLOAD))
       throw new TardigradeError("FORBIDDEN", "Only the nodes of the site may send this request.");
     if (role !== "viewer" && this.#options.role === "viewer")
