@@ -81,6 +81,7 @@ function countSources(): { sources: (readonly [string, CountedSource])[]; hasCha
   const knownCount = Object.keys(known).length;
   const paths = [
     ...globSync("{assembly,firmware}/**/*.ts", { cwd: ROOT, exclude: ["firmware/apps/**"] }),
+    "firmware/apps/check/measurements.ts",
     ...globSync("firmware/apps/*/app.ts", { cwd: ROOT }).filter(
       (path) => readManifest(join(ROOT, path)).language !== "typescript",
     ),

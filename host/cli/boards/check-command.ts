@@ -1,10 +1,13 @@
-/** `tardi boards check`: a board's self-test over its serial port, and the report of it. */
+/** `tardi boards check`: a board's self-test over its serial port or its gateway, and the report of it. */
 
+import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts";
 import { checkPort } from "../../develop/board-check/check-port.ts";
 import { json, markdown, type Versions } from "../../develop/board-check/check-report.ts";
-import type { CheckResult } from "../../develop/board-check/run-checks.ts";
-import { WIRING } from "../../develop/board-check/wiring.ts";
+import type { BoardReport, CheckResult, RunOptions } from "../../develop/board-check/check-sequence.ts";
+import { runWifiChecks } from "../../develop/board-check/run-wifi-checks.ts";
+import { bridgesText, WIFI_WIRINGS, WIRING, type Wiring } from "../../develop/board-check/wiring.ts";
 import { listPluggedIn } from "../../develop/plugged-in.ts";
+import { systemClock } from "../../io/clock.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../../terminal/output.ts";
 import { serialText } from "./ports-command.ts";
@@ -36,6 +39,39 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
       if (!options.json)
         note(`Checking ${port}: ${options.quick ? "about 15 seconds" : "about three minutes"}.\n`);
     },
+    ...runOptionsOf(options),
+  });
+  return printReport(report, options);
+}
+
+/** Checks an ESP32 or a Pico W. Without a device, it shows how to prepare one. */
+export async function checkWifiCommand(
+  options: CheckOptions & BridgeOptions & { readonly board: string; readonly device?: string },
+): Promise<number> {
+  const { board, device } = options;
+  const wiring = WIFI_WIRINGS[board] as Wiring;
+  if (!options.json) note(`${bridgesText(wiring)}\n`);
+  if (device === undefined) {
+    const where = `--board ${board}${wiring.places ? "" : " --port PORT"}`;
+    if (options.json) printJson({ pins: wiring.pins });
+    else
+      note(
+        `Flash the app check-wifi with ${where}, and connect the board to a gateway. Then repeat this command with --device and the board's id. docs/guides/board-check.md has the steps.`,
+      );
+    return 0;
+  }
+  const gateway = await BridgeClient.open(options, true);
+  try {
+    if (!options.json) note(`Checking ${device}: about ${options.quick ? "15 seconds" : "four minutes"}.\n`);
+    const target = { gateway, device, board, wiring, clock: systemClock() };
+    return printReport(await runWifiChecks(target, runOptionsOf(options)), options);
+  } finally {
+    await gateway.close();
+  }
+}
+
+function runOptionsOf(options: CheckOptions): RunOptions {
+  return {
     isQuick: options.quick === true,
     withPowerCycle: options.powerCycle === true,
     ask: (text) => note(`${yellow("please")} ${text}`),
@@ -46,7 +82,10 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
       if (process.stderr.isTTY) rewriteLine("");
       note(resultText(result));
     },
-  });
+  };
+}
+
+function printReport(report: BoardReport, options: CheckOptions): number {
   const versions: Versions = {
     tardigrade: options.version,
     node: process.versions.node,

@@ -1,8 +1,8 @@
 /** The report of a checked board, to be pasted into an issue: no path, no name of a person or machine. */
 import manifest from "../../../firmware/apps/check/app.json" with { type: "json" };
 import type { Figure } from "./check.ts";
+import type { BoardReport, CheckResult } from "./check-sequence.ts";
 import emulated from "./emulated-pico.json" with { type: "json" };
-import type { BoardReport, CheckResult } from "./run-checks.ts";
 
 /**
  * Figures of the emulated Pico by check and name; test/boards/native/check.test.ts writes and compares them.
@@ -28,19 +28,20 @@ function emulatedText({ id, figures }: CheckResult): string {
 }
 
 export function markdown(report: BoardReport, versions: Versions): string {
-  const { hello, results, seconds } = report;
+  const { hello, results, seconds, wifiBoard } = report;
   const passed = results.filter(({ state }) => state === "passed").length;
   const board = hello === undefined ? "no hello" : `board ${hello.board}, app ${hello.app} ${hello.version}`;
+  const lastColumn = (text: string): string => (wifiBoard === undefined ? text : "");
   const lines = [
-    `### Board check: ${passed} of ${results.length} passed`,
+    `### Board check${wifiBoard ? ` of ${wifiBoard}` : ""}: ${passed} of ${results.length} passed`,
     "",
     `tardigrade ${versions.tardigrade}, check ${manifest.version}, ${board}; Node ${versions.node}, ${versions.system}; ${Math.round(seconds)} s`,
     "",
-    "| check | result | figures | emulated Pico |",
-    "|---|---|---|---|",
+    `| check | result | figures |${lastColumn(" emulated Pico |")}`,
+    `|---|---|---|${lastColumn("---|")}`,
     ...results.map(
       (result) =>
-        `| ${result.title} | ${result.state === "failed" ? "**failed**" : result.state} | ${result.figures.map(figureText).join(", ")} | ${emulatedText(result)} |`,
+        `| ${result.title} | ${result.state === "failed" ? "**failed**" : result.state} | ${result.figures.map(figureText).join(", ")} |${lastColumn(` ${emulatedText(result)} |`)}`,
     ),
   ];
   for (const { title, finding } of results)
@@ -49,12 +50,13 @@ export function markdown(report: BoardReport, versions: Versions): string {
 }
 
 export function json(report: BoardReport, versions: Versions) {
-  const { hello, results, isPassed, seconds } = report;
+  const { hello, results, isPassed, seconds, wifiBoard } = report;
   return {
     versions,
     ...(hello && { board: hello.board, app: hello.app, appVersion: hello.version }),
+    ...(wifiBoard && { wifiBoard }),
     isPassed,
     seconds: Math.round(seconds),
-    checks: results.map((result) => ({ ...result, emulated: EMULATED[result.id] ?? {} })),
+    checks: results.map((result) => ({ ...result, emulated: wifiBoard ? {} : (EMULATED[result.id] ?? {}) })),
   };
 }

@@ -22,8 +22,14 @@ export interface Outcome {
   readonly finding?: Finding;
 }
 
-export interface CheckContext {
-  readonly session: BoardSession;
+/** What a check can do with any board, whether a cable or a gateway leads to it. */
+export interface CheckSession extends Pick<BoardSession, "clock" | "ask"> {
+  command(name: string): Promise<{ readonly code: number }>;
+  until(ms: number, holds: () => boolean): Promise<boolean>;
+}
+
+export interface CheckContext<Session = BoardSession> {
+  readonly session: Session;
   readonly isQuick: boolean;
   /** Where the board's clock and this machine's stood when the checks began. */
   readonly began: ClockReading;
@@ -31,7 +37,7 @@ export interface CheckContext {
   readonly ask: (text: string) => void;
 }
 
-export interface Check {
+export interface Check<Session = BoardSession> {
   readonly id: string;
   readonly title: string;
   /** Left out of the quick form. */
@@ -42,7 +48,7 @@ export interface Check {
   readonly restarts?: boolean;
   /** A check without which this one says nothing. */
   readonly needs?: string;
-  readonly run: (context: CheckContext) => Promise<Outcome>;
+  readonly run: (context: CheckContext<Session>) => Promise<Outcome>;
 }
 
 export interface ClockReading {
@@ -55,7 +61,7 @@ export interface ClockReading {
 const READINGS = 12;
 
 /** The reading whose answer came soonest says most. */
-export async function readClock(session: BoardSession): Promise<ClockReading> {
+export async function readClock(session: CheckSession): Promise<ClockReading> {
   let best: ClockReading | undefined;
   for (let count = 0; count < READINGS; count += 1) {
     const sentMs = session.clock.monotonicMs();

@@ -1,8 +1,16 @@
 /** Checks of what is on the board itself: memory, flash, crystal, and how it gets up again. */
 import { ERRORS, RESET_REASONS } from "../../../protocols/table.ts";
-import { type Check, type CheckContext, type Finding, type Outcome, readClock, twoFigures } from "./check.ts";
+import {
+  type Check,
+  type CheckContext,
+  type CheckSession,
+  type Finding,
+  type Outcome,
+  readClock,
+  twoFigures,
+} from "./check.ts";
 
-const memory: Check = {
+export const memory: Check<CheckSession> = {
   id: "memory",
   title: "16 KB of the app's memory, three patterns",
   run: async ({ session }) => {
@@ -45,7 +53,7 @@ const flash: Check = {
   },
 };
 
-const trap: Check = {
+export const trap: Check<CheckSession> = {
   id: "trap",
   title: "an app that fails is restarted",
   run: async ({ session }) => {
@@ -70,7 +78,8 @@ const PPM_MAX = 500;
 /** How far a USB adapter's answers scatter. */
 const JITTER_MS = 1;
 
-const crystal: Check = {
+/** `doubtMs` returns how wrong the time between two readings can be, given their round trips. */
+export const crystalCheck = (doubtMs: (firstMs: number, lastMs: number) => number): Check<CheckSession> => ({
   id: "crystal",
   title: "the board's clock against this machine's",
   run: async ({ session, isQuick, began }) => {
@@ -79,12 +88,12 @@ const crystal: Check = {
     const now = await readClock(session);
     const hostUs = (now.hostMs - began.hostMs) * 1000;
     const ppm = ((now.boardUs - began.boardUs) / hostUs - 1) * 1e6;
-    const unsure = ((Math.abs(now.roundTripMs - began.roundTripMs) + JITTER_MS) * 1e9) / hostUs;
+    const unsure = (doubtMs(began.roundTripMs, now.roundTripMs) * 1e9) / hostUs;
     const finding: Finding = {
       saw: `${Math.abs(ppm / 10_000).toFixed(3)} % too ${ppm > 0 ? "fast" : "slow"}, within ${(unsure / 10_000).toFixed(3)} %`,
       expected: `within ${PPM_MAX / 10_000} %`,
       causes: [
-        "The 12 MHz crystal next to the chip is the wrong type or badly soldered.",
+        "The crystal next to the chip is the wrong type or badly soldered.",
         "This machine's clock is inaccurate, which is common in virtual machines. Try another machine.",
       ],
     };
@@ -96,7 +105,8 @@ const crystal: Check = {
       ...(Math.abs(ppm) > PPM_MAX + unsure ? { finding } : {}),
     };
   },
-};
+});
+const crystal = crystalCheck((firstMs, lastMs) => Math.abs(lastMs - firstMs) + JITTER_MS);
 
 const WATCHDOG_MS = 20_000;
 const CYCLE_MS = 120_000;

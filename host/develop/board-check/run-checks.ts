@@ -1,96 +1,39 @@
-/**
- * The checks one after the other. What keeps a board from answering at all (no frames, another app, restarts,
- * a hang) is told in the place of the check in which it showed, and ends the run: after it every other check
- * would only repeat it.
- */
+/** Checks a Pico over its serial link, and explains why one does not answer. */
 import manifest from "../../../firmware/apps/check/app.json" with { type: "json" };
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Hello } from "../../../protocols/messages.generated.ts";
 import { RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
-import { type Check, type CheckContext, type Finding, type Outcome, readClock } from "./check.ts";
+import type { Check, Finding } from "./check.ts";
+import { type BoardReport, type RunOptions, runInTurn } from "./check-sequence.ts";
 import { CHIP_CHECKS } from "./chip-checks.ts";
 import { linkDown, linkUp } from "./link-checks.ts";
-import { PIN_CHECKS } from "./pin-checks.ts";
+import { pinChecks } from "./pin-checks.ts";
 import { BoardSession, BoardSilent } from "./session.ts";
+import { PICO_WIRING } from "./wiring.ts";
 
-const CHECKS: readonly Check[] = [linkUp, linkDown, ...PIN_CHECKS, ...CHIP_CHECKS];
-const HELLO: Pick<Check, "id" | "title"> = { id: "hello", title: "the board identifies itself" };
+const CHECKS: readonly Check[] = [linkUp, linkDown, ...pinChecks(PICO_WIRING), ...CHIP_CHECKS];
 /** A board without a session says hello at least so often. */
 const HELLO_MS = 15_000;
 /** After a board fell silent, its watchdog may bring it back. */
 const BACK_MS = 12_000;
 const FLASH_COMMAND = "tardi flash check --board pico";
 
-export type CheckState = "passed" | "failed" | "not run";
-
-export interface CheckResult extends Outcome {
-  readonly id: string;
-  readonly title: string;
-  readonly state: CheckState;
-}
-
-export interface BoardReport {
-  readonly hello?: Hello;
-  readonly results: readonly CheckResult[];
-  readonly isPassed: boolean;
-  readonly seconds: number;
-}
-
-export interface RunOptions {
-  readonly stream: ByteStream;
-  readonly clock: Clock;
-  readonly firstId: number;
-  readonly isQuick: boolean;
-  readonly withPowerCycle: boolean;
-  readonly ask: (text: string) => void;
-  readonly onStart: (title: string) => void;
-  readonly onResult: (result: CheckResult) => void;
-}
-
-export async function runChecks(options: RunOptions): Promise<BoardReport> {
-  const { stream, clock, firstId, isQuick } = options;
-  const beganMs = clock.monotonicMs();
-  const session = new BoardSession({ stream, clock, firstId });
-  const results: CheckResult[] = [];
-  const add = (check: Pick<Check, "id" | "title">, state: CheckState, outcome: Outcome): void => {
-    const result = { id: check.id, title: check.title, state, ...outcome };
-    results.push(result);
-    options.onResult(result);
-  };
-  const judge = async (check: Pick<Check, "id" | "title" | "restarts">, run: () => Promise<Outcome>) => {
-    options.onStart(check.title);
-    const boots = session.boots.length;
-    const outcome = await run().catch((error: unknown) => silence(session, error, boots));
-    const restarted = check.restarts !== true && session.boots.length > Math.max(1, boots);
-    const finding = restarted ? restarts(session, boots) : outcome.finding;
-    add(check, finding ? "failed" : "passed", { figures: outcome.figures, ...(finding ? { finding } : {}) });
-    return !restarted && !("isOver" in outcome);
-  };
-
-  let context: CheckContext | undefined;
-  let goesOn = await judge(HELLO, async () => {
-    const finding = await greet(session);
-    if (finding !== undefined) return { figures: [], finding, isOver: true };
-    context = { session, isQuick, ask: options.ask, began: await readClock(session) };
-    return { figures: [] };
-  });
-  for (const check of CHECKS) {
-    if (check.isAskedFor ? !options.withPowerCycle : check.isLong && isQuick) continue;
-    const isMissing = results.some(({ id, state }) => id === check.needs && state !== "passed");
-    if (!goesOn || context === undefined || isMissing) add(check, "not run", { figures: [] });
-    else {
-      const ready = context;
-      goesOn = await judge(check, () => check.run(ready));
-    }
-  }
-  session.close();
-  return {
-    ...(session.hello ? { hello: session.hello } : {}),
-    results,
-    isPassed: results.every(({ state }) => state === "passed"),
-    seconds: (clock.monotonicMs() - beganMs) / 1000,
-  };
+export async function runChecks(
+  options: RunOptions & { readonly stream: ByteStream; readonly clock: Clock; readonly firstId: number },
+): Promise<BoardReport> {
+  const session = new BoardSession(options);
+  return runInTurn(
+    {
+      session,
+      checks: CHECKS,
+      greet: () => greet(session),
+      countBoots: () => session.boots.length,
+      explainError: (error, boots) => silence(session, error, boots),
+      explainRestart: (boots) => restarts(session, boots),
+    },
+    options,
+  ).finally(() => session.close());
 }
 
 async function greet(session: BoardSession): Promise<Finding | undefined> {
