@@ -7,8 +7,10 @@ import {
   WIFI_STATES,
   type WifiAction,
 } from "../../protocols/wifi-change.ts";
+import { systemClock } from "../io/clock.ts";
+import { systemRandom } from "../io/random.ts";
 import type { Clock, Random } from "../io/seams.ts";
-import type { BridgeClient } from "./bridge-client.ts";
+import { BridgeClient, type BridgeOptions } from "./bridge-client.ts";
 import {
   type ChangedSettings,
   encodeChange,
@@ -40,10 +42,11 @@ export interface WifiChange {
 /** `reason` has the board's words, or is "interrupted" if the board no longer knows of the change. */
 export type WifiOutcome = { readonly isKept: true } | { readonly isKept: false; readonly reason: string };
 
-const UNANSWERED_MAX = 3;
+/** The first frame is sent at least this often, however short the wait is. */
+const ASKS_MIN = 2;
 const OFFERS_MAX = 5;
 const PAUSE_MS = 1000;
-/** A board needs this long at most to find its old network again. */
+/** How long to wait for a board that returns to its old network. */
 const RETURN_MS = 180_000;
 const BY_CABLE = "Connect it by USB, and run `tardi wifi set`";
 const REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
@@ -51,6 +54,22 @@ const REFUSALS: ReadonlyMap<string | undefined, string> = new Map([
   ["without TLS", `is connected without TLS, and refuses settings on such a link. ${BY_CABLE} with TLS.`],
   ["without password", `has no password with which to check new settings. ${BY_CABLE} with a password.`],
 ]);
+
+/** Works like changeWifi(), over connections of its own. The broker at `newUrl` gets the same log-in. */
+export async function connectAndChangeWifi(
+  site: BridgeOptions,
+  newUrl: string | undefined,
+  change: Omit<WifiChange, "gateway" | "newGateway" | "clock" | "random">,
+): Promise<WifiOutcome> {
+  const gateway = await BridgeClient.open(site, true);
+  let newGateway: BridgeClient | undefined;
+  try {
+    if (newUrl !== undefined) newGateway = await BridgeClient.open({ ...site, url: newUrl }, true);
+    return await changeWifi({ ...change, gateway, newGateway, clock: systemClock(), random: systemRandom() });
+  } finally {
+    await Promise.all([gateway.close(), newGateway?.close()]);
+  }
+}
 
 /** Rejects if the change cannot begin, or if the board is not heard again. */
 export async function changeWifi(change: WifiChange): Promise<WifiOutcome> {
@@ -96,22 +115,22 @@ export async function changeWifi(change: WifiChange): Promise<WifiOutcome> {
 async function reach(change: WifiChange): Promise<WifiAnswer> {
   const { device, gateway, clock, waitSeconds } = change;
   const endMs = clock.monotonicMs() + waitSeconds * 1000;
-  for (let asked = 0, unanswered = 0; unanswered < UNANSWERED_MAX; asked += 1) {
+  let wasOnline = false;
+  for (let asked = 0; asked < ASKS_MIN || clock.monotonicMs() < endMs; asked += 1) {
     const { wasSent, frame, answer } = await exchange(change, gateway, "ask");
     if (answer?.state === "ready") return answer;
     if (frame !== undefined) throw refusalOf(device, frame, answer);
     if (asked === 0) change.onStep("waiting");
-    if (wasSent) unanswered += 1;
-    else if (clock.monotonicMs() >= endMs && unanswered > 0) break;
-    else if (clock.monotonicMs() >= endMs)
-      throw new TardigradeError(
-        "TIMED_OUT",
-        `${device} was offline for ${waitSeconds} s, so nothing was changed. If it sleeps, give a longer --wait.`,
-      );
+    wasOnline ||= wasSent;
   }
+  if (!wasOnline)
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `${device} was offline for ${waitSeconds} s, so nothing was changed. If it sleeps, give a longer --wait.`,
+    );
   throw new TardigradeError(
     "NOT_SUPPORTED",
-    `${device} did not answer although it was online, so nothing was changed. Firmware from Tardigrade 0.4.0 or earlier takes settings only by USB, with \`tardi wifi set\`. Flash it again, or update its whole firmware.`,
+    `${device} did not answer although it seemed to be online, so nothing was changed. Firmware from Tardigrade 0.4.0 or earlier takes settings only by USB, with \`tardi wifi set\`. If the board has such firmware, replace it. Otherwise try again, with a longer --wait if it sleeps.`,
   );
 }
 

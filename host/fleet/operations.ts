@@ -28,7 +28,7 @@ import type { SiteLink } from "./site-link.ts";
 import { IS_SILENT } from "./site-watch.ts";
 import type { FleetAlert } from "./types.ts";
 
-const ANSWER_MS = { viewer: 8000, operator: 20_000 };
+const ANSWER_MS = { viewer: 8000, operator: 20_000, admin: 20_000 };
 const ENDED_MAX = { site: 1000, fleet: 200 };
 const device = Type.String({
   pattern: "^(tag:|[a-z0-9-]{1,31}/)?[a-z0-9-]{1,31}$",

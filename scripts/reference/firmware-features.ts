@@ -151,8 +151,13 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     tests: ["boards/inspect/inspect.test.ts", "boards/inspect/against-runs.test.ts"],
   },
   {
-    name: "A self-test for a real Pico",
+    name: "New settings for a Wi-Fi board through its gateway, with rollback",
+    limits: "It ran only on stand-ins for the SDKs, and changes one board with each command.",
+    tests: ["boards/component/wifi-change.test.ts", "boards/component/wifi-commands.test.ts"],
+  },
+  {
+    name: "A self-test for a real Pico, ESP32 or Pico W",
     limits: "Nobody has run it on a real board.",
-    tests: ["boards/native/board-check.test.ts"],
+    tests: ["boards/native/board-check.test.ts", "boards/component/wifi-check.test.ts"],
   },
 ];

@@ -215,8 +215,11 @@ static void exchange_settings(void) {
   other = *board.settings;
   *board.settings = next;
   tardi_mqtt_t* mqtt = board.mqtt;
-  *mqtt = (tardi_mqtt_t){TARDI_WIFI_MQTT(next), .username = mqtt->username, .keep_alive_s = mqtt->keep_alive_s,
-                         .stream = mqtt->stream, .on_status = mqtt->on_status, .on_warning = mqtt->on_warning};
+  mqtt->brokers = next.brokers;
+  mqtt->site = next.site;
+  mqtt->device = next.device;
+  mqtt->password = next.secret;
+  mqtt->will_topic = next.will_topic;
   board.use_settings();
   awake_until_us = tardi_now_us() + REPORT_US;
   if (state == SWITCHING) set_reason("connecting");

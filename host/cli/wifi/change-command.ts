@@ -1,10 +1,7 @@
 /** `tardi wifi change`: new settings for an ESP32 or a Pico W, through its gateway. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { BridgeClient } from "../../client/bridge-client.ts";
-import { changeWifi } from "../../client/wifi-client.ts";
+import { connectAndChangeWifi } from "../../client/wifi-client.ts";
 import { type ChangeOptions, prepareChange, rollbackError } from "../../develop/wifi/change.ts";
-import { systemClock } from "../../io/clock.ts";
-import { systemRandom } from "../../io/random.ts";
 import { Credentials } from "../../server/access/credentials.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 import type { SiteOptions } from "../site/site-commands.ts";
@@ -25,25 +22,14 @@ export async function wifiChange(device: string, options: Options, ask = askSecr
     waiting: `Waiting up to ${wait} s for ${device}.`,
     trying: `${device} tries the new settings for up to ${trial} s. It keeps them only if this command is still running.`,
   };
-  const gateway = await BridgeClient.open(options, true);
-  let newGateway: BridgeClient | undefined;
-  try {
-    if (newUrl !== undefined) newGateway = await BridgeClient.open({ ...options, url: newUrl }, true);
-    const outcome = await changeWifi({
-      ...prepared,
-      device,
-      gateway,
-      newGateway,
-      trialSeconds: trial,
-      waitSeconds: wait,
-      clock: systemClock(),
-      random: systemRandom(),
-      onStep: (step) => note(steps[step]),
-    });
-    if (!outcome.isKept) throw rollbackError(device, outcome.reason);
-  } finally {
-    await Promise.all([gateway.close(), newGateway?.close()]);
-  }
+  const outcome = await connectAndChangeWifi(options, newUrl, {
+    ...prepared,
+    device,
+    trialSeconds: trial,
+    waitSeconds: wait,
+    onStep: (step) => note(steps[step]),
+  });
+  if (!outcome.isKept) throw rollbackError(device, outcome.reason);
   if (options.json) printJson({ device, isKept: true });
   else print(`${device} is online with the new settings, and has saved them.`);
 }

@@ -19,8 +19,8 @@ export const OPERATIONS = [
     input: fields({ device: Word, action: Type.Enum(["try", "keep"]), base64 }),
     output: Relayed,
     mqtt: { verb: "wifi/change" },
-    outcome: ({ answer }) => (answer === undefined ? "TIMED_OUT" : "ok"),
-    handle: (frame, { service }): ReturnType<WifiRelay["exchange"]> => service.exchange(frame),
+    outcome: (output) => ("answer" in output && output.answer !== undefined ? "ok" : "TIMED_OUT"),
+    handle: (frame, { service }) => service.exchange(frame),
   }),
   operation({
     summary: "Asks a Wi-Fi board how far a change is, or passes it a piece of the encrypted settings",

@@ -23,7 +23,7 @@ export interface WifiRelay {
 
 interface Waiting {
   readonly device: string;
-  readonly frame: Buffer;
+  readonly frame: Uint8Array;
   wasSent: boolean;
   end(answer?: string): void;
 }
@@ -42,9 +42,9 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
         "NOT_SUPPORTED",
         `${device} is not an ESP32 or Pico W that runs Tardigrade, so it takes no settings from the gateway.`,
       );
-    const frame = Buffer.from([FRAME_MARK, WIFI_ACTIONS.indexOf(action), ...Buffer.from(base64, "base64")]);
+    const frame = Uint8Array.of(FRAME_MARK, WIFI_ACTIONS.indexOf(action), ...decodeBase64(base64));
     if (frame.length < HEADER_BYTES)
-      throw new TardigradeError("REQUEST_INVALID", "The frame has no nonce. Use `tardi wifi change`.");
+      throw new TardigradeError("REQUEST_INVALID", "The frame is damaged. Use `tardi wifi change`.");
     return new Promise((resolve) => {
       const end = (answer?: string): void => {
         cancel();
@@ -54,7 +54,7 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
       const one: Waiting = { device, frame, wasSent: false, end };
       const cancel = host.clock.alarm(FRAME_MS, () => end());
       waiting.add(one);
-      if (host.session(device) !== undefined) send(one);
+      if (host.session(device) !== undefined && !host.isGone(device)) send(one);
     });
   };
   return {
@@ -67,11 +67,20 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
     wifiAnswered: (device, answer) => {
       const nonce = answer.subarray(NONCE_AT, HEADER_BYTES);
       for (const one of waiting)
-        if (one.device === device && one.frame.subarray(NONCE_AT, HEADER_BYTES).equals(nonce))
-          one.end(Buffer.from(answer).toString("base64"));
+        if (one.device === device && nonce.every((byte, at) => byte === one.frame[NONCE_AT + at]))
+          one.end(btoa(String.fromCharCode(...answer)));
     },
     close: () => {
       for (const one of waiting) one.end();
     },
   };
 };
+
+/** Returns no bytes for a text that is not Base64. */
+function decodeBase64(text: string): readonly number[] {
+  try {
+    return Array.from(atob(text), (character) => character.charCodeAt(0));
+  } catch {
+    return [];
+  }
+}

@@ -106,3 +106,32 @@ describe.each([
     }
   });
 });
+
+test("mosquitto passes a change of Wi-Fi settings from an admin, and not from an operator", async ({
+  onTestFinished,
+}) => {
+  const mosquitto = systemSecrets().mosquittoHash(GATEWAY);
+  const users = (["operator", "admin"] as const).map((role) => ({
+    name: role,
+    role,
+    mosquitto,
+    createdMs: 0,
+  }));
+  const access = { ...people.access, users };
+  const acl = aclFile("lab", { gateway: "tardigrade" }, access);
+  const server = await startMosquitto({ acl, passwords: passwordFile(access), anonymous: false });
+  onTestFinished(() => server.close());
+  const logIn = async (username: string) => {
+    const client = await connectAsync(`mqtt://127.0.0.1:${server.port}`, { username, password: GATEWAY });
+    onTestFinished(() => client.endAsync(true));
+    return client;
+  };
+  const listener = await logIn("admin");
+  await listener.subscribeAsync("tardi/lab/bridge/request/#");
+  const first = new Promise((resolve) =>
+    listener.once("message", (_topic, payload) => resolve(String(payload))),
+  );
+  for (const { name } of users)
+    await (await logIn(name)).publishAsync("tardi/lab/bridge/request/wifi/change", name, { qos: 1 });
+  expect(await first).toBe("admin");
+});
