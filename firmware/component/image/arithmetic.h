@@ -55,11 +55,18 @@ COMPARISON(dcmple, <=)
 COMPARISON(dcmpge, >=)
 COMPARISON(dcmpgt, >)
 
+/* The other processors have instructions for these. */
+#ifdef __ARM_ARCH_6M__
+FROM_LIBRARY(uidivmod, )
+FROM_LIBRARY(idivmod, )
+#else
+#define arithmetic_uidivmod 0
+#define arithmetic_idivmod 0
+#endif
+
 /* No relocatable image calls these. */
 #define arithmetic_uidiv 0
-#define arithmetic_uidivmod 0
 #define arithmetic_idiv 0
-#define arithmetic_idivmod 0
 #define arithmetic_lmul 0
 #define arithmetic_dcmpun 0
 #define arithmetic_fcmpeq 0

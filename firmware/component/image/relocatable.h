@@ -4,7 +4,8 @@
  *   │ header │ constants │ code │
  *
  * The host may see the image twice, once as data and once as instructions, as an ESP32-C3 does. The header
- * and the constants are only read through the first view, and the code is only run through the second.
+ * and the constants are only read through the first view, and the code is only run through the second. Only the
+ * code of a Cortex-M0 also reads itself.
  */
 #pragma once
 #include <stdint.h>
@@ -20,9 +21,12 @@
 #elif defined(__thumb2__) && __ARM_ARCH_PROFILE == 'M'
 #define PROCESSOR_ID 1u
 #define PROCESSOR_NAME "cortex-m3"
+#elif defined(__ARM_ARCH_6M__)
+#define PROCESSOR_ID 5u
+#define PROCESSOR_NAME "cortex-m0"
 #elif !defined(__riscv_div) || !defined(__riscv_compressed) || !defined(__riscv_float_abi_soft) || \
     defined(__riscv_32e) || __riscv_xlen != 32
-#error "App updates need a Cortex-M3 or later, or RV32IMC with the ABI ilp32. Export the app without --trust."
+#error "App updates need ARMv6-M, Thumb-2, or RV32IMC with the ABI ilp32. Export the app without --trust."
 #elif defined(TARDI_MISALIGNED_ACCESS)
 #define PROCESSOR_ID 3u
 #define PROCESSOR_NAME "rv32imc"
@@ -31,7 +35,7 @@
 #define PROCESSOR_NAME "rv32imc-aligned"
 #endif
 /** A program that turns on the FPU or misaligned accesses can still run the image that it has. */
-#define LESSER_PROCESSOR_ID (PROCESSOR_ID <= 2 ? 1u : 4u)
+#define LESSER_PROCESSOR_ID (PROCESSOR_ID == 2 ? 1u : PROCESSOR_ID == 3 ? 4u : PROCESSOR_ID)
 
 enum { ENTRY_INSTANTIATE, ENTRY_START, ENTRY_SETUP, ENTRY_TIMER, ENTRY_COMMAND, ENTRY_SHADOW, ENTRIES };
 

@@ -1,5 +1,5 @@
 // @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
-/** The back ends for RISC-V and Thumb-2, in QEMU. */
+/** The back ends for a host's slot, in QEMU. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import type { LoadModule } from "../../support/compiler/loaded.ts";
@@ -17,10 +17,11 @@ describe.each(PROCESSOR_NAMES)("%s", (processor) => {
   afterAll(() => qemu[Symbol.dispose]());
   const loadModule: LoadModule = (wasm, arenaBytes) => qemu.load(wasm, arenaBytes);
 
-  compilerSuite(loadModule, 400);
+  const frameWords = processor === "cortex-m0" ? 270 : 400;
+  compilerSuite(loadModule, frameWords);
   wasmCoreSuite(loadModule);
   describe("with shortened code", () => {
-    compilerSuite((wasm, arenaBytes) => loadModule(shortened(wasm), arenaBytes), 400);
+    compilerSuite((wasm, arenaBytes) => loadModule(shortened(wasm), arenaBytes), frameWords);
   });
 
   test("a C function finds arguments of 32 and 64 bits, in registers and on the stack", () => {

@@ -40,7 +40,9 @@ export const compileFor = (processor: Processor, wasm: Uint8Array<ArrayBuffer>, 
   });
 
 function runnerImage(processor: Processor): Promise<Uint8Array> {
-  const kept = processor.startsWith("rv32") ? ["s7", "s8", "s9", "s10", "s11"] : ["r9", "r10", "r11"];
+  const kept = processor.startsWith("rv32")
+    ? ["s7", "s8", "s9", "s10", "s11"]
+    : ["r7", "r8", "r9", "r10", "r11"];
   const files = new Map([
     ["runner.c", readFileSync(join(FIXTURES, "../compiler/runner.c"), "utf8")],
     ["double-sum.h", firmwareFile("component/double-sum.h")],

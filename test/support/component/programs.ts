@@ -27,6 +27,8 @@ const RISC_V = {
 
 /** There is one for each of the compiler's processors. */
 export const MACHINES = {
+  // QEMU's Cortex-M0 has too little RAM. So this is a Cortex-M3 that faults at a misaligned access.
+  "cortex-m0": { ...ARM, flags: ["-mcpu=cortex-m0", "-mthumb", "--specs=nano.specs"], command: MPS2_COMMAND },
   "cortex-m3": { ...ARM, flags: ["-mcpu=cortex-m3", "-mthumb", "--specs=nano.specs"], command: MPS2_COMMAND },
   "cortex-m4f": {
     ...ARM,

@@ -3,7 +3,8 @@ import type { TrapKind } from "../../../../protocols/table.ts";
 import type { Code, Instruction, Label, Site, Test } from "../ir.ts";
 import type { Pinned } from "../select.ts";
 import type { Frame, Target } from "../target.ts";
-import type { Item } from "./link.ts";
+import type { Unit } from "../units.ts";
+import type { Item, Linked } from "./link.ts";
 
 export interface BackEnd extends Target {
   /** A function pointer is the function's address plus this. */
@@ -18,12 +19,25 @@ export interface BackEnd extends Target {
   encoder(frame: Frame, around: Surroundings): Encoder;
 }
 
-export interface Surroundings {
+/** A back end that has a linker of its own. */
+export interface AssemblingBackEnd extends Target, Pick<BackEnd, "pointerTag"> {
+  assemble(units: readonly Unit[], hosting: Hosting): Assembled;
+}
+
+/** The code begins with the function that the host calls. */
+export interface Assembled extends Linked {
   readonly pinned: Pinned;
+}
+
+export interface Hosting {
   /** Whether size matters more than speed. */
   readonly isShortened: boolean;
   /** Returns the offset of a function in the host's table of imports. */
   importOffset(name: string): number;
+}
+
+export interface Surroundings extends Hosting {
+  readonly pinned: Pinned;
   /** Returns the label of a stub that all functions share. `write` runs once for each key. */
   stub(key: string, write: () => Item[]): Label;
 }

@@ -1,6 +1,6 @@
 /**
  * Compiles WebAssembly to machine code that runs at any address, with its constants and its RAM at any other.
- * The code never reads itself. The same input gives the same bytes.
+ * The same input gives the same bytes.
  */
 
 import { decode } from "../decode.ts";
@@ -22,7 +22,7 @@ import {
   type Unit,
   withConstants,
 } from "../units.ts";
-import type { BackEnd, Surroundings } from "./back-end.ts";
+import type { Assembled, AssemblingBackEnd, BackEnd, Hosting, Surroundings } from "./back-end.ts";
 import { encodeBlocks } from "./blocks.ts";
 import { CONTEXT_BYTES } from "./context.ts";
 import { hoistInvariants, joinSignedLoads, sinkIntoArms } from "./improve.ts";
@@ -66,7 +66,10 @@ export interface RelocatableCode {
   readonly functions: readonly PlacedFunction[];
 }
 
-export function compileRelocatable(target: BackEnd, options: RelocatableOptions): RelocatableCode {
+export function compileRelocatable(
+  target: BackEnd | AssemblingBackEnd,
+  options: RelocatableOptions,
+): RelocatableCode {
   const module = decode(options.wasm);
   const layout = new Layout(module, {
     flashAddress: 0,
@@ -88,16 +91,40 @@ export function compileRelocatable(target: BackEnd, options: RelocatableOptions)
   };
   const units = lowerReached(program, module.exports, options.names);
   const imports = new Map(options.imports.map((name, index) => [name, index]));
-  const stubs = new Map<string, Item[]>();
   let importCount = 0;
-  const around: Surroundings = {
-    pinned: pinConstants(units.flatMap(limitsOf), target.limitRegisters),
+  const hosting: Hosting = {
     isShortened: module.customSections.has(SHORT_CODE_SECTION),
     importOffset: (name) => {
       const index = importOf(imports, name);
       importCount = Math.max(importCount, index + 1);
       return 4 * index;
     },
+  };
+  const { halfwords, offsetOf, sites, pinned } =
+    "assemble" in target ? target.assemble(units, hosting) : assemble(target, units, hosting);
+  if (plan && layout.constants.length + 2 * halfwords.length > (options.bytesMax ?? Infinity) - SPARE_BYTES)
+    return compileRelocatable(target, { ...options, bytesMax: undefined });
+  const pointerOf = (label: Label) => offsetOf(label) + target.pointerTag;
+  const exports: [string, Label][] = [...module.exports, [INSTANTIATE, layout]];
+  return {
+    bytes: withConstants(layout, units, halfwords, pointerOf),
+    constantBytes: layout.constants.length,
+    ramBytes: layout.ram.bytes,
+    importCount,
+    pinned,
+    exports: new Map(exports.map(([name, label]) => [name, pointerOf(label)])),
+    sites,
+    sizes: sizesOf(layout, units, offsetOf),
+    functions: placesOf(units, offsetOf),
+  };
+}
+
+/** This code never reads itself. */
+function assemble(target: BackEnd, units: readonly Unit[], hosting: Hosting): Assembled {
+  const stubs = new Map<string, Item[]>();
+  const around: Surroundings = {
+    ...hosting,
+    pinned: pinConstants(units.flatMap(limitsOf), target.limitRegisters),
     stub: (key, write) => {
       const items = stubs.get(key) ?? write();
       stubs.set(key, items);
@@ -123,26 +150,12 @@ export function compileRelocatable(target: BackEnd, options: RelocatableOptions)
   const code = around.isShortened
     ? shorten(functions, target.subroutines, around)
     : functions.flat().flatMap(({ items }) => items);
-  const { halfwords, offsetOf, sites } = link([
+  const linked = link([
     ...target.entry(around),
     ...[...stubs.values()].flatMap((items) => [{ label: items }, ...items]),
     ...code,
   ]);
-  if (plan && layout.constants.length + 2 * halfwords.length > (options.bytesMax ?? Infinity) - SPARE_BYTES)
-    return compileRelocatable(target, { ...options, bytesMax: undefined });
-  const pointerOf = (label: Label) => offsetOf(label) + target.pointerTag;
-  const exports: [string, Label][] = [...module.exports, [INSTANTIATE, layout]];
-  return {
-    bytes: withConstants(layout, units, halfwords, pointerOf),
-    constantBytes: layout.constants.length,
-    ramBytes: layout.ram.bytes,
-    importCount,
-    pinned: around.pinned,
-    exports: new Map(exports.map(([name, label]) => [name, pointerOf(label)])),
-    sites,
-    sizes: sizesOf(layout, units, offsetOf),
-    functions: placesOf(units, offsetOf),
-  };
+  return { ...linked, pinned: around.pinned };
 }
 
 function limitsOf({ code }: Unit): number[] {

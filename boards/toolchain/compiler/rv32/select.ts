@@ -13,12 +13,10 @@ import {
   SIGN,
   WORD_MAX,
 } from "../ir.ts";
+import { isAligned } from "../relocatable/alignment.ts";
 import type { Selection } from "../select.ts";
 import { isLowMask } from "../words.ts";
 import { ARENA, fitsBits, ZERO } from "./instructions.ts";
-
-/** How many definitions are followed to prove that an address is aligned. */
-const ALIGNMENT_DEPTH_MAX = 6;
 
 const registerOf = (s: Selection, operand: Operand): Register =>
   operand === 0 ? machine(ZERO) : s.anyRegister(operand);
@@ -103,22 +101,6 @@ function selectSet(s: Selection, condition: Condition, x: Operand, y: Operand, t
 export function markMisaligned(code: Code): void {
   for (const block of code.blocks)
     block.instructions = block.instructions.map((one) =>
-      "bytes" in one && !one.uses.slice(0, 2).every((use) => isMultiple(use, one.bytes, ALIGNMENT_DEPTH_MAX))
-        ? { ...one, mayBeMisaligned: true }
-        : one,
+      "bytes" in one && !isAligned(one, ARENA) ? { ...one, mayBeMisaligned: true } : one,
     );
-}
-
-/** `bytes` is a power of two. */
-function isMultiple(word: Operand, bytes: number, depth: number): boolean {
-  if (!isRegister(word)) return word % bytes === 0;
-  if (bytes === 1 || (word.id === ARENA && bytes <= 8)) return true;
-  if (word.definition === undefined || depth === 0) return false;
-  const { op, uses } = word.definition;
-  const holds = (use: Operand) => isMultiple(use, bytes, depth - 1);
-  if (op === "lsl") return typeof uses[1] === "number" && 2 ** uses[1] >= bytes;
-  if (op === "lsr")
-    return typeof uses[1] === "number" && isMultiple(uses[0] as Operand, bytes * 2 ** uses[1], depth - 1);
-  if (op === "and" || op === "mul") return uses.some(holds);
-  return (op === "add" || op === "sub" || op === "or") && uses.every(holds);
 }

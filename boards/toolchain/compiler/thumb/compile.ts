@@ -13,7 +13,8 @@ import type { Program } from "../lower.ts";
 import type { Arena } from "../memory.ts";
 import { sinkIntoArms } from "../relocatable/improve.ts";
 import type { Pinned } from "../select.ts";
-import { isLargeSlot } from "../trap-word.ts";
+import type { Target } from "../target.ts";
+import { isLargeSlot, packTrapWord } from "../trap-word.ts";
 import { SPARE_STACK_SECTION } from "../tuning/hints.ts";
 import { planOf } from "../tuning/plan.ts";
 import { fitsWindow } from "../tuning/window.ts";
@@ -28,12 +29,12 @@ import {
   type Unit,
   withConstants,
 } from "../units.ts";
-import { encode, type Surroundings } from "./encode.ts";
+import { encode, type StackCheck, type Surroundings } from "./encode.ts";
 import { type Item, type Linked, link } from "./link.ts";
 import { quickRoutine } from "./quick-routines.ts";
 import { pinHighRegisters } from "./select.ts";
 import { shorten } from "./shorten.ts";
-import { entryStubs, type TrapHandler, trapStubs } from "./stubs.ts";
+import { entryStubs, TrapHandlers } from "./stubs.ts";
 import { THUMB } from "./target.ts";
 
 export interface ThumbOptions {
@@ -114,7 +115,6 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
   const units = lowerReached(program, module.exports, options.names);
   const exports = new Map<string, Label>([...module.exports, [INSTANTIATE, layout]]);
   const pinned = pinHighRegisters(units.map(({ code }) => code));
-  const handlers = new Map<string, TrapHandler>();
   const quick = new Map<string, Item[]>();
   const around: Surroundings = {
     pinned,
@@ -124,19 +124,16 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
       if (routine !== undefined) quick.set(name, routine);
       return routine ?? address;
     },
-    trapHandler: (kind, returnOffset) => {
-      const handler = handlers.get(kind + returnOffset) ?? { kind, returnOffset };
-      handlers.set(kind + returnOffset, handler);
-      return handler;
-    },
+    trapHandlers: new TrapHandlers(),
   };
   const entries = options.entries.map((name) => ({ label: {}, target: exports.get(name) as Label }));
   const stack = module.customSections.has(SPARE_STACK_SECTION) ? options.spareStack : undefined;
-  const routines = units.map((unit) => routineOf(unit, around, stack?.limit ?? options.stackLimit));
+  const stackLimit = stack?.limit ?? options.stackLimit;
+  const routines = units.map((unit) => routineOf(unit, THUMB, around, (bytes) => stackLimit + bytes));
   const { constants, arena, ram } = layout;
   const appTrap = importOf(options.base, "app_trap");
   const stubs = [
-    ...trapStubs(handlers.values(), appTrap, isLargeSlot(options.bytesMax)),
+    ...around.trapHandlers.stubs(appTrap, packTrapWord(isLargeSlot(options.bytesMax))),
     ...entryStubs(entries, pinned, stack?.top),
   ];
   const quickOnes = [...quick].map(([name, routine]) => ({ name, site: [], label: routine }));
@@ -165,12 +162,18 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
   };
 }
 
-function routineOf(unit: Unit, around: Surroundings, stackLimit: number): Routine {
+/** `floorOf` gives the address that lies so many bytes above the stack's limit. */
+export function routineOf(
+  unit: Unit,
+  target: Target,
+  around: Surroundings,
+  floorOf: (bytes: number) => StackCheck["floor"],
+): Routine {
   const { code, site } = unit;
   if (code.isTuned) sinkIntoArms(code);
-  const { frame, neededBytes } = allocateUnit(unit, THUMB, around.pinned);
+  const { frame, neededBytes } = allocateUnit(unit, target, around.pinned);
   const pushedBytes = frame.bytes - frame.localBytes;
-  const check = neededBytes > 0 ? { floor: stackLimit + neededBytes - pushedBytes, site } : undefined;
+  const check = neededBytes > 0 ? { floor: floorOf(neededBytes - pushedBytes), site } : undefined;
   const items: Item[] = [
     { is: "label", label: unit.label },
     ...encode(code, frame, around, check),

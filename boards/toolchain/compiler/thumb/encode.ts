@@ -29,16 +29,25 @@ import type { Frame } from "../target.ts";
 import { log2 } from "../words.ts";
 import * as thumb from "./instructions.ts";
 import type { Item, TrapCall } from "./link.ts";
+import type { TrapHandlers } from "./stubs.ts";
 
 export interface Surroundings {
   readonly pinned: Pinned;
   readonly baseAddress: (name: string) => Label | number;
-  /** What reports a trap of a function whose return address lies so far above sp. */
-  readonly trapHandler: (kind: TrapKind, returnOffset: number) => Label;
+  readonly trapHandlers: TrapHandlers;
+  /** Returns the routine that makes an access which is marked `mayBeMisaligned`. It may change ip. */
+  readonly accessStub?: (access: IndexedAccess) => Label;
+}
+/** A load or store of `register`, at the place in the arena that the register `index` holds. */
+export interface IndexedAccess {
+  readonly op: "load" | "store";
+  readonly bytes: number;
+  readonly register: number;
+  readonly index: number;
 }
 export interface StackCheck {
-  /** The least that sp may be once registers are saved. */
-  readonly floor: number;
+  /** The least that sp may be once registers are saved, or the code that puts this into r0. */
+  readonly floor: number | readonly Item[];
   readonly site: Site;
 }
 
@@ -89,7 +98,8 @@ class Encoder {
     if (bytes > 0) this.items.push(thumb.pushWithLr(saved));
     if (check !== undefined) {
       this.#move(thumb.IP, 0);
-      this.#constant(0, check.floor);
+      if (typeof check.floor === "number") this.#constant(0, check.floor);
+      else this.items.push(...check.floor);
       this.items.push(thumb.anyRegisters("cmp", thumb.SP, 0));
       this.#move(0, thumb.IP);
       this.#trapIf("lo", { kind: "stack", site: check.site }, bytes - localBytes);
@@ -123,7 +133,9 @@ class Encoder {
       case "load":
       case "store": {
         const register = one.op === "load" ? to : id(third);
-        if (isRegister(y)) items.push(thumb.accessIndexed(one.op, one.bytes, register, id(x), y.id));
+        const stub = one.mayBeMisaligned && this.#around.accessStub?.({ ...one, register, index: id(y) });
+        if (stub) items.push({ is: "call", to: stub, site: [] });
+        else if (isRegister(y)) items.push(thumb.accessIndexed(one.op, one.bytes, register, id(x), y.id));
         else if (id(x) === thumb.SP) items.push(thumb.accessStack(one.op, register, y));
         else items.push(thumb.accessAt(one.op, one.bytes, register, id(x), y));
         return;
@@ -145,7 +157,7 @@ class Encoder {
       case "trap":
         items.push({
           is: "call",
-          to: this.#around.trapHandler(one.kind, this.#frame.bytes - 4),
+          to: this.#around.trapHandlers.get(one.kind, this.#frame.bytes - 4),
           site: one.site,
         });
         return this.#gap();
@@ -268,7 +280,7 @@ class Encoder {
     const key = JSON.stringify([kind, site]);
     const trap = this.#traps.get(key) ?? {
       is: "trap-call",
-      to: this.#around.trapHandler(kind, frameBytes - 4),
+      to: this.#around.trapHandlers.get(kind, frameBytes - 4),
       site,
     };
     this.#traps.set(key, trap);

@@ -8,14 +8,14 @@ const SHORT_IMMEDIATE_MAX = 7;
 
 /**
  * r8 to r11 can only be moved, added and compared. That is just what the arena's address and limits need, so
- * they hold the four large constants that the program uses most.
+ * they hold the large constants that the program uses most.
  */
-export function pinHighRegisters(codes: readonly Code[]): Pinned {
+export function pinHighRegisters(codes: readonly Code[], registers = [8, 9, 10, 11]): Pinned {
   const uses = codes
     .flatMap((code) => code.instructions())
     .flatMap(({ op, uses }) => (op === "and" ? [] : uses));
   const large = uses.filter((use): use is number => !isRegister(use) && Math.abs(use | 0) > IMMEDIATE_MAX);
-  return pinConstants(large, [8, 9, 10, 11]);
+  return pinConstants(large, registers);
 }
 
 export function selectThumb(one: Instruction, s: Selection): void {

@@ -8,7 +8,7 @@ import type { Label } from "../ir.ts";
 import { chooseRepeats, type Token } from "../repeats.ts";
 import * as thumb from "./instructions.ts";
 import { bytesMax, type Item, type Linked } from "./link.ts";
-import { farJump, type TrapHandler, unlocatedTrap } from "./stubs.ts";
+import { type Addressing, farJump, type TrapHandler, unlocatedTrap } from "./stubs.ts";
 import { isKind, withChoices, withFewerBranches, withHops, withoutRepeatedMoves } from "./tidy.ts";
 
 /** A branch of two bytes very probably reaches across this many items. */
@@ -29,7 +29,7 @@ interface Encoded {
 /** All bounds checks share one handler, so a failed one is reported without its line. */
 export function shorten(
   functions: readonly Encoded[],
-  { appTrap, link }: { readonly appTrap: number; readonly link: (items: readonly Item[]) => Linked },
+  { link, ...addressing }: Addressing & { readonly link: (items: readonly Item[]) => Linked },
 ): Linked {
   const outOfBounds = {};
   const itemsOf = (hasFrame: boolean): Item[] =>
@@ -49,8 +49,8 @@ export function shorten(
     merged = withFewerBranches(withSharedEndings(merged, keyOf), bounds);
   const { calls, bodies } = extractSubroutines(merged, keyOf, outOfBounds);
   const program = [
-    ...withSubroutines([...itemsOf(false), ...calls], bodies),
-    ...unlocatedTrap(outOfBounds, "memory", appTrap),
+    ...withSubroutines([...itemsOf(false), ...calls], bodies, addressing),
+    ...unlocatedTrap(outOfBounds, "memory", addressing),
   ];
   return link(withHops(program, link(program)));
 }
@@ -140,19 +140,23 @@ function extractSubroutines(
 }
 
 /** The subroutines that end in a function of the program lie before it, and the last one runs into it. */
-function withSubroutines(program: readonly Item[], bodies: readonly Body[]): Item[] {
+function withSubroutines(program: readonly Item[], bodies: readonly Body[], addressing: Addressing): Item[] {
   const byCallee = Map.groupBy(bodies, (body) => body.find((item) => isKind(item, "call"))?.to);
   const placed = program.flatMap((item) => {
     const group = isKind(item, "label") ? byCallee.get(item.label) : undefined;
     if (group === undefined || !isKind(item, "label")) return item;
     byCallee.delete(item.label);
-    const jumpItems = farJump(item.label).length + 1;
-    return [...subroutinesOf(group, item.label).slice(0, -jumpItems), item];
+    const jumpItems = farJump(item.label, addressing).length + 1;
+    return [...subroutinesOf(group, item.label, addressing).slice(0, -jumpItems), item];
   });
-  return [...placed, ...[...byCallee].flatMap(([callee, group]) => subroutinesOf(group, callee))];
+  return [...placed, ...[...byCallee].flatMap(([callee, group]) => subroutinesOf(group, callee, addressing))];
 }
 
-function subroutinesOf(bodies: readonly Body[], callee: Label | number | undefined): Item[] {
+function subroutinesOf(
+  bodies: readonly Body[],
+  callee: Label | number | undefined,
+  addressing: Addressing,
+): Item[] {
   const items: Item[] = [];
   let [jump, groupStart] = [{}, 0];
   for (const body of bodies) {
@@ -161,7 +165,7 @@ function subroutinesOf(bodies: readonly Body[], callee: Label | number | undefin
     else if (body !== bodies.at(-1) && items.length - groupStart < GROUP_ITEMS)
       items.push({ is: "branch", to: jump });
     else {
-      items.push({ is: "label", label: jump }, ...farJump(callee));
+      items.push({ is: "label", label: jump }, ...farJump(callee, addressing));
       [jump, groupStart] = [{}, items.length];
     }
     items.push({ is: "gap" });

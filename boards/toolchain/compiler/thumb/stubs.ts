@@ -3,7 +3,6 @@
 import { TRAP_KINDS, type TrapKind } from "../../../../protocols/table.ts";
 import type { Label } from "../ir.ts";
 import type { Pinned } from "../select.ts";
-import { packTrapWord } from "../trap-word.ts";
 import * as thumb from "./instructions.ts";
 import type { Item } from "./link.ts";
 
@@ -57,40 +56,62 @@ export interface TrapHandler {
   readonly returnOffset: number;
 }
 
-export function trapStubs(handlers: Iterable<TrapHandler>, appTrap: number, isLargeSlot: boolean): Item[] {
-  const report = {};
-  return [
-    ...[...handlers].flatMap((handler): Item[] => [
-      { is: "label", label: handler },
-      thumb.accessStack("load", 2, handler.returnOffset),
-      thumb.immediate("mov", 0, TRAP_KINDS.indexOf(handler.kind)),
-      { is: "branch", to: report },
+export class TrapHandlers {
+  readonly #handlers = new Map<string, TrapHandler>();
+
+  /** Returns what reports a trap of a function whose return address lies so far above sp. */
+  get(kind: TrapKind, returnOffset: number): TrapHandler {
+    const handler = this.#handlers.get(kind + returnOffset) ?? { kind, returnOffset };
+    this.#handlers.set(kind + returnOffset, handler);
+    return handler;
+  }
+
+  /** `packing` turns the return addresses of the check in r1 and its function in r2 into arguments. */
+  stubs(appTrap: Label | number, packing: readonly Item[]): Item[] {
+    const report = {};
+    return [
+      ...[...this.#handlers.values()].flatMap((handler): Item[] => [
+        { is: "label", label: handler },
+        thumb.accessStack("load", 2, handler.returnOffset),
+        thumb.immediate("mov", 0, TRAP_KINDS.indexOf(handler.kind)),
+        { is: "branch", to: report },
+        { is: "gap" },
+      ]),
+      { is: "label", label: report },
+      thumb.anyRegisters("mov", 1, thumb.LR),
+      ...packing,
+      { is: "call", to: appTrap, site: [] },
       { is: "gap" },
-    ]),
-    { is: "label", label: report },
-    thumb.anyRegisters("mov", 1, thumb.LR),
-    ...packTrapWord(isLargeSlot),
-    { is: "call", to: appTrap, site: [] },
-    { is: "gap" },
-  ];
+    ];
+  }
+}
+
+/** How code reaches the base, and its own distant parts. */
+export interface Addressing {
+  readonly appTrap: Label | number;
+  /** In relocatable code, a label's address is an offset from this register. */
+  readonly codeRegister?: number;
 }
 
 /** Reports a trap without its place, so any branch may lead here. */
-export function unlocatedTrap(label: Label, kind: TrapKind, appTrap: number): Item[] {
+export function unlocatedTrap(label: Label, kind: TrapKind, { appTrap, codeRegister }: Addressing): Item[] {
   return [
     { is: "label", label },
     thumb.immediate("mov", 0, TRAP_KINDS.indexOf(kind)),
-    thumb.immediate("mov", 1, 0),
+    ...(codeRegister === undefined
+      ? [thumb.immediate("mov", 1, 0)]
+      : [1, 2].map((to) => thumb.anyRegisters("mov", to, codeRegister))),
     { is: "call", to: appTrap, site: [] },
     { is: "gap" },
   ];
 }
 
 /** Jumps to a function at any distance, and changes no register. */
-export function farJump(to: Label | number): Item[] {
+export function farJump(to: Label | number, { codeRegister }: Addressing): Item[] {
   return [
     thumb.pushWithLr(R0),
     { is: "literal", register: 0, value: typeof to === "number" ? to + 1 : to },
+    ...(codeRegister === undefined ? [] : [thumb.anyRegisters("add", 0, codeRegister)]),
     thumb.accessStack("store", 0, 4),
     thumb.popWithPc(R0),
   ];

@@ -24,7 +24,7 @@ const ARGUMENTS = [0, 1, 2, 3].map(machine);
 /** A function of no more instructions needs no `bl` to jump within itself. */
 const LEAF_INSTRUCTIONS_MAX = 60;
 /** An instruction holds an offset of less than so many times its width. */
-const OFFSET_STEPS = 32;
+export const OFFSET_STEPS = 32;
 
 export const THUMB: Target = {
   registers: {
@@ -122,7 +122,8 @@ function frameOf(code: Code, localWords: number): Frame {
   const saved = new Set(
     all.flatMap(({ defs }) => defs).filter((def) => isMachine(def) && !ARGUMENTS.includes(def)),
   );
-  const isLeaf = all.length <= LEAF_INSTRUCTIONS_MAX && !all.some((one) => "site" in one);
+  const isLeaf =
+    all.length <= LEAF_INSTRUCTIONS_MAX && !all.some((one) => "site" in one || "mayBeMisaligned" in one);
   if (isLeaf && saved.size + localWords === 0) return { saved: 0, localBytes: 0, bytes: 0 };
   // C wants the stack at a multiple of eight. Pushing r3, which holds no result, takes no instruction.
   const padding = all.some(({ op }) => op === "call") ? (saved.size + 1 + localWords) % 2 : 0;
