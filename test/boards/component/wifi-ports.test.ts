@@ -14,10 +14,12 @@ import { byTier } from "../../support/tier.ts";
 const BACK_SECONDS_MAX = 360;
 const LATE_MS_MAX = 2;
 const LIMIT_MS = 500;
+const SUBSCRIBE = 8;
 const ALWAYS = 9999;
 const FAULTS = [
   ...["no access point", "silent drop", "stalled radio", "radio does not start", "join without an end"],
   ...["first authentication fails", "no DHCP", "no DNS", "TLS fails", "wrong login", "no memory"],
+  ...["no memory for a connection", "broker closes", "full send buffer", "wrong certificate"],
   ...["slow flash", ...[1, 2, 3].flatMap((node) => [`dead node-${node}`, `frozen node-${node}`])],
 ];
 
@@ -75,6 +77,12 @@ const CASES: readonly { title: string; faults: Fault[]; backBy: number; remedy?:
   { title: "DNS does not answer", faults: [["no DNS", 0, 60]], backBy: 95 },
   // flash_safe_execute() turns interrupts off, and ESP-IDF runs only those in IRAM.
   { title: "flash is erased while its valve is open", faults: [["slow flash", 0, ALWAYS]], backBy: 15 },
+  // esp_tls_init() then returns NULL.
+  { title: "its heap is full", faults: [["no memory for a connection", 0, 20]], backBy: 55 },
+  // esp_mbedtls_read() returns 0 after the broker's close_notify, and not an error.
+  { title: "the broker closes the connection", faults: [["broker closes", 60, 61]], backBy: 70 },
+  // After MBEDTLS_ERR_SSL_WANT_WRITE, mbedtls_ssl_write() must be called with the same arguments (ssl.h).
+  { title: "it cannot send for a while", faults: [["full send buffer", 10, 50]], backBy: 85 },
 ];
 
 describe.each(PORTS)("the port of the board %s", (port) => {
@@ -93,7 +101,9 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     };
     // The board pings at least every 30 s, and its last connection must have begun in time.
     expect(longestGap("broker hears", backBy), story).toBeLessThan(32);
-    expect(events("broker hears").findLast(({ value }) => value === 8)?.second, story).toBeLessThan(backBy);
+    expect(events("broker hears").findLast(({ value }) => value === SUBSCRIBE)?.second, story).toBeLessThan(
+      backBy,
+    );
     expect(longestGap("tick", 0), story).toBeLessThan(5);
     const openMs = events("valve was open").map(({ value }) => value);
     expect(Math.max(...openMs), story).toBeGreaterThanOrEqual(LIMIT_MS);
@@ -121,6 +131,55 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     }
   }, 900_000);
 
+  test("does not take a closed connection for a quiet one", async () => {
+    const events = await runBoard(program, 70, [["broker closes", 60, 61]]);
+    expect(events("broker hears").findLast(({ value }) => value === SUBSCRIBE)?.second).toBeGreaterThan(60);
+  });
+
+  // The ESP32's edge interrupt is in a file that this suite does not compile.
+  if (port === "pico-w")
+    test("counts every pulse at 100 Hz during handshakes and a radio restart", async () => {
+      const faults: Fault[] = [
+        ["pulses", 2, 302],
+        ["TLS fails", 0, ALWAYS],
+      ];
+      const events = await runBoard(program, 310, faults);
+      expect(events("radio off")).toHaveLength(1);
+      expect(events("tick").at(-1)?.value).toBe(300 * 200);
+    });
+
+  if (port === "esp32-c3")
+    describe("when a call of ESP-IDF fails", () => {
+      // esp_timer.h lists ESP_ERR_NO_MEM for esp_timer_create().
+      test("its task enforces a time limit until there is memory for a timer", async () => {
+        await expectRecovery(
+          [
+            ["no memory for a timer", 0, 20],
+            ["slow flash", 30, ALWAYS],
+          ],
+          15,
+          1,
+        );
+      });
+
+      // esp_sleep_enable_timer_wakeup() refuses a time beyond its counter.
+      test("it does not enter a deep sleep that nothing would end", async () => {
+        const events = await runBoard(program, 60, [
+          ["power-down", 0, 3],
+          ["wake-up is refused", 0, ALWAYS],
+        ]);
+        expect(events("radio off")).toHaveLength(1);
+        expect(events("deep sleep")).toEqual([]);
+      });
+
+      test.each([
+        ["full NVS", "idf.py erase-flash"],
+        ["no memory for Wi-Fi", "Wi-Fi does not start"],
+      ])("it says why it cannot start: %s", async (fault, advice) => {
+        await expect(runBoard(program, 1, [[fault, 0, 1]])).rejects.toThrow(advice);
+      });
+    });
+
   test("connects as soon as it has an address", async () => {
     for (const seed of [1, 2, 3, 4]) {
       const events = await runBoard(program, 90, [["no access point", 0, 60]], seed);
@@ -130,9 +189,12 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     }
   });
 
-  test.each(["nothing", "wrong login"])("leaves its radio alone while a broker answers: %s", async (name) => {
-    expect((await runBoard(program, 5000, [[name, 0, ALWAYS]]))("join")).toHaveLength(1);
-  });
+  test.each(["nothing", "wrong login", "wrong certificate"])(
+    "leaves its radio alone while a broker answers: %s",
+    async (name) => {
+      expect((await runBoard(program, 5000, [[name, 0, ALWAYS]]))("join")).toHaveLength(1);
+    },
+  );
 
   test("keeps its radio off while it sleeps, and joins again afterwards", async () => {
     const events = await runBoard(program, 100, [["sleep", 20, 22]]);
