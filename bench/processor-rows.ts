@@ -1,4 +1,4 @@
-/** Our back ends for RISC-V and Thumb-2 beside wasm2c and gcc -Os, in instructions that QEMU counts. */
+/** Our back ends for a host's slot beside wasm2c and gcc -Os, in instructions that QEMU counts. */
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";

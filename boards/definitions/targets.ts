@@ -98,7 +98,7 @@ export interface WifiBoard extends BoardPins, Target {
   /** The SDK's name for it. */
   readonly sdkName: string;
   /** The processor for which its app updates are compiled. Without one, it has no app slots. */
-  readonly processor?: "cortex-m4f" | "rv32imc" | "rv32imc-aligned";
+  readonly processor?: "cortex-m0" | "cortex-m4f" | "rv32imc" | "rv32imc-aligned";
   /** The flash for the key-value storage and the backlog together. */
   readonly dataBytes: number;
 }
@@ -185,7 +185,15 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     spareRamBytes: 56 * KB,
     adcChannels: 8,
   },
-  { ...PICO_W, name: "pico-w", title: "a Pico W", sdkName: "pico_w", updates: "no", spareRamBytes: 112 * KB },
+  {
+    ...PICO_W,
+    name: "pico-w",
+    title: "a Pico W",
+    sdkName: "pico_w",
+    processor: "cortex-m0",
+    updates: "app",
+    spareRamBytes: 96 * KB,
+  },
   {
     ...PICO_W,
     name: "pico2-w",

@@ -60,13 +60,13 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Whole projects for an ESP32 or a Pico W, with deep sleep and signed firmware updates on an ESP32",
-    limits: "The tests use models of the vendors' SDKs. A Pico W has never run, and takes no updates.",
+    limits: "The tests use models of the vendors' SDKs. A Pico W's firmware changes only by cable.",
     ran: "emulated",
     tests: ["boards/component/projects.test.ts", "boards/component/firmware.test.ts"],
   },
   {
-    name: "Signed app updates inside another program's firmware, on RISC-V and on Cortex-M3 and later",
-    limits: "Xtensa chips and the Cortex-M0+ have no app slots. Flash sectors have at most 4 KB.",
+    name: "Signed app updates inside another program's firmware, on RISC-V and on Cortex-M",
+    limits: "Xtensa chips have no app slots. Flash sectors have at most 4 KB.",
     ran: "emulated",
     tests: [
       "boards/compiler/relocatable.test.ts",

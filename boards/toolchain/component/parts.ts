@@ -1,5 +1,4 @@
 /** Decides which parts of the system and of the port a component contains. An app pays only for its own. */
-import { TardigradeError } from "../../../protocols/error.ts";
 import {
   type FeatureName,
   updatesFirmware,
@@ -42,14 +41,8 @@ export interface Parts {
   mayUse(feature: FeatureName): boolean;
 }
 
-/** Throws UPDATE_BOARD if a key is given for a board that takes no updates. */
 export function partsOf(app: BuiltApp, { usesMqtt = false, key, enrol, board }: AppComponentOptions): Parts {
   const takesUpdates = key !== undefined;
-  if (takesUpdates && board?.updates === "no")
-    throw new TardigradeError(
-      "UPDATE_BOARD",
-      `The board ${board.name} cannot be updated over the air. Leave out --trust, or use a Pico 2 W or an ESP32.`,
-    );
   const hasAppSlots = takesUpdates && (board === undefined || board.processor !== undefined);
   const module = new WebAssembly.Module(app.wasm);
   const imports = new Set(WebAssembly.Module.imports(module).map(({ name }) => name));

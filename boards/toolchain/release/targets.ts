@@ -4,7 +4,7 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { boardNamed, isPico, type NativeDefinition, PICO_BOARDS } from "../../definitions/definition.ts";
 import { boardReportedAs, inLayout, type LayoutName, reportedName } from "../../definitions/layouts.ts";
-import { updatesFirmware, WIFI_BOARDS, type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
+import { updatesFirmware, WIFI_BOARD_NAMES, type WifiBoard, wifiBoard } from "../../definitions/targets.ts";
 import { IMAGE_BYTES_MAX, IMAGE_SECTION } from "../../simulators/virtual/image.ts";
 import type { BuiltApp } from "../build.ts";
 import { PROCESSOR_NAMES, type Processor } from "../compiler/processors.ts";
@@ -43,12 +43,11 @@ export function updatableBoard(name: string): UpdateTarget {
   const board = wifiBoard(name);
   if (board && updatesFirmware(board)) return firmwareTarget(board);
   if (board?.processor) return hostedTarget(board.processor);
-  const others = WIFI_BOARDS.filter(({ updates }) => updates !== "no").map((one) => one.name);
   if (LARGE_BOARDS.includes(name)) return nativeTarget(boardReportedAs(name) as NativeDefinition);
   if (!UPDATABLE_BOARDS.includes(name))
     throw new TardigradeError(
       "UPDATE_BOARD",
-      `"${name}" is not a board that supports updates. Use one of ${[...UPDATABLE_BOARDS, ...others].join(", ")}.`,
+      `"${name}" is not a board that supports updates. Use one of ${[...UPDATABLE_BOARDS, ...WIFI_BOARD_NAMES].join(", ")}.`,
     );
   if (isProcessor(name)) return hostedTarget(name);
   return name === VIRTUAL.name ? VIRTUAL : nativeTarget(boardNamed(name) as NativeDefinition);

@@ -4,8 +4,8 @@
  *   │ header │ constants │ code │
  *
  * The host may see the image twice, once as data and once as instructions, as an ESP32-C3 does. The header
- * and the constants are only read through the first view, and the code is only run through the second. Only the
- * code of a Cortex-M0 also reads itself.
+ * and the constants are only read through the first view, and the code is only run through the second.
+ * Only the code of a Cortex-M0 also reads itself.
  */
 #pragma once
 #include <stdint.h>

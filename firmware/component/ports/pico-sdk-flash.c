@@ -130,7 +130,7 @@ int tardi_pico_add_flash(tardi_port_t* port) {
   if ((int32_t)((uintptr_t)&__flash_binary_end - XIP_BASE) > (int32_t)FIRST_OFFSET)
     return tardi_refuse(TARDI_NO_ROOM, "The program reaches into Tardigrade's flash. "
                                        "Raise TARDI_JOURNAL_OFFSET, or lower TARDI_DATA_BYTES.");
-#if TARDI_TAKES_UPDATES
+#if TARDI_TAKES_UPDATES && !PICO_RP2040
   /* In a partition, the program sees only that partition, and at other addresses than it writes to. */
   uintptr_t last = XIP_BASE + TARDI_JOURNAL_OFFSET - 1;
   if (rom_flash_runtime_to_storage_addr(XIP_BASE) != XIP_BASE ||

@@ -16,9 +16,8 @@ export function initCommand(folder: string, { driver = false, board = "pico" } =
   const radio = wifiBoard(board);
   if (radio) {
     const [port, sdk] = radio.sdk === "esp-idf" ? [" --port PORT", "ESP-IDF"] : ["", "the Pico SDK"];
-    const trust = radio.updates === "no" ? "" : " --trust release.pub";
-    if (trust) print("  npx tardi key new      # makes the key that signs updates over the air");
-    print(`  npx tardi flash app.ts --board ${board}${port}${trust}      # needs ${sdk}`);
+    print("  npx tardi key new      # makes the key that signs updates over the air");
+    print(`  npx tardi flash app.ts --board ${board}${port} --trust release.pub      # needs ${sdk}`);
     print(`  npx tardi wifi set DEVICE --board ${board}${port} --network NAME --gateway HOST --ca FILE`);
   }
   if (driver) print("  npm pack         # makes the package that other projects install");

@@ -5,37 +5,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import type { Processor } from "../../../boards/toolchain/compiler/processors.ts";
+import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misaligned.ts";
 import { compileFor } from "../../support/compiler/qemu-processor.ts";
-import { wasmOf } from "../../support/compiler/wat.ts";
 import { unpacked } from "../../support/component/npm-packages.ts";
 
 const [CODE, RETURNED, ARENA, STACK] = [0x1000_0002, 0x1000_0000, 0x2000_1008, 0x2004_0000];
-const X = "(local.get 0)";
-/** The compiler can prove some of these to be multiples of 2 or of 4, and others are just short of that. */
-const ADDRESSES = [1, 2, 3, 4, 6].flatMap((n) => [
-  `(i32.const ${n})`,
-  ...["add", "mul", "and", "shl"].map((op) => `(i32.${op} ${X} (i32.const ${n}))`),
-  ...["add", "or", "shr_u"].map((op) => `(i32.${op} (i32.shl ${X} (i32.const 3)) (i32.const ${n}))`),
-]);
-const steps = ADDRESSES.flatMap((address) =>
-  [
-    ["16_s", "16"],
-    ["16_u", "32"],
-    ["32_u", ""],
-    ["", "16"],
-  ].flatMap(([load, store]) =>
-    [0, 1, 2].map(
-      (
-        offset,
-      ) => `(local.set 1 (i64.add (i64.mul (local.get 1) (i64.const 31)) (i64.load${load} offset=${offset} ${address})))
-        (i64.store${store} offset=${offset} ${address} (local.get 1))`,
-    ),
-  ),
-);
-const wasm =
-  wasmOf(`(module (memory 1) (func (export "f") (result i32) (local i32 i64) (local.set 1 (i64.const -77))
-  (loop ${steps.join("\n")} (br_if 0 (i32.ne (local.tee 0 (i32.add ${X} (i32.const 1))) (i32.const 8))))
-  (i32.wrap_i64 (i64.shr_u (local.get 1) (i64.const 20)))))`);
 
 async function resultOn(processor: Processor): Promise<number> {
   const { RP2350 } = await import(pathToFileURL(join(await unpacked("rp2350js"), "dist/esm/index.js")).href);
@@ -48,7 +22,7 @@ async function resultOn(processor: Processor): Promise<number> {
       return access(address, value);
     };
   }
-  const { bytes, constantBytes, exports } = compileFor(processor, wasm, 1024);
+  const { bytes, constantBytes, exports } = compileFor(processor, MISALIGNED_WASM, 1024);
   chip.flash.set(bytes.subarray(constantBytes), CODE - RETURNED);
   const [core] = chip.core;
   const { regs } = core.registerSet;
@@ -60,7 +34,6 @@ async function resultOn(processor: Processor): Promise<number> {
 }
 
 test("code for rv32imc-aligned makes no misaligned access, where code for rv32imc does", async () => {
-  const { f } = new WebAssembly.Instance(new WebAssembly.Module(wasm)).exports;
-  expect(await resultOn("rv32imc-aligned")).toBe((f as () => number)());
+  expect(await resultOn("rv32imc-aligned")).toBe(MISALIGNED_RESULT);
   await expect(resultOn("rv32imc")).rejects.toThrow("misaligned");
 });

@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import type { LoadModule } from "../../support/compiler/loaded.ts";
+import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misaligned.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
 import { shortened } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
@@ -22,6 +23,26 @@ describe.each(PROCESSOR_NAMES)("%s", (processor) => {
   wasmCoreSuite(loadModule);
   describe("with shortened code", () => {
     compilerSuite((wasm, arenaBytes) => loadModule(shortened(wasm), arenaBytes), frameWords);
+  });
+
+  // QEMU completes the misaligned accesses of the other processors.
+  if (processor === "cortex-m0")
+    test("loads and stores work at every alignment", () => {
+      for (const wasm of [MISALIGNED_WASM, shortened(MISALIGNED_WASM)])
+        expect(loadModule(wasm, 1024).call("f", [])[0]).toBe(MISALIGNED_RESULT >>> 0);
+    });
+
+  test("many subroutines that end with the same call all reach it", () => {
+    const steps = Array.from(
+      { length: 240 },
+      (_, at) => `i32.const ${3 + 2 * (at % 40)} i32.mul i32.const ${1 + (at % 40)} i32.add
+        f32.convert_i32_s i32.reinterpret_f32`,
+    );
+    const wasm = wasmOf(
+      `(module (func (export "f") (param i32) (result i32) local.get 0 ${steps.join(" ")}))`,
+    );
+    const { f } = new WebAssembly.Instance(new WebAssembly.Module(wasm)).exports;
+    expect(loadModule(shortened(wasm), 0).call("f", [7])[0]).toBe((f as (x: number) => number)(7) >>> 0);
   });
 
   test("a C function finds arguments of 32 and 64 bits, in registers and on the stack", () => {

@@ -8,6 +8,8 @@ import { Dht22 } from "../../../boards/parts/dht22.ts";
 import { Ds18b20 } from "../../../boards/parts/ds18b20.ts";
 import { Ws2812 } from "../../../boards/parts/ws2812.ts";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
@@ -19,7 +21,7 @@ import {
   picoSdkBoard,
 } from "../../support/component/pico-sdk.ts";
 import { IS_DEEP } from "../../support/tier.ts";
-import { KEY, updateOf } from "../../support/updates/releases.ts";
+import { BROKEN_APP, KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 import { UpdateSender } from "../../support/updates/sender.ts";
 
 const DRIVERS_APP = "test/fixtures/apps/sdk-drivers/app.ts";
@@ -27,14 +29,14 @@ const I2C_TX_EMPTY = 1 << 4;
 const FUNCTION_I2C = 3;
 const LINE = "a line that is longer than the UART's FIFO holds";
 
-/** Each board compiles the whole SDK again. */
-const BOARDS: PicoBoardName[] = IS_DEEP ? ["pico", "pico2"] : ["pico2"];
+/** Each program compiles the whole SDK again, so both tests of the RP2040 share one. */
+const OPTIONS = { pico: { key: KEY.publicKey }, pico2: {} };
 
-test.for<PicoBoardName>(BOARDS)(
+test.for<PicoBoardName>(["pico", "pico2"])(
   "on a %s, an app sends readings and uses the SDK's drivers",
   { timeout: 900_000 },
   async (name) => {
-    const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk");
+    const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk", OPTIONS[name]);
     let chip!: Chip;
     let echoed = "";
     let stuckClocks = 0;
@@ -74,7 +76,11 @@ test.for<PicoBoardName>(BOARDS)(
     const rig = new StreamRig(board);
     await board.powerOn();
     await rig.open();
-    expect(rig.hello).toMatchObject({ board: name, app: "sdk-drivers", boot: 1 });
+    expect(rig.hello).toMatchObject({
+      board: name === "pico" ? "cortex-m0" : name,
+      app: "sdk-drivers",
+      boot: 1,
+    });
 
     const readings = () => rig.accepted.flatMap((one) => (one.kind === "telemetry" ? one.readings : []));
     await rig.until(3000, () => readings().length >= 3);
@@ -139,6 +145,33 @@ test.for<PicoBoardName>(BOARDS)(
     expect(await rig.command("value")).toMatchObject({ code: 0, result: 3 });
   },
 );
+
+test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", {
+  timeout: 900_000,
+}, async () => {
+  const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk", OPTIONS.pico);
+  const board = await picoSdkBoard(await picoProgram("pico", files), () => {});
+  const sender = new UpdateSender(board);
+  const { rig } = sender;
+  await board.powerOn();
+  await rig.open();
+  expect(rig.hello).toMatchObject({ board: "cortex-m0", app: "sdk-drivers" });
+
+  const good = await releaseOf(5, { boards: ["pico-w"] });
+  expect(await sender.update(await prepareUpdate(good, "cortex-m0"))).toBe("1.5.0");
+  const file = await releaseOf(6, { boards: ["pico-w"] }, BROKEN_APP);
+  expect(await sender.update(await prepareUpdate(file, "cortex-m0"))).toBe("1.5.0 APP_TRAP");
+  const { detail = 0 } = rig.of("error").find(({ code }) => code === ERRORS.APP_TRAP.number) ?? {};
+  expect(await trapText({ file, board: "cortex-m0", detail })).toBe("app.ts:9, division by zero, in tick()");
+
+  await board.powerCut();
+  const later = new StreamRig(board);
+  await board.powerOn();
+  await later.open();
+  await later.until(5000, () => later.of("telemetry").length >= 2);
+  expect(later.hello?.version).toBe("1.5.0");
+  expect(later.of("telemetry")[1]?.readings).toMatchObject([{ value: 2 }]);
+});
 
 test.runIf(IS_DEEP)(
   "a pico2 takes a signed update, and runs it from its flash",

@@ -88,9 +88,11 @@ test("the same app gets a project for a Pico W, once each missing tool is instal
   put("bin/arm-none-eabi-gcc");
   put("bin/cmake", `mkdir -p build; cp ${process.cwd()}/firmware/prebuilt/pico-small.bin build/firmware.bin`);
   put("drive/INFO_UF2.TXT", "Board-ID: RPI-RP2");
-  await fails(`${flash} --trust ${folder}/release.pub`, "cannot be updated over the air");
-  await prints(`${flash} --enrol`, "tardi wifi set DEVICE --board pico-w");
+  await prints(`${flash} --enrol --trust ${folder}/release.pub`, "tardi wifi set DEVICE --board pico-w");
   checkUf2(readFileSync(join(folder, "drive/lamp-pico-w.uf2")), RP2040);
   expect(read("lamp/firmware/pico-w/CMakeLists.txt")).toContain("set(PICO_BOARD pico_w)");
   expect(read("lamp/firmware/pico-w/tardigrade/CMakeLists.txt")).toContain("tardi-pico-sdk-wifi.c");
+  expect(read("lamp/firmware/pico-w/tardigrade/CMakeLists.txt")).toContain("tardi-loaded-app.c");
+  const release = `release ${APP} --board pico-w --key ${folder}/release.key --out ${folder}/release.wasm`;
+  await prints(release, /cortex-m0: \d+ bytes/);
 }, 120_000);

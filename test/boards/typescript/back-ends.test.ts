@@ -1,5 +1,5 @@
 // @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
-/** The random programs give what Node gives on RISC-V, on Thumb-2 and as exported C, in QEMU. */
+/** The random programs give what Node gives on RISC-V, on Arm and as exported C, in QEMU. */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

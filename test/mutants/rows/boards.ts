@@ -102,7 +102,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a sum counts as aligned if one of its terms is",
-    file: "boards/toolchain/compiler/rv32/select.ts",
+    file: "boards/toolchain/compiler/relocatable/alignment.ts",
     find: "uses.every(holds)",
     replace: "uses.some(holds)",
     test: "test/boards/compiler/alignment.test.ts",

@@ -8,6 +8,7 @@ import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import type { TargetBoard } from "../boards/target.ts";
+import { wrapStores } from "../real-rom/wrapped-stores.ts";
 import { unpacked } from "./npm-packages.ts";
 import { FIXTURES, keyOf, STRICT } from "./programs.ts";
 
@@ -37,6 +38,7 @@ export interface Chip {
   };
   readonly clkSys: number;
   readonly flash: Uint8Array;
+  readonly sram: Uint8Array;
   readonly uart: readonly [Uart, Uart];
   readonly adc: { readonly channelValues: number[] };
   readonly gpio: readonly {
@@ -61,6 +63,7 @@ export interface Chip {
   loadFirmware(path: string, options?: { readonly entryPc: number }): void;
   readUint8(address: number): number;
   readUint32(address: number): number;
+  writeUint8(address: number, value: number): void;
   writeUint16(address: number, value: number): void;
   step(): void;
 }
@@ -130,6 +133,7 @@ export async function picoSdkBoard(
 ) {
   const emulator = await import(pathToFileURL(join(await unpacked("rp2350js"), "dist/esm/index.js")).href);
   const [erase, program] = ["flash_range_erase", "flash_range_program"].map((name) => symbols.get(name));
+  const reboot = symbols.get("watchdog_reboot");
   const written = new Map<number, number>();
   const incoming: number[] = [];
   let chip: Chip;
@@ -156,12 +160,30 @@ export async function picoSdkBoard(
     busyUntilNs = undefined;
     writeFlash(core, pc === erase);
   };
+  const boot = (): void => {
+    chip = board === "pico" ? new emulator.RP2040() : new emulator.RP2350({ coreArch: "arm" });
+    chip.logger = { debug() {}, info() {}, warn() {}, error() {} };
+    chip.loadFirmware(hex, board === "pico" ? { entryPc: XIP_BASE } : undefined);
+    for (const [offset, byte] of written) chip.flash[offset] = byte;
+    chip.uart[0].onByte = (byte) => target.onBytes(Uint8Array.of(byte));
+    if (board === "pico2") correctRp2350(chip);
+    wrapStores(chip);
+    wire(chip);
+  };
+  /** The emulator has no reset, so a new chip gets the RAM of the old one. */
+  const restart = (): void => {
+    const { sram } = chip;
+    earlierMs = target.nowMs();
+    boot();
+    chip.sram.set(sram);
+  };
   const step = (): void => {
     const [core] = chip.core;
     const { clock } = chip;
     for (const byte of incoming.splice(0, BYTES_A_STEP)) chip.uart[0].feedByte(byte);
     for (const endNs = clock.nanos + STEP_NS; clock.nanos < endNs; ) {
       const pc = core.PC & ~1;
+      if (pc === reboot) return restart();
       if (core.waiting) clock.tick(Math.min(clock.nanosToNextAlarm || STEP_NS, endNs - clock.nanos));
       else if (pc === erase || pc === program) awaitFlash(core, pc);
       else if (busyUntilNs !== undefined && pc >>> 28 === XIP_BASE >>> 28)
@@ -173,20 +195,12 @@ export async function picoSdkBoard(
     name: "pico",
     onBytes: () => {},
     write: (bytes) => void incoming.push(...bytes),
-    powerOn: async () => {
-      chip = board === "pico" ? new emulator.RP2040() : new emulator.RP2350({ coreArch: "arm" });
-      chip.logger = { debug() {}, info() {}, warn() {}, error() {} };
-      chip.loadFirmware(hex, board === "pico" ? { entryPc: XIP_BASE } : undefined);
-      for (const [offset, byte] of written) chip.flash[offset] = byte;
-      chip.uart[0].onByte = (byte) => target.onBytes(Uint8Array.of(byte));
-      if (board === "pico2") correctRp2350(chip);
-      wire(chip);
-    },
+    powerOn: async () => boot(),
     powerCut: async () => {
       earlierMs = target.nowMs();
       incoming.length = 0;
     },
-    reset: () => Promise.reject(new Error("The emulator has no reset that keeps the RAM.")),
+    reset: async () => restart(),
     nowMs: () => earlierMs + chip.clock.nanos / 1e6,
     run: async (ms, until) => {
       for (const endMs = target.nowMs() + ms; target.nowMs() < endMs && !until?.(); ) step();

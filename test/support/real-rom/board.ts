@@ -14,6 +14,7 @@ import {
   rp2350FlashInterface,
   SpiFlash,
 } from "./spi-flash.ts";
+import { wrapStores } from "./wrapped-stores.ts";
 
 interface Core {
   readonly PC: number;
@@ -108,11 +109,7 @@ export class RealRomBoard {
     this.#sleptAtUs = this.nowUs;
     this.#isResetDue = false;
     chip.logger = { debug() {}, info() {}, warn() {}, error() {} };
-    // The emulator does not wrap an address that is the sum of two registers, and overwrites a whole word.
-    for (const name of ["writeUint8", "writeUint16"] as const) {
-      const write = chip[name].bind(chip);
-      chip[name] = (address, value) => write(address >>> 0, value);
-    }
+    wrapStores(chip);
     chip.sram.fill(0xa5);
     chip.flash.set(this.#flash);
     this.#flash = chip.flash.subarray(0, this.#flash.length);

@@ -37,7 +37,7 @@ function places(
   region: Region,
   access: { bytes: number; offset: number },
   address: Operand,
-): readonly Pair[] {
+): Pair[] {
   if (!isRegister(region.origin)) return THUMB.places(b, region, access, address);
   const width = Math.min(access.bytes, 4);
   return (access.bytes === 8 ? [0, 4] : [0]).map((half) => {
