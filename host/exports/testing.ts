@@ -83,6 +83,7 @@ export {
 } from "../testing/firmware.ts";
 export { buildFunctions, type FirmwareFunctions } from "../testing/functions.ts";
 export type { HeapCensus } from "../testing/heap-census.ts";
+export type { HostFunction } from "../testing/host-functions.ts";
 export type { PartDefinition, PartModule } from "../testing/part-modules.ts";
 export type { TestBoard } from "../testing/test-board.ts";
 export type { Duration, TestClock } from "../testing/test-clock.ts";

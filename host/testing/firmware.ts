@@ -20,6 +20,7 @@ import { SimulatedClock } from "../world/clock.ts";
 import { SimulatedDisk } from "../world/disk.ts";
 import { seededRandom } from "../world/random.ts";
 import { SimulatedState } from "../world/state.ts";
+import { type HostFunction, hostCallOf } from "./host-functions.ts";
 import { pathOf } from "./path-of.ts";
 import { type OpenTarget, SITE } from "./target.ts";
 import { SETTLE_MS, type TestBoard, testBoard } from "./test-board.ts";
@@ -46,6 +47,8 @@ export interface StartOptions<Named> {
   readonly seed?: number;
   /** If true, traps and hangs are only recorded as errors, and do not fail the test. */
   readonly allowTraps?: boolean;
+  /** The functions that the app reaches with `callHost()`, by name. They slow the emulated Pico down. */
+  readonly hostFunctions?: Readonly<Record<string, HostFunction>>;
 }
 
 export interface FirmwareTest<Named> {
@@ -109,6 +112,7 @@ export function firmwareOn<Wired>(built: BuiltApp, path: string, open: OpenTarge
         at: "any",
         seed: "number",
         allowTraps: "boolean",
+        hostFunctions: "object",
       });
       const own = given.parts as Parts | undefined;
       const wired = own
@@ -141,6 +145,7 @@ async function start(
   const target = await open({
     ...{ clock, broker, circuit, random: random.fork("board") },
     analog: (channel) => analog[channel] ?? 0,
+    hostCall: options.hostFunctions && hostCallOf(options.hostFunctions, fail),
     onTrap: (error) => trapped(virtualTrapText(built, error as Error)),
   });
   const time = new VirtualTime(clock, () => {

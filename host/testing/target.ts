@@ -8,6 +8,7 @@ import type { SimulatedBroker } from "../world/broker.ts";
 import type { SimulatedClock } from "../world/clock.ts";
 import type { SeededRandom } from "../world/random.ts";
 import type { HeapCensus } from "./heap-census.ts";
+import type { HostCall } from "./host-functions.ts";
 
 export const SITE = "test";
 export const DEVICE = "board";
@@ -18,6 +19,7 @@ export interface TargetOptions {
   readonly broker: SimulatedBroker;
   readonly circuit: Circuit;
   readonly analog: AnalogSource;
+  readonly hostCall?: HostCall | undefined;
   /** From a board that can tell at once. */
   readonly onTrap: (error: unknown) => void;
 }

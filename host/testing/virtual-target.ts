@@ -3,6 +3,7 @@
 import { VirtualBoard, type VirtualBoardOptions } from "../../boards/simulators/virtual/board.ts";
 import type { AppExports } from "../../boards/simulators/virtual/exports.ts";
 import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { ERRORS } from "../../protocols/table.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
 import { heapCensus } from "./heap-census.ts";
 import { DEVICE, type OpenTarget, SITE } from "./target.ts";
@@ -22,7 +23,7 @@ export async function virtualModules(
 export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
   const { system, image } = await virtualModules(built);
   const up = deviceTopic(SITE, DEVICE, "up");
-  return async ({ broker, random, ...options }) => {
+  return async ({ broker, random, hostCall, ...options }) => {
     const client = broker.connect({ clientId: DEVICE });
     const send = (bytes: Uint8Array): boolean => {
       client.publish(up, bytes, { qos: 1 });
@@ -34,7 +35,10 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
       link: { kind: "message", send },
       intercept: (imports, app) => {
         running = app;
-        return imports;
+        if (hostCall === undefined) return imports;
+        const answer = (at: number) =>
+          hostCall(new Uint8Array(app().memory.buffer), at) ? 0 : -ERRORS.NOT_SUPPORTED.number;
+        return { ...imports, host_call: answer };
       },
     });
     await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));

@@ -58,7 +58,7 @@ export interface PicoBoardOptions {
   readonly onInstruction?: OnInstruction | undefined;
 }
 
-export type OnInstruction = (pc: number, sp: number, cycles: number) => void;
+export type OnInstruction = (pc: number, sp: number, cycles: number, chip: Machine["chip"]) => void;
 
 /**
  * usb-boot: the ROM found no valid boot2, BOOTSEL was held, or firmware asked for it. halted: a violation was
@@ -382,7 +382,7 @@ export class PicoBoard {
         clock.nanos += cycles * machine.nanosPerCycle;
         if (core.PC === from && flashRom.waitUntilNanos === undefined)
           this.#spin(machine, { cycles, limitNanos });
-        onInstruction?.(from, sp, core.cycles - before);
+        onInstruction?.(from, sp, core.cycles - before, machine.chip);
       } while (
         clock.nanos < limitNanos &&
         clock.nanos < clock.dueNanos &&
