@@ -44,7 +44,13 @@ async function pages(): Promise<ReadonlyMap<string, string>> {
   const { referencePages } = await import("./reference/pages.ts");
   const { wiringPictures } = await import("./wiring-picture.ts");
   const { SDK_DECLARATIONS, sdkDeclarations } = await import("./sdk-declarations.ts");
-  return new Map([...(await referencePages()), ...wiringPictures(), [SDK_DECLARATIONS, sdkDeclarations()]]);
+  const { appApiFiles } = await import("./app-declarations.ts");
+  return new Map([
+    ...appApiFiles(),
+    ...(await referencePages()),
+    ...wiringPictures(),
+    [SDK_DECLARATIONS, sdkDeclarations()],
+  ]);
 }
 
 function codeFiles(): ReadonlyMap<string, string> {

@@ -26,6 +26,11 @@ export function sendWithin(delayMs: u32): void {
   startTimer();
 }
 
+/** Works like `sendWithin()`, unless that has been called already. */
+export function sendWithinByDefault(delayMs: u32): void {
+  if (alarm === null) sendWithin(delayMs);
+}
+
 /**
  * Keeps messages in flash while the link is down, and sends them when it is back. Messages move to flash
  * after `saveAfterMs` (1 s to 1 day) without a gateway, so a power cut takes at most that much. Call this in

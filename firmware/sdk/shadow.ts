@@ -74,6 +74,7 @@ export function shadowText(key: string, initial: string): ShadowText {
 function nothing(): void {}
 let listener: () => void = nothing;
 let guard: (() => void) | null = null;
+let watcher: (() => void) | null = null;
 
 /** Sets the callback that runs after a desired value has been applied. */
 export function onShadow(callback: () => void): void {
@@ -83,8 +84,14 @@ export function onShadow(callback: () => void): void {
 export function setShadowGuard(check: () => void): void {
   guard = check;
 }
+/** Sets the callback of `tardigrade/app`, so that `onShadow()` stays free for the app itself. */
+export function setShadowWatcher(callback: () => void): void {
+  watcher = callback;
+}
 export function callShadow(): void {
   const check = guard;
   if (check !== null) check();
+  const watch = watcher;
+  if (watch !== null) watch();
   listener();
 }

@@ -27,6 +27,13 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     ],
   },
   {
+    name: "Typed commands, saved settings, filters, and two-point and PID control for apps in TypeScript",
+    limits:
+      "A string setting has up to 48 bytes. SPI, UARTs and some drivers need [the SDK](guides/firmware-sdk.md).",
+    ran: "emulated",
+    tests: ["boards/typescript/app-api/tank.test.ts", "boards/typescript/app-api/metrics.test.ts"],
+  },
+  {
     name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
     limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
     ran: "emulated",

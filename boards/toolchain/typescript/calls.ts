@@ -11,7 +11,8 @@ import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
-import { isInLoop, unitNodeOf } from "./scopes.ts";
+import { runsOnce } from "./scopes.ts";
+import { requireSetup } from "./setup-calls.ts";
 import type { Field, Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
 import { type FunctionNode, isResumable, nameOf, parametersOf } from "./syntax.ts";
@@ -37,6 +38,7 @@ export function unitOf(world: World, node: ts.Node, context: unknown = "plain"):
 /**
  * Calls a function that is declared at the top level, or a method. A function of the library that is tagged
  * `@specialize` is compiled for each call, so that its callbacks and numbers do not mix with other callers'.
+ * One of `tardigrade/app` that is tagged `@setup` declares something, which a callback must not do.
  */
 export function callDeclared(body: Body, node: ts.Node, call: Call, context?: unknown): Value {
   const { world } = body;
@@ -47,10 +49,12 @@ export function callDeclared(body: Body, node: ts.Node, call: Call, context?: un
     const bound = split(body, values[count - 1] as Value, { kinds: UNDEFINED }, (absent) => absent, bind);
     return callDeclared(body, node, { ...call, given: [...values.slice(0, count - 1), bound] }, context);
   }
-  const isSpecialized = world.memo(node, "specialized", () => {
-    const trivia = node.getSourceFile().text.slice(node.pos, node.getStart());
-    return world.program.originOf(node) === "library" && trivia.includes("@specialize");
-  });
+  const isSpecialized = world.memo(
+    node,
+    "specialized",
+    () => world.program.originOf(node) === "library" && commentOf(node).includes("@specialize"),
+  );
+  if (world.program.isAppApi(node) && commentOf(node).includes("@setup")) requireSetup(body);
   const place = (): unknown =>
     world.memo(
       world.memo(body.unit, body.node, () => ({})),
@@ -58,6 +62,10 @@ export function callDeclared(body: Body, node: ts.Node, call: Call, context?: un
       () => ({}),
     );
   return callUnit(body, unitOf(world, node, isSpecialized ? place() : context), call);
+}
+
+function commentOf(node: ts.Node): string {
+  return node.getSourceFile().text.slice(node.pos, node.getStart());
 }
 
 /** In Node, these methods take one more argument, which becomes the `this` of their callback. */
@@ -173,12 +181,6 @@ function newClosure(body: Body, node: FunctionNode): Value {
     body.emit(storeCode(representation, closure.code, unit.captured.get(variable) as Field, code));
   }
   return closure;
-}
-
-/** Whether a node lies at the top level of a file, or of the function `within`, and not in a loop. */
-export function runsOnce(node: ts.Node, within?: ts.Node): boolean {
-  const owner = unitNodeOf(node);
-  return !isInLoop(node) && (ts.isSourceFile(owner) || owner === within);
 }
 
 function closureShapeOf(world: World, unit: Unit): Shape {

@@ -92,6 +92,8 @@ export function methodNamesOf(world: World, shape: Shape): readonly string[] {
 /** Whether the library has a member that Node's objects lack, such as the `count` of a Set. */
 function isInternal(world: World, variant: Variant, key: string, member: Member): boolean {
   if (isError(world, variant)) return key === "$hasCause";
+  const owner = typeof variant === "number" ? undefined : variant.declaration;
+  if (owner !== undefined && world.program.isAppApi(owner)) return false;
   if (["next", "return", "throw", "lastIndex"].includes(key)) return false;
   const isOfLibrary =
     member.kind === "field"

@@ -8,7 +8,7 @@ import { ARRAY_PRIMITIVES } from "./array-primitives.ts";
 import type { Body } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
 import { callValue, emitCall, parameterSlots } from "./calls.ts";
-import { classShape, errorKeysOf } from "./classes.ts";
+import { classShape, errorKeysOf, libraryClass } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
 import { dispatch, isOf } from "./dispatch.ts";
@@ -46,6 +46,15 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   whole: (body, value) => saturated(body, value, [-WHOLE_MAX, WHOLE_MAX]),
   isArray: (body, value) => conditionValue(body, isOf(body, value, 0, body.world.shapes.array.bit)),
   isTypedArray: (body, value) => conditionValue(body, isOf(body, value, 0, body.world.shapes.typedBits)),
+  mayReturnPromise: (body, callback) => {
+    const { world } = body;
+    const promise = classShape(world, libraryClass(world, "Promise")).bit;
+    const shapes = world.shapes.where(callback.type.shapes, (shape) => {
+      const unit = world.functionOf.get(shape);
+      return unit === undefined || (body.read(unit.result).shapes & promise) !== 0n;
+    });
+    return conditionValue(body, isOf(body, callback, 0, shapes));
+  },
   hasElement,
   createLike: (body, model, length) =>
     byShape(body, model, (shape) =>
@@ -148,13 +157,22 @@ export function callPrimitive(
   if (name === "restoreSite") body.forgetSite();
   if (declaration.getFullText().includes("@allocates")) body.noteAllocation();
   if (declaration.getFullText().includes("@collects")) body.noteCall("allocator");
-  const call = `$.${name}(${codes.join(", ")})`;
+  const call = `${runtimeName(body, declaration)}(${codes.join(", ")})`;
   const result = sdkTypeName(declaration.type);
   if (result === "Natural") return body.compute(ofRange(0, Infinity), call);
   if (result === "Position") return body.compute(ofRange(-1, LENGTH_MAX), call);
   if (result === "string") return body.compute(ANY_STRING, call);
   if (result === "bigint") return body.compute(ofShapes(body.world.shapes.bigint.bit), call);
   return fromSdk(body, call, declaration.type);
+}
+
+function runtimeName({ world }: Body, declaration: ts.FunctionDeclaration): string {
+  const name = nameOf(declaration);
+  const file = /@sdk (\S+)/.exec(declaration.getFullText())?.[1];
+  if (file === undefined) return `$.${name}`;
+  const alias = `${name}$sdk`;
+  world.declarations.set(alias, `import { ${name} as ${alias} } from "tardigrade/firmware/sdk/${file}";`);
+  return alias;
 }
 
 /** The library's objects other than errors have no enumerable properties. */

@@ -29,6 +29,8 @@ export interface Program {
   /** Returns the file for the module name in an import or a `require`. */
   fileOf(name: ts.Node): ts.SourceFile | undefined;
   originOf(node: ts.Node): Origin;
+  /** Whether a node belongs to `tardigrade/app`, which is compiled as a part of the library. */
+  isAppApi(node: ts.Node): boolean;
   /** Returns the declaration that a name refers to, following imports. */
   declarationOf(name: ts.Node): ts.Declaration | undefined;
   /** Returns the values that a module or a namespace exports. */
@@ -62,14 +64,16 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
   const folder = supportFolder.replaceAll("\\", "/");
   const libraryIndex = `${folder}/library/index.ts`;
   const roots = [entry, libraryIndex, `${folder}/globals.d.ts`, `${folder}/sdk.generated.d.ts`];
+  const sources = { roots, appApi: `${folder}/app/index.ts` };
+  const isAppApi = (node: ts.Node): boolean => node.getSourceFile().fileName.startsWith(`${folder}/app/`);
   const treeOf: TreeOf = (path, text, parse) =>
     /(?<!\.d)\.ts$/.test(path) && !path.startsWith(folder) ? kept?.treeOf(path, text, parse) : undefined;
-  const code = resolveProgram(roots, read, "code", treeOf);
+  const code = resolveProgram(sources, read, "code", treeOf);
   const { program, files } = code;
   const checker = program.getTypeChecker();
   const originOfFile = (file: ts.SourceFile): Origin => {
     if (file.fileName === `${folder}/sdk.generated.d.ts`) return "sdk";
-    if (file.fileName.startsWith(`${folder}/library/`))
+    if (file.fileName.startsWith(`${folder}/library/`) || isAppApi(file))
       return file.isDeclarationFile ? "primitive" : "library";
     return program.isSourceFileDefaultLibrary(file) || file.fileName.startsWith(folder) ? "standard" : "app";
   };
@@ -87,7 +91,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
   const imported = importedBy(entryFile, files, isCode);
   const required = program.getSourceFiles().filter((file) => isCommonJs(file) && !imported.includes(file));
   const modules = [...required, ...imported];
-  const withDeclarations = (): ts.Program => resolveProgram(roots, read, "types", treeOf).program;
+  const withDeclarations = (): ts.Program => resolveProgram(sources, read, "types", treeOf).program;
   const checked = checkTypes(code, { modules, imported, edits }, withDeclarations);
   if (checked.problems.length === 0) kept?.accept(code, declarations);
   return {
@@ -95,7 +99,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     entry: entryFile,
     savesFlash,
     modules,
-    library: program.getSourceFiles().filter((file) => originOf(file) === "library"),
+    library: program.getSourceFiles().filter((file) => originOf(file) === "library" && !isAppApi(file)),
     standard: program.getSourceFiles().filter((file) => program.isSourceFileDefaultLibrary(file)),
     imported,
     hasUntypedCode: modules.some(
@@ -104,6 +108,7 @@ export function loadProgram(options: ProgramOptions, kept?: KeptSources): Progra
     ...checked,
     edits,
     originOf,
+    isAppApi,
     fileOf: (name) => files.get(name),
     isSmallest,
     declarationOf: (name) => declarations.ofName(name),

@@ -8,6 +8,12 @@ export type Read = (path: string) => string | null;
 /** Returns the syntax tree of a file that the caller keeps itself. */
 export type TreeOf = (path: string, text: string, parse: () => ts.SourceFile) => ts.SourceFile | undefined;
 
+export interface Sources {
+  readonly roots: readonly string[];
+  /** The main file of `tardigrade/app`. It is loaded only for an app that imports it. */
+  readonly appApi: string;
+}
+
 export interface Resolved {
   readonly program: ts.Program;
   /** The file for each module name in an import or a `require`. */
@@ -37,7 +43,7 @@ const parsed = new Map<string, ts.SourceFile>();
 
 /** For "types", a package without declarations stays unresolved, so that its exports have the type `any`. */
 export function resolveProgram(
-  roots: readonly string[],
+  { roots, appApi }: Sources,
   read: Read,
   wanted: "code" | "types",
   treeOf?: TreeOf,
@@ -48,6 +54,8 @@ export function resolveProgram(
     readFile: (path: string) => manifestForCode(path, read, isRequire),
   });
   const resolve = (name: ts.StringLiteralLike, from: string): ts.ResolvedModuleWithFailedLookupLocations => {
+    if (name.text === "tardigrade/app")
+      return { resolvedModule: { resolvedFileName: appApi, extension: ts.Extension.Ts } };
     // The SDK's modules are declared in sdk.generated.d.ts.
     if (name.text.startsWith("tardigrade/")) return UNRESOLVED;
     const isRequire = ts.isCallExpression(name.parent) || ts.isExternalModuleReference(name.parent);

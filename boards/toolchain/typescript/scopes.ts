@@ -351,3 +351,9 @@ function isUsedOutside(variable: ts.Node, block: ts.CaseBlock, program: Program)
     });
   return isUsed && !ts.isFunctionDeclaration(variable);
 }
+
+/** Whether a node lies at the top level of a file, or of the function `within`, and not in a loop. */
+export function runsOnce(node: ts.Node, within?: ts.Node): boolean {
+  const owner = unitNodeOf(node);
+  return !isInLoop(node) && (ts.isSourceFile(owner) || owner === within);
+}

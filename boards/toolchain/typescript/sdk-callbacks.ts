@@ -8,10 +8,11 @@
  */
 import type ts from "typescript";
 import { type Body, GENERATED } from "./body.ts";
-import { callValue, runsOnce } from "./calls.ts";
+import { callValue } from "./calls.ts";
 import { split } from "./dispatch.ts";
 import { propagateIfThrown, throwError, thrownValue } from "./exceptions.ts";
 import { UNDEFINED } from "./inferred.ts";
+import { runsOnce } from "./scopes.ts";
 import { fromSdk, machineTypeOf, toSdk } from "./sdk-values.ts";
 import { Slot } from "./slot.ts";
 import type { Unit } from "./unit.ts";

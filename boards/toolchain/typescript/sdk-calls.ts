@@ -2,17 +2,17 @@
 
 import ts from "typescript";
 import type { Arguments, Body } from "./body.ts";
-import { callValue, runsOnce } from "./calls.ts";
+import { callValue } from "./calls.ts";
 import { relation } from "./comparisons.ts";
 import { ANY_STRING } from "./conversions.ts";
 import { split } from "./dispatch.ts";
-import { propagateIfThrown, throwUnsupported } from "./exceptions.ts";
+import { throwUnsupported } from "./exceptions.ts";
 import { ofShapes, UNDEFINED } from "./inferred.ts";
-import { problemAt } from "./problems.ts";
 import { type BoundCallback, bindCallback, ONCE, poolMemory } from "./sdk-callbacks.ts";
 import { fromSdk, sdkName, sdkShape, toSdk } from "./sdk-values.ts";
+import { makeRoomForSdk, requireSetup } from "./setup-calls.ts";
 import { bitsOf } from "./shapes.ts";
-import { isAsync, nameOf, parametersOf } from "./syntax.ts";
+import { nameOf, parametersOf } from "./syntax.ts";
 import { codeAs, numberValue, type Value } from "./values.ts";
 
 /** Each call of these adds a callback. Other methods replace the callback that they were given before. */
@@ -140,26 +140,6 @@ function invoke(
   const result = fromSdk(body, callee + list, declaration.type);
   body.forgetSite();
   return result;
-}
-
-/** lower.ts refuses such a call in a callback. One that follows an `await` gets a warning, and throws. */
-function requireSetup(body: Body): void {
-  body.markSite();
-  if (!body.isReachable) return;
-  body.unit.output.setupOnlyCall = body.node;
-  if (!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) {
-    body.emit("$.requireSetup();");
-    propagateIfThrown(body);
-  }
-  const advice = "This call of the SDK throws once setup() has waited. Move it before the first `await`.";
-  if (body.hasAwaited) body.unit.output.warnings.push(problemAt(body.node, advice));
-  makeRoomForSdk(body);
-}
-
-/** The SDK cannot collect while it creates its own objects (firmware/runtime/memory.ts). */
-function makeRoomForSdk(body: Body): void {
-  body.noteCall("allocator");
-  body.emit("$.collectIfAllocated();");
 }
 
 function noteKeptArgument({ world }: Body, name: string): void {

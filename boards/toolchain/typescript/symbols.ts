@@ -5,7 +5,7 @@
  */
 import ts from "typescript";
 import type { Arguments, Body } from "./body.ts";
-import { argumentAt, runsOnce } from "./calls.ts";
+import { argumentAt } from "./calls.ts";
 import { libraryClass } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
@@ -17,6 +17,7 @@ import { isOnly, UNDEFINED } from "./inferred.ts";
 import { readMember, writeMember } from "./members.ts";
 import { staticObject } from "./objects.ts";
 import { hasBit } from "./properties.ts";
+import { runsOnce } from "./scopes.ts";
 import type { Shape } from "./shapes.ts";
 import { SYMBOL_PREFIX } from "./syntax.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";

@@ -1,12 +1,15 @@
 /**
  * What the library is built on. The front end compiles the first group in place (primitives.ts). The others
- * are the functions of firmware/runtime with the same names, which describes them.
+ * are the functions of firmware/runtime with the same names, which describes them. A tag can name a file of
+ * firmware/sdk instead, for a function that the SDK does not export to apps.
  */
 
 /** Converts as an index argument is converted: the fraction is dropped, and NaN and undefined give 0. */
 export declare function whole(value: unknown): number;
 export declare function isArray(value: unknown): value is unknown[];
 export declare function isTypedArray(value: unknown): boolean;
+/** The caller must call the function even if this is false, because only a call infers its result. */
+export declare function mayReturnPromise(callback: unknown): boolean;
 /** The index must be below the length. The result is false for a hole. */
 export declare function hasElement(array: readonly unknown[], index: number): boolean;
 /** The array must have an element at the index. */
@@ -170,6 +173,10 @@ export declare function restoreSite(saved: u32): void;
 export declare function writeLog(level: u32, text: string): void;
 export declare function setAlarm(dueUs: f64, callback: () => void): void;
 export declare function clearAlarm(): void;
+/** @sdk outbox */
+export declare function sendWithinByDefault(defaultMs: u32): void;
+/** @sdk shadow */
+export declare function setShadowWatcher(callback: () => void): void;
 export declare function reportMissedCalls(count: u32): void;
 /** @collects */
 export declare function collectIfAllocated(): void;

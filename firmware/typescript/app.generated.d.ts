@@ -1,0 +1,426 @@
+// Generated from firmware/typescript/app by `npm run generate`. Do not edit.
+
+declare module "tardigrade/app" {
+  import type * as sdk from "tardigrade/firmware";
+  export {
+    every,
+    I2c,
+    Input,
+    keepOffline,
+    OneWire,
+    PULL_DOWN,
+    PULL_UP,
+    sendWithin,
+    sleep,
+    stored,
+  } from "tardigrade/firmware";
+  export { Button } from "tardigrade/firmware/drivers/button";
+  export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
+  export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
+  export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
+  /** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
+  export type Argument = {
+    readonly isOptional?: boolean;
+  } & ({
+    readonly type: "number";
+    readonly min: number;
+    readonly max: number;
+    readonly default?: number;
+  } | {
+    readonly type: "boolean";
+    readonly default?: boolean;
+  } | {
+    readonly type: "string";
+    readonly choices?: readonly string[];
+    readonly maxBytes?: number;
+    readonly default?: string;
+  });
+
+  /** The values that a handler gets for its declared arguments. */
+  export type ArgumentValues<Declared extends Record<string, Argument>> = {
+    [Name in keyof Declared]: (Declared[Name] extends {
+      choices: readonly (infer Choice)[];
+    } ? Choice : {
+      number: number;
+      boolean: boolean;
+      string: string;
+    }[Declared[Name]["type"]]) | (Declared[Name] extends {
+      type: string;
+      isOptional?: false;
+    } | {
+      default: NonNullable<unknown>;
+    } ? never : undefined);
+  };
+
+  /**
+   * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
+   * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0.
+   */
+  export type CommandHandler<Values> = (values: Values, progress: (percent: number) => void) => void | number | boolean | Promise<void | number | boolean>;
+
+  /** Throw this in a handler to fail its command. The message is logged. Other exceptions restart the app. */
+  export class CommandError extends Error {
+    name: string;
+  }
+
+  /**
+   * Declares one of up to eight commands, which can have eight arguments in all. The handler runs only if the
+   * arguments are as declared. It needs the capability `commands`.
+   * @example command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => dose(ml));
+   */
+  export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>): void;
+  export interface ControlOptions<Level> {
+    /** The controller acts at each filtered reading of this metric. */
+    readonly input: Metric;
+    /** Returns the value that the input should have, or undefined to switch the output off. */
+    readonly target: () => number | undefined;
+    /** Drives the output. It is also called with a level that has not changed. */
+    readonly output: (level: Level) => void;
+    /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
+    readonly effect: "raises" | "lowers";
+    /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
+    readonly timeoutMs: number;
+    /** The level at the start, after a failed measurement and after the timeout. The default is off. */
+    readonly safeLevel?: Level;
+  }
+
+  export interface TwoPointOptions extends ControlOptions<boolean> {
+    /** The output switches when the input is this far below the target. */
+    readonly below: number;
+    /** The output switches the other way when the input is this far above the target. */
+    readonly above: number;
+  }
+
+  /** Switches an output like a thermostat. Between the two points, the output stays as it is. */
+  export function twoPointControl(options: TwoPointOptions): void;
+
+  export interface PidOptions extends ControlOptions<number> {
+    /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
+    readonly kp: number;
+    /** The level that is added in each second for each unit of error. The default is 0. */
+    readonly ki?: number;
+    /** The level that opposes a change of the input by one unit a second. The default is 0. */
+    readonly kd?: number;
+  }
+
+  /**
+   * Drives an output with a level from 0 to 1. The integral stops growing while the output is at a limit. It
+   * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
+   * of the input, so a new target causes no kick.
+   */
+  export function pidControl(options: PidOptions): void;
+  /**
+   * Returns the value to pass on, or undefined to drop the reading. `isAfterGap` says that the last three or
+   * more readings failed or were dropped before this filter, so it should forget the earlier ones.
+   */
+  export type Filter = (value: number, isAfterGap: boolean) => number | undefined;
+
+  /**
+   * Converts readings along straight lines between two or more points, whose measured values must ascend. The
+   * first and the last line continue beyond their points.
+   * @example calibrate([[0.4, 0], [99.1, 100]])
+   */
+  export function calibrate(points: readonly (readonly [measured: number, actual: number])[]): Filter;
+
+  /** Gives the mean of the last `count` readings (1 to 255), which smooths noise. */
+  export function average(count: number): Filter;
+
+  /** Gives the median of the last `count` readings (1 to 255), which removes spikes and keeps steps sharp. */
+  export function median(count: number): Filter;
+
+  /**
+   * Drops a reading that is further from the median of the `count` readings before it (3 to 255) than both
+   * `tolerance` and 3.5 times their noise. The first `count` readings pass. So does a lasting step, once it
+   * fills half of the window.
+   */
+  export function dropOutliers(count: number, tolerance: number): Filter;
+
+  /** Drops readings below `min` or above `max`, such as those of a broken wire. */
+  export function dropOutside(min: number, max: number): Filter;
+
+  /** Rounds readings to 0 to 9 decimals. */
+  export function round(decimals: number): Filter;
+  /** Ends the steps of `I2cPart.attempt()`. Throw it if a checksum or an identity is wrong. */
+  export class PartError extends Error {
+    name: string;
+    /** The gateway gets `code` as the error. */
+    constructor(code: "PART_DATA" | "PART_WRONG" | "SENSOR_RANGE");
+  }
+
+  /** A part on an I2C bus. A transfer has up to 256 bytes, and throws a PartError if it fails. */
+  export class I2cPart {
+    /** Error records have the `name` and the 7-bit `address`. */
+    constructor(name: string, bus: sdk.I2c, address: number);
+    /**
+     * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
+     * unless the last attempt had the same. So does an attempt while another is running, as PART_BUSY.
+     */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    write(bytes: readonly number[] | Uint8Array): void;
+    read(count: number): DataView;
+    /** Writes bytes, such as a register's address, and reads `count` bytes after a repeated start. */
+    writeRead(bytes: readonly number[] | Uint8Array, count: number): DataView;
+  }
+  /** A named series of readings. */
+  export interface Metric {
+    /** The last filtered reading. It is undefined before the first one, and after a failed measurement. */
+    readonly value: number | undefined;
+    /** Filters a reading and sends it. Undefined, NaN and the infinities mean that the measurement failed. */
+    record(value: number | undefined): void;
+    /** Adds a listener for each filtered reading, sent or not. It gets undefined for a failed measurement. */
+    onReading(listener: (value: number | undefined) => void): void;
+  }
+
+  export interface MetricOptions {
+    /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
+    readonly filters?: readonly Filter[];
+    /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */
+    readonly sendOnChange?: number;
+    /**
+     * Sends one reading in each period of this length, even if it has not changed. With `sendOnChange` the
+     * default is five minutes. Without both options, every reading is sent.
+     */
+    readonly sendEveryMs?: number;
+  }
+
+  /**
+   * Declares one of up to 16 metrics. The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
+   * are sent within a second, unless `sendWithin()` sets another time. It needs the capability `telemetry`.
+   * @example const level = metric("level", "m", { filters: [median(5)], sendOnChange: 0.01 });
+   */
+  export function metric(name: string, unit: string, options?: MetricOptions): Metric;
+
+  export interface EventOptions {
+    readonly value?: number;
+    /** The default is "info". */
+    readonly severity?: "info" | "warning" | "error" | "critical";
+  }
+
+  /** Tells the gateway that something has happened. It needs the capability `events`. */
+  export function event(name: string, options?: EventOptions): void;
+  export interface OutputOptions {
+    /**
+     * The level at which the load is off. The board drives the pin to it when the app stops. Without it, the
+     * load is off at the low level, and the pin floats when the app stops.
+     */
+    readonly offLevel?: "low" | "high";
+    /** The board switches the load off after this time (up to a day), until the app has switched it off too. */
+    readonly maxOnMs?: number;
+  }
+
+  /** A digital output. It needs the capability `pins`. */
+  export class Output {
+    constructor(pin: number, options?: OutputOptions);
+    /** Whether the output really is on. It is false after `maxOnMs`. */
+    get isOn(): boolean;
+    write(on: boolean): void;
+    toggle(): void;
+  }
+
+  /** An output that rests for `minOffMs` before each start, also the first. It needs the capability `pins`. */
+  export class Relay {
+    /** Most relay modules are off at the high level. */
+    constructor(pin: number, options: OutputOptions & {
+      offLevel: "low" | "high";
+      minOffMs?: number;
+    });
+    /** Whether the relay really is on. */
+    get isOn(): boolean;
+    /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
+    get hasTripped(): boolean;
+    /** A relay that still rests ignores true, so write it again later. */
+    write(on: boolean): void;
+  }
+
+  /** A PWM output. It needs the capability `pins`. */
+  export class Pwm {
+    /** `hz` is 10 to 1,000,000, and 1,907 by default. */
+    constructor(pin: number, options?: OutputOptions & {
+      hz?: number;
+    });
+    /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
+    setDuty(share: number): void;
+  }
+
+  /** An ADC channel. On a Pico, channels 0 to 3 are at pins 26 to 29. It needs the capability `adc`. */
+  export class Analog {
+    constructor(channel: number);
+    /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
+    measure(low?: number, high?: number): number | undefined;
+  }
+  /** Four analog inputs on I2C, at 0x48 (the default) to 0x4b. */
+  export class Ads1115 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Measures up to 4.096 V in 35 ms. A failure is reported, and gives undefined. */
+    measure(channel: 0 | 1 | 2 | 3): Promise<{
+      volts: number;
+    } | undefined>;
+  }
+
+  /** A light sensor on I2C, at 0x23 (the default) or 0x5c. */
+  export class Bh1750 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 206 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      lux: number;
+    } | undefined>;
+  }
+
+  /** A weather sensor on I2C, at 0x76 (the default) or 0x77. */
+  export class Bme280 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 36 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+      pascals: number;
+    } | undefined>;
+  }
+
+  /** A thermometer and hygrometer on one pin. It needs the capability `pulses`. */
+  export class Dht22 {
+    constructor(pin: number);
+    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+
+  /** A thermometer on 1-Wire. It needs an address only if it shares its bus. */
+  export class Ds18b20 {
+    constructor(bus: sdk.OneWire, address?: bigint);
+    /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+    } | undefined>;
+  }
+
+  /** An ultrasonic distance sensor for 0.02 to 4 m. On 5 V, its pin ECHO needs a divider down to 3.3 V. */
+  export class HcSr04 {
+    constructor(trig: number, echo: number);
+    /** Takes 61 ms, and assumes 20 °C by default. A failure is reported, and gives undefined. */
+    measure(airCelsius?: number): Promise<{
+      meters: number;
+    } | undefined>;
+  }
+
+  /** A load cell's converter. The filter `calibrate()` turns its counts into a weight. */
+  export class Hx711 {
+    constructor(dout: number, sck: number);
+    /** Usually takes up to 130 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      counts: number;
+    } | undefined>;
+  }
+
+  /** A current sensor on I2C, at 0x40 (the default) to 0x4f. The default shunt has 0.1 Ω. */
+  export class Ina219 {
+    constructor(bus: sdk.I2c, address?: number, shuntOhms?: number);
+    /** Takes 28 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      volts: number;
+      amperes: number;
+    } | undefined>;
+  }
+
+  /** A carbon dioxide sensor on I2C. */
+  export class Scd4x {
+    constructor(bus: sdk.I2c);
+    /** Takes up to 6 s, or 12 s at first. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      ppm: number;
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+
+  /** A thermometer and hygrometer on I2C, at 0x44 (the default) to 0x46. */
+  export class Sht4x {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 35 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+  /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
+  export interface State<Value, Written = Value> {
+    /** The current value. It has always passed the checks of the declaration. */
+    readonly value: Value;
+    /** Changes the value. A refused one changes nothing, gives false, and is reported as ARGUMENT. */
+    set(value: Written): boolean;
+    /** Adds a listener for each change, by a user or by the app. It is not called at the start. */
+    onChange(listener: (value: Value) => void): void;
+  }
+
+  export interface ValueOptions<Value> {
+    /** The name that people see. */
+    readonly label?: string;
+    /** Returns false to refuse a value. */
+    readonly check?: (value: Value) => boolean;
+  }
+
+  export interface BooleanOptions extends ValueOptions<boolean> {
+    /** Says what true means, with a device class of Home Assistant such as "door". */
+    readonly deviceClass?: string;
+  }
+
+  export interface NumberOptions extends ValueOptions<number> {
+    /** Give both `min` and `max`, or neither. A number must be finite in any case. */
+    readonly min?: number;
+    readonly max?: number;
+    /** The step of a slider from `min` to `max`. Values between two steps are accepted too. */
+    readonly step?: number;
+    /** The unit in UCUM style, such as "Cel". */
+    readonly unit?: string;
+    /** A device class of Home Assistant, such as "temperature". */
+    readonly deviceClass?: string;
+  }
+
+  export interface ChoiceOptions<Choice> extends ValueOptions<NoInfer<Choice>> {
+    readonly choices: readonly Choice[];
+  }
+
+  export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>> {
+    /** Turns the string that users write into the app's value. To refuse it, throw or return undefined. */
+    readonly parse: (text: string) => Value | undefined;
+  }
+
+  export interface StateOptions {
+    /** Lets users set the state, such as to switch a load. */
+    readonly isSettable?: boolean;
+    /** Keeps the state in flash like a setting. */
+    readonly isSaved?: boolean;
+  }
+
+  /**
+   * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
+   * states. Four of them can be strings, of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
+   * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
+   */
+  export function setting<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice>): State<Choice>;
+
+  export function setting<Value>(name: string, initial: string, options: ParseOptions<Value>): State<Value, string>;
+
+  export function setting(name: string, initial: string, options?: ValueOptions<string>): State<string>;
+
+  export function setting(name: string, initial: boolean, options?: BooleanOptions): State<boolean>;
+
+  export function setting(name: string, initial: number, options?: NumberOptions): State<number>;
+
+  /**
+   * Declares a value that the app reports, such as a door contact. By default, users cannot set it, and it has
+   * its initial value after each restart. It needs the capability `shadow`.
+   * @example const door = state("doorOpen", false, { deviceClass: "door" });
+   */
+  export function state<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice> & StateOptions): State<Choice>;
+
+  export function state<Value>(name: string, initial: string, options: ParseOptions<Value> & StateOptions): State<Value, string>;
+
+  export function state(name: string, initial: string, options?: ValueOptions<string> & StateOptions): State<string>;
+
+  export function state(name: string, initial: boolean, options?: BooleanOptions & StateOptions): State<boolean>;
+
+  export function state(name: string, initial: number, options?: NumberOptions & StateOptions): State<number>;
+}

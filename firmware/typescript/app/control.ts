@@ -1,0 +1,116 @@
+/** Control. */
+import * as sdk from "tardigrade/firmware";
+import type { Metric } from "./metrics.ts";
+
+const TIMEOUT_MS_MAX = 86_400_000;
+
+export interface ControlOptions<Level> {
+  /** The controller acts at each filtered reading of this metric. */
+  readonly input: Metric;
+  /** Returns the value that the input should have, or undefined to switch the output off. */
+  readonly target: () => number | undefined;
+  /** Drives the output. It is also called with a level that has not changed. */
+  readonly output: (level: Level) => void;
+  /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
+  readonly effect: "raises" | "lowers";
+  /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
+  readonly timeoutMs: number;
+  /** The level at the start, after a failed measurement and after the timeout. The default is off. */
+  readonly safeLevel?: Level;
+}
+
+export interface TwoPointOptions extends ControlOptions<boolean> {
+  /** The output switches when the input is this far below the target. */
+  readonly below: number;
+  /** The output switches the other way when the input is this far above the target. */
+  readonly above: number;
+}
+
+/** Switches an output like a thermostat. Between the two points, the output stays as it is. @setup */
+export function twoPointControl(options: TwoPointOptions): void {
+  const { output, below, above } = options;
+  if (!(below + above > 0)) throw new RangeError("below and above must add up to more than 0.");
+  const raises = options.effect === "raises";
+  follow(options, (value, target) => {
+    if (target === undefined) output(false);
+    else if (value === undefined) output(options.safeLevel ?? false);
+    else if (value <= target - below) output(raises);
+    else if (value >= target + above) output(!raises);
+  });
+}
+
+export interface PidOptions extends ControlOptions<number> {
+  /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
+  readonly kp: number;
+  /** The level that is added in each second for each unit of error. The default is 0. */
+  readonly ki?: number;
+  /** The level that opposes a change of the input by one unit a second. The default is 0. */
+  readonly kd?: number;
+}
+
+/**
+ * Drives an output with a level from 0 to 1. The integral stops growing while the output is at a limit. It
+ * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
+ * of the input, so a new target causes no kick.
+ * @setup
+ */
+export function pidControl(options: PidOptions): void {
+  const { output, kp, ki = 0, kd = 0, safeLevel = 0 } = options;
+  if (!(Math.min(kp, ki, kd, safeLevel) >= 0 && kp + ki + kd < Infinity && safeLevel <= 1))
+    throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
+  const sign = options.effect === "raises" ? 1 : -1;
+  let integral = 0;
+  let last: number | undefined;
+  let lastUs = 0;
+  follow(options, (value, target) => {
+    const elapsedMs = (sdk.now() - lastUs) / 1000;
+    if (target === undefined || elapsedMs >= options.timeoutMs) integral = 0;
+    if (target === undefined || value === undefined) {
+      last = undefined;
+      output(target === undefined ? 0 : safeLevel);
+      return;
+    }
+    const seconds = last === undefined ? 0 : elapsedMs / 1000;
+    const error = sign * (target - value);
+    const slope = last !== undefined && seconds > 0 ? (sign * (value - last)) / seconds : 0;
+    const direct = kp * error - kd * slope;
+    // The integral may bring the output to a limit, but not push it beyond.
+    const grown = clamp(integral + ki * error * seconds, 0, 1);
+    integral = clamp(grown, Math.min(integral, -direct), Math.max(integral, 1 - direct));
+    last = value;
+    lastUs = sdk.now();
+    output(clamp(direct + integral, 0, 1));
+  });
+}
+
+/** Calls `act` at each reading. It gets no value at the start, after a failure and after the timeout. */
+function follow(
+  { input, target, timeoutMs }: Pick<ControlOptions<never>, "input" | "target" | "timeoutMs">,
+  act: (value: number | undefined, target: number | undefined) => void,
+): void {
+  if (!(timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX))
+    throw new RangeError("timeoutMs must be 1 ms to a day.");
+  let timer = 0;
+  let isSilent = false;
+  const step = (value: number | undefined): void => {
+    // The timer repeats, so that the output can still be switched off while the input is silent.
+    clearTimeout(timer);
+    timer = setTimeout(expire, timeoutMs);
+    const wanted = target();
+    act(value, Number.isFinite(wanted) ? wanted : undefined);
+  };
+  const expire = (): void => {
+    if (!isSilent) sdk.reportError(sdk.PART_MISSING, "controller input", timeoutMs);
+    isSilent = true;
+    step(undefined);
+  };
+  input.onReading((value) => {
+    isSilent = false;
+    step(value);
+  });
+  step(undefined);
+}
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.min(Math.max(value, min), max);
+}

@@ -1,0 +1,140 @@
+/** Filters. */
+import * as sdk from "tardigrade/firmware";
+
+const WINDOW_MAX = 255;
+/** After this many failed or dropped readings in a row, what a filter remembers is too old to use. */
+const GAP_READINGS = 3;
+/** The limit of the modified z-score that Iglewicz and Hoaglin recommend. */
+const OUTLIER_Z = 3.5;
+/** The median absolute deviation of a normal distribution, in standard deviations. */
+const MAD_SIGMA = 0.6745;
+
+/**
+ * Returns the value to pass on, or undefined to drop the reading. `isAfterGap` says that the last three or
+ * more readings failed or were dropped before this filter, so it should forget the earlier ones.
+ */
+export type Filter = (value: number, isAfterGap: boolean) => number | undefined;
+
+/**
+ * Converts readings along straight lines between two or more points, whose measured values must ascend. The
+ * first and the last line continue beyond their points.
+ * @example calibrate([[0.4, 0], [99.1, 100]])
+ */
+export function calibrate(points: readonly (readonly [measured: number, actual: number])[]): Filter {
+  if (points.length < 2 || !points.every((point, at) => at === 0 || point[0] > points[at - 1][0]))
+    throw new RangeError("calibrate() needs two or more points whose measured values ascend.");
+  return (value) => {
+    let at = 1;
+    while (at < points.length - 1 && value > points[at][0]) at += 1;
+    const low = points[at - 1];
+    const high = points[at];
+    return low[1] + ((high[1] - low[1]) * (value - low[0])) / (high[0] - low[0]);
+  };
+}
+
+/** Gives the mean of the last `count` readings (1 to 255), which smooths noise. @setup */
+export function average(count: number): Filter {
+  const recent = new Recent(count);
+  const summary = new sdk.Summary();
+  return (value, isAfterGap) => {
+    recent.add(value, isAfterGap);
+    summary.reset();
+    for (let at = 0; at < recent.count; at += 1) summary.update(recent.values[at]);
+    return summary.mean;
+  };
+}
+
+/** Gives the median of the last `count` readings (1 to 255), which removes spikes and keeps steps sharp. */
+export function median(count: number): Filter {
+  // The core's median has single precision, and would turn 21.3 into 21.299999.
+  const recent = new Recent(count);
+  const sorted = new Float64Array(count);
+  return (value, isAfterGap) => {
+    recent.add(value, isAfterGap);
+    for (let from = 0; from < recent.count; from += 1) {
+      const next = recent.values[from];
+      let to = from;
+      for (; to > 0 && sorted[to - 1] > next; to -= 1) sorted[to] = sorted[to - 1];
+      sorted[to] = next;
+    }
+    return (sorted[(recent.count - 1) >> 1] + sorted[recent.count >> 1]) / 2;
+  };
+}
+
+/**
+ * Drops a reading that is further from the median of the `count` readings before it (3 to 255) than both
+ * `tolerance` and 3.5 times their noise. The first `count` readings pass. So does a lasting step, once it
+ * fills half of the window.
+ * @setup
+ */
+export function dropOutliers(count: number, tolerance: number): Filter {
+  const detector = new sdk.Hampel(count, OUTLIER_Z, (tolerance * MAD_SIGMA) / OUTLIER_Z);
+  if (detector.status < 0)
+    throw new RangeError("dropOutliers() needs a count of 3 to 255, and a tolerance of 0 or more.");
+  return (value) => (detector.update(value) ? undefined : value);
+}
+
+/** Drops readings below `min` or above `max`, such as those of a broken wire. */
+export function dropOutside(min: number, max: number): Filter {
+  if (!(min <= max)) throw new RangeError("dropOutside() takes the lower limit first.");
+  return (value) => (value >= min && value <= max ? value : undefined);
+}
+
+/** Rounds readings to 0 to 9 decimals. */
+export function round(decimals: number): Filter {
+  if (!(Number.isInteger(decimals) && decimals >= 0 && decimals <= 9))
+    throw new RangeError("round() takes a whole number of decimals from 0 to 9.");
+  let scale = 1;
+  for (let left = decimals; left > 0; left -= 1) scale *= 10;
+  // Adding 0 turns -0 into 0.
+  return (value) => Math.round(value * scale) / scale + 0;
+}
+
+export class FilterChain {
+  /** How many readings in a row have not reached each filter. */
+  private readonly missed: Uint8Array;
+
+  constructor(private readonly filters: readonly Filter[]) {
+    this.missed = new Uint8Array(filters.length);
+  }
+
+  apply(reading: number): number | undefined {
+    let value = reading;
+    for (let at = 0; at < this.filters.length; at += 1) {
+      const filter = this.filters[at];
+      const next = filter(value, this.missed[at] === GAP_READINGS);
+      this.missed[at] = 0;
+      if (next === undefined || !Number.isFinite(next)) {
+        this.noteFailure(at + 1);
+        return undefined;
+      }
+      value = next;
+    }
+    return value;
+  }
+
+  noteFailure(firstMissed = 0): void {
+    for (let at = firstMissed; at < this.missed.length; at += 1)
+      if (this.missed[at] < GAP_READINGS) this.missed[at] += 1;
+  }
+}
+
+/** The last readings. A new one replaces the oldest. */
+class Recent {
+  readonly values: Float64Array;
+  count = 0;
+  private next = 0;
+
+  constructor(capacity: number) {
+    if (!(Number.isInteger(capacity) && capacity >= 1 && capacity <= WINDOW_MAX))
+      throw new RangeError("The count of a filter must be a whole number from 1 to 255.");
+    this.values = new Float64Array(capacity);
+  }
+
+  add(value: number, isAfterGap: boolean): void {
+    if (isAfterGap) this.count = this.next = 0;
+    this.values[this.next] = value;
+    this.next = (this.next + 1) % this.values.length;
+    if (this.count < this.values.length) this.count += 1;
+  }
+}

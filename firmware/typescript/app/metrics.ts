@@ -1,0 +1,120 @@
+/** Readings and events. */
+import * as sdk from "tardigrade/firmware";
+import { sendWithinByDefault } from "../library/primitives";
+import { type Filter, FilterChain } from "./filters.ts";
+
+const SEND_WITHIN_MS = 1000;
+const UNCHANGED_EVERY_MS = 300_000;
+
+/** A named series of readings. */
+export interface Metric {
+  /** The last filtered reading. It is undefined before the first one, and after a failed measurement. */
+  readonly value: number | undefined;
+  /** Filters a reading and sends it. Undefined, NaN and the infinities mean that the measurement failed. */
+  record(value: number | undefined): void;
+  /** Adds a listener for each filtered reading, sent or not. It gets undefined for a failed measurement. */
+  onReading(listener: (value: number | undefined) => void): void;
+}
+
+export interface MetricOptions {
+  /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
+  readonly filters?: readonly Filter[];
+  /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */
+  readonly sendOnChange?: number;
+  /**
+   * Sends one reading in each period of this length, even if it has not changed. With `sendOnChange` the
+   * default is five minutes. Without both options, every reading is sent.
+   */
+  readonly sendEveryMs?: number;
+}
+
+/**
+ * Declares one of up to 16 metrics. The unit has up to 8 bytes in UCUM style, such as "Cel" or "%". Readings
+ * are sent within a second, unless `sendWithin()` sets another time. It needs the capability `telemetry`.
+ * @example const level = metric("level", "m", { filters: [median(5)], sendOnChange: 0.01 });
+ * @setup
+ */
+export function metric(name: string, unit: string, options?: MetricOptions): Metric {
+  const series = sdk.metric(name, unit);
+  sendWithinByDefault(SEND_WITHIN_MS);
+  const filters = options?.filters;
+  const change = options?.sendOnChange;
+  const periodMs = options?.sendEveryMs ?? (change === undefined ? undefined : UNCHANGED_EVERY_MS);
+  return new FilteredMetric(
+    series,
+    filters === undefined ? undefined : new FilterChain(filters),
+    periodMs === undefined ? undefined : new SendRule(change ?? Infinity, periodMs * 1000),
+  );
+}
+
+export interface EventOptions {
+  readonly value?: number;
+  /** The default is "info". */
+  readonly severity?: "info" | "warning" | "error" | "critical";
+}
+
+/** Tells the gateway that something has happened. It needs the capability `events`. */
+export function event(name: string, options?: EventOptions): void {
+  const value = options?.value;
+  const severity = severityOf(options?.severity);
+  if (value === undefined) sdk.event(name, severity);
+  else sdk.eventWith(name, value, severity);
+}
+
+function severityOf(name: EventOptions["severity"]): number {
+  if (name === "warning") return sdk.WARNING;
+  if (name === "error") return sdk.ERROR;
+  return name === "critical" ? sdk.CRITICAL : sdk.INFO;
+}
+
+class FilteredMetric implements Metric {
+  value: number | undefined = undefined;
+  private listeners: ((value: number | undefined) => void)[] | undefined = undefined;
+
+  constructor(
+    private readonly series: sdk.Metric,
+    private readonly chain: FilterChain | undefined,
+    private readonly rule: SendRule | undefined,
+  ) {}
+
+  record(given: number | undefined): void {
+    const { chain, rule, listeners } = this;
+    let value: number | undefined;
+    if (given !== undefined && Number.isFinite(given)) {
+      value = chain === undefined ? given : chain.apply(given);
+      if (value === undefined) return;
+      if (rule === undefined || rule.admits(value)) this.series.record(value);
+    } else chain?.noteFailure();
+    this.value = value;
+    if (listeners !== undefined) for (const listener of listeners) listener(value);
+  }
+
+  onReading(listener: (value: number | undefined) => void): void {
+    this.listeners ??= [];
+    this.listeners.push(listener);
+  }
+}
+
+class SendRule {
+  private sent = 0;
+  private sentPeriod = -1;
+
+  constructor(
+    private readonly change: number,
+    private readonly periodUs: number,
+  ) {
+    if (!(change >= 0 && periodUs > 0))
+      throw new RangeError("sendOnChange must be 0 or more, and sendEveryMs must be above 0.");
+  }
+
+  /** Periods count from the boot, so that jitter in the readings' times does not stretch them. */
+  admits(value: number): boolean {
+    const period = Math.floor(sdk.now() / this.periodUs);
+    // The margin lets a step from 20.1 to 20.2 count as 0.1, although doubles make it a little less.
+    const hasChanged = Math.abs(value - this.sent) > this.change * 0.999_999;
+    if (period === this.sentPeriod && !hasChanged) return false;
+    this.sent = value;
+    this.sentPeriod = period;
+    return true;
+  }
+}

@@ -1,0 +1,95 @@
+/** Outputs and analog inputs. */
+import * as sdk from "tardigrade/firmware";
+import { Relay as RelayDriver } from "tardigrade/firmware/drivers/relay";
+
+const FULL_SCALE = 65_535;
+
+export interface OutputOptions {
+  /**
+   * The level at which the load is off. The board drives the pin to it when the app stops. Without it, the
+   * load is off at the low level, and the pin floats when the app stops.
+   */
+  readonly offLevel?: "low" | "high";
+  /** The board switches the load off after this time (up to a day), until the app has switched it off too. */
+  readonly maxOnMs?: number;
+}
+
+/** A digital output. It needs the capability `pins`. */
+export class Output {
+  private readonly pin: sdk.Output;
+
+  /** @setup */
+  constructor(pin: number, options?: OutputOptions) {
+    this.pin = new sdk.Output(pin, offLevelOf(options), options?.maxOnMs ?? 0);
+  }
+  /** Whether the output really is on. It is false after `maxOnMs`. */
+  get isOn(): boolean {
+    return this.pin.isOn;
+  }
+  write(on: boolean): void {
+    this.pin.write(on);
+  }
+  toggle(): void {
+    this.pin.toggle();
+  }
+}
+
+/** An output that rests for `minOffMs` before each start, also the first. It needs the capability `pins`. */
+export class Relay {
+  private readonly driver: RelayDriver;
+  private status = 0;
+
+  /** Most relay modules are off at the high level. @setup */
+  constructor(pin: number, options: OutputOptions & { offLevel: "low" | "high"; minOffMs?: number }) {
+    this.driver = new RelayDriver(pin, offLevelOf(options), options.maxOnMs ?? 0, options.minOffMs ?? 0);
+  }
+  /** Whether the relay really is on. */
+  get isOn(): boolean {
+    return this.driver.isOn;
+  }
+  /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
+  get hasTripped(): boolean {
+    return this.status === -sdk.OUTPUT_TRIPPED;
+  }
+  /** A relay that still rests ignores true, so write it again later. */
+  write(on: boolean): void {
+    this.status = this.driver.write(on);
+  }
+}
+
+/** A PWM output. It needs the capability `pins`. */
+export class Pwm {
+  private readonly pin: sdk.Pwm;
+
+  /** `hz` is 10 to 1,000,000, and 1,907 by default. @setup */
+  constructor(pin: number, options?: OutputOptions & { hz?: number }) {
+    this.pin = new sdk.Pwm(pin, offLevelOf(options), options?.maxOnMs ?? 0);
+    const hz = options?.hz;
+    if (hz !== undefined) this.pin.setFrequency(hz);
+  }
+  /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
+  setDuty(share: number): void {
+    this.pin.write(share > 0 ? Math.round(Math.min(share, 1) * FULL_SCALE) : 0);
+  }
+}
+
+/** An ADC channel. On a Pico, channels 0 to 3 are at pins 26 to 29. It needs the capability `adc`. */
+export class Analog {
+  private readonly channel: sdk.Analog;
+
+  /** @setup */
+  constructor(channel: number) {
+    this.channel = new sdk.Analog(channel);
+  }
+  /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
+  measure(low = 0, high = 1): number | undefined {
+    const value = this.channel.scaled(low, high);
+    return Number.isNaN(value) ? undefined : value;
+  }
+}
+
+function offLevelOf(options: OutputOptions | undefined): number {
+  const level = options?.offLevel;
+  if (level === undefined) return sdk.RELEASED;
+  return level === "high" ? sdk.HIGH : sdk.LOW;
+}
