@@ -11,30 +11,30 @@ export const DRIVER_PACKAGE = {
 };
 
 const DRIVER = `/** A driver for the temperature sensor TMP102. Replace it with that of your part. */
-import { type I2c, reportError, sleep } from "tardigrade/firmware";
+import { type I2c, I2cPart, sleep } from "tardigrade/app";
 
 const TEMPERATURE = 0;
 const CONFIGURATION = 1;
-/** Converts once, and then shuts down. */
-const ONE_SHOT = 0xe1a0;
+/** Together, these bits make the sensor convert once, and then shut down. */
+const ONE_SHOT = 0x80;
+const SHUTDOWN = 0x01;
 const CONVERT_MS = 35;
 
 export class Sensor {
-  constructor(
-    private readonly bus: I2c,
-    private readonly address = 0x48,
-  ) {}
+  private readonly part: I2cPart;
 
-  /** Returns the temperature in °C, or NaN after an error. */
-  async measure(): Promise<number> {
-    let result = this.bus.writeWord(this.address, CONFIGURATION, ONE_SHOT);
-    if (result === 0) {
+  constructor(bus: I2c, address = 0x48) {
+    this.part = new I2cPart("tmp102", bus, address);
+  }
+
+  /** A failure is reported, and gives undefined. */
+  measure(): Promise<{ celsius: number } | undefined> {
+    return this.part.attempt(async () => {
+      this.part.write([CONFIGURATION, 0x60 | ONE_SHOT | SHUTDOWN, 0xa0]);
       await sleep(CONVERT_MS);
-      result = this.bus.readWord(this.address, TEMPERATURE);
-    }
-    if (result >= 0) return ((result << 16) >> 20) / 16;
-    reportError(-result, "tmp102", this.address);
-    return NaN;
+      const data = this.part.writeRead([TEMPERATURE], 2);
+      return { celsius: (data.getInt16(0) >> 4) / 16 };
+    });
   }
 }
 `;
@@ -79,15 +79,15 @@ export default ({ I2cTarget, wordRegisters }) => ({
 `;
 
 const APP = `/** Tries the driver. This app is not part of the package. */
-import { every, I2c } from "tardigrade/firmware";
+import { every, I2c } from "tardigrade/app";
 import { Sensor } from "./driver";
 
 const sensor = new Sensor(new I2c(16, 17));
 
 export function setup() {
   every(1000, async () => {
-    const celsius = await sensor.measure();
-    console.log(\`temperature \${celsius}\`);
+    const reading = await sensor.measure();
+    console.log(\`temperature \${reading?.celsius}\`);
   });
 }
 `;
@@ -109,7 +109,7 @@ test("a missing sensor is reported, and gives no reading", async () => {
   const { board, clock, gateway } = await app.start();
   board.unplug("sensor");
   await clock.advance("3s");
-  assert.equal(gateway.logs().at(-1), "temperature NaN");
+  assert.equal(gateway.logs().at(-1), "temperature undefined");
   assert.notDeepEqual(gateway.errors(), []);
 });
 `;

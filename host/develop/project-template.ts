@@ -11,8 +11,7 @@ const WIFI_PINS = { lamp: 5, about: "an LED with a resistor", button: 4 };
 const app = (
   pins: typeof PICO_PINS,
 ): string => `/** A lamp that a button or the command \`lamp on=1\` switches. */
-import { every, keepOffline, metric, Output, onCommand, sendWithin } from "tardigrade/firmware";
-import { Button } from "tardigrade/firmware/drivers/button";
+import { Button, command, every, keepOffline, metric, Output } from "tardigrade/app";
 
 const lamp = new Output(${pins.lamp}); // ${pins.about}
 const button = new Button(${pins.button});
@@ -26,10 +25,9 @@ function turn(on: boolean) {
 }
 
 export function setup() {
-  button.onClick(() => turn(!lamp.value));
-  onCommand("lamp", (args) => turn(args.number("on", 1) !== 0));
+  button.onClick(() => turn(!lamp.isOn));
+  command("lamp", { on: { type: "boolean", default: true } }, ({ on }) => turn(on));
   every(10_000, () => switches.record(count));
-  sendWithin(1000); // Each reading is sent within a second.
   keepOffline(); // While the link is down, readings wait in flash.
   console.log("ready; try: lamp on=1");
 }

@@ -51,9 +51,13 @@ async function live(rig: StreamRig, chip: Chip, { happenings, seconds }: Life): 
   };
 }
 
+/** These stories play the versions that use the SDK alone, whose transcripts must not change. */
+const WITH_SDK: readonly App[] = ["cellar-pump", "heating", "light"];
+
 async function play(name: App, on: "virtual" | "pico", cut?: { write: number; when: FlashCut }) {
   const { circuit, lives, look } = STORIES[name]();
-  const options = { app: `firmware/apps/${name}/app.ts`, circuit };
+  const folder = WITH_SDK.includes(name) ? "test/fixtures/apps/sdk-examples" : "firmware/apps";
+  const options = { app: `${folder}/${name}/app.ts`, circuit };
   let writes = 0;
   const onWrite = () => (writes++ === cut?.write ? cut.when : undefined);
   const target = await (on === "pico"

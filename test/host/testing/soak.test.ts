@@ -95,8 +95,11 @@ test.each([
   expect(tardiTest(paths, options)).rejects.toThrow(advice),
 );
 
-/** The short tier takes the examples that have a heap. */
-const EXAMPLES = byTier({ short: "{energy-meter,heating,light,weather-station}", deep: "*" });
+/** The short tier takes the examples that have a heap, except the largest. */
+const EXAMPLES = byTier({
+  short: "{cellar-pump,energy-meter,heating,light,weather-station}",
+  deep: "*",
+});
 
 test.each(globSync(`firmware/apps/${EXAMPLES}/app.ts`, { cwd: ROOT }))(
   "%s runs with a flat heap, and misses no timer call",
