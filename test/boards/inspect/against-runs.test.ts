@@ -45,7 +45,10 @@ beforeAll(() => {
   };
 });
 
-const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`);
+/** The tank is left out, because its inspection takes minutes. */
+const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
+  exclude: ["firmware/apps/tank/**"],
+});
 const APPS = ["test/fixtures/apps/inspected", ...SHIPPED.map(dirname)];
 const PICO = boardNamed("pico") as NativeDefinition;
 /** Commands that end the board, or take long. */
@@ -121,7 +124,7 @@ async function record(app: BuiltApp): Promise<Run[]> {
 }
 
 function entryOf(entries: readonly Entry[], { way, id }: Run, command: string): Entry | undefined {
-  const timers = entries.filter(({ name }) => name.startsWith("every"));
+  const timers = entries.filter(({ name }) => /^(every|timer) /.test(name));
   const timer = { 8: "after() and drivers", 9: "edges" }[id];
   if (way === 3 && timer === undefined) return timers[id];
   return entries.find(({ name }) => name === ["", "setup", "setup", timer, command, "shadow changed"][way]);

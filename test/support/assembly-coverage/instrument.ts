@@ -25,7 +25,9 @@ const HEADS: Readonly<Record<string, string>> = {
 export function countedSource(path: string, plain: string, firstId: number): CountedSource {
   const lines: number[] = [];
   const text = instrument(plain, (line) => firstId + lines.push(line) - 1);
-  const head = path.startsWith(LIBRARY) ? 'import { $hit } from "./primitives"; ' : IMPORT;
+  const head = path.startsWith("firmware/typescript/")
+    ? 'import { $hit } from "../library/primitives"; '
+    : IMPORT;
   return { text: (HEADS[path] ?? (lines.length > 0 ? head : "")) + text, firstId, lines };
 }
 
