@@ -348,7 +348,10 @@ export interface Shadow {
    * the layout.
    */
   readonly timers?: Uint8Array;
-  /** When the app itself changed reported entries; protocols/shadow-times.ts documents the layout. */
+  /**
+   * When the app itself changed reported entries, or after when such a change outranks a desired entry;
+   * protocols/shadow-times.ts documents the layout.
+   */
   readonly changes?: Uint8Array;
   /**
    * The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.

@@ -47,6 +47,8 @@ const STILL_MS = 45_000;
 /** After so many writes without an answer, a device that may be asleep is tried less often. */
 const QUICK_SENDS_MAX = 12;
 const JUST_STARTED_MS = 90_000;
+/** Devices count their uptime in whole seconds, and the message takes a moment to arrive. */
+const UPTIME_SLACK_MS = 2000;
 export const BY_DEVICE = { id: SLOTS.device, by: "the device", source: "device", rank: "ordinary" } as const;
 
 export interface Moment {
@@ -78,6 +80,8 @@ export interface Report {
   readonly change?: Change | undefined;
   /** The app may report a measurement in place of the setting, so another value means nothing. */
   readonly mayBeMeasured?: boolean;
+  /** A change counts from the report before, so that it loses to a decision between the two. */
+  readonly isPolled?: boolean;
 }
 
 /**
@@ -121,6 +125,7 @@ export class Delivery {
   /** Names the winner and the ends of the timed decisions. */
   target = "";
   #sentMs = Number.NEGATIVE_INFINITY;
+  #reportedMs = 0;
   #unanswered: Value[] = [];
   #refusals = 0;
   /** What has happened since the last write. */
@@ -144,6 +149,11 @@ export class Delivery {
 
   get hasMoved(): boolean {
     return this.#movedMs !== undefined && this.failure === undefined;
+  }
+
+  /** The device has answered one of this node's writes at once, so it does not sleep. */
+  get isAwake(): boolean {
+    return this.#recheck.isAwake;
   }
 
   isSafe(value: Value | undefined): boolean {
@@ -231,8 +241,10 @@ export class Delivery {
   /** Takes the uptime of a third-party device, and finds out whether it has restarted. */
   started(output: Output, uptimeMs: number, now: Moment): Output {
     const isNew = uptimeMs < JUST_STARTED_MS;
-    const before =
-      isNew && this.mayUndo(now) && winnerOf(output)?.id === SLOTS.device ? this.#undo?.output : undefined;
+    const undo = isNew && this.mayUndo(now) && winnerOf(output)?.id === SLOTS.device ? this.#undo : undefined;
+    // A change that was reported before the device started cannot be its default.
+    const startedMs = now.monotonicMs - uptimeMs - UPTIME_SLACK_MS;
+    const before = undo !== undefined && undo.monotonicMs >= startedMs ? undo.output : undefined;
     const { seen } = before ?? output;
     if (seen === undefined || (this.isWatched && !isNew)) return output;
     const hasRestarted = seen.atMs > now.wallMs ? isNew : now.wallMs - uptimeMs >= seen.atMs;
@@ -273,6 +285,7 @@ export class Delivery {
         ? output
         : this.#interpret(output, winner, report, now);
     this.reported = report.value;
+    this.#reportedMs = now.monotonicMs;
     this.isWatched = true;
     this.#recheck.reported(now.monotonicMs);
     this.#restartedMs = undefined;
@@ -367,10 +380,11 @@ export class Delivery {
       : this.answered(output, value, true, now);
   }
 
-  #changed(stored: Output, { value, change }: Report, now: Moment): Output {
+  #changed(stored: Output, { value, change, isPolled }: Report, now: Moment): Output {
     const { wallMs, monotonicMs, boot } = now;
     const isUncertain = change === undefined && !this.isWatched;
-    const atMs = Math.min(change?.atMs ?? (isUncertain ? (stored.seen?.atMs ?? 0) : wallMs), wallMs);
+    const earliestMs = isPolled ? Math.ceil(wallMs - (monotonicMs - this.#reportedMs)) : wallMs;
+    const atMs = Math.min(change?.atMs ?? (isUncertain ? (stored.seen?.atMs ?? 0) : earliestMs), wallMs);
     // Just after a start, an end from before the change may still be waiting for its run.
     const output = expire(stored, wallMs, atMs);
     const winner = winnerOf(output);
@@ -396,9 +410,8 @@ export class Delivery {
   /** Returns the values that this node or another may have sent since the last report that counted. */
   #unconfirmedValues(output: Output): readonly Value[] {
     const winner = winnerOf(output);
-    // No node has sent the end of a run while a longer one was confirmed and still running.
-    const outlastsEnds =
-      winner !== undefined && isRunning(winner) && output.seen?.answers === deliveryName(winner);
+    // No node has sent the end of a run if the decision that was confirmed before it still wins.
+    const outlastsEnds = winner !== undefined && output.seen?.answers === deliveryName(winner);
     const newer = output.decisions.filter(
       (one) =>
         one.revision > (output.seen?.revision ?? 0) &&
