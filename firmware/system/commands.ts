@@ -75,6 +75,8 @@ export const NO_COMMAND: usize = 0;
 export const NOT_DEFERRED: usize = 1;
 /** The held answer of the command whose handler runs, or one of the two above. */
 let running: usize = NO_COMMAND;
+/** The id of that command. A message that the handler sends overwrites the parsed one. */
+let runningId: u32 = 0;
 
 /**
  * What the app gets: +0 command u32, +4 argument count u32, then each argument in 40 bytes:
@@ -249,6 +251,7 @@ export function commandRun(stopped: u32): i32 {
   resultType = VALUE_NONE;
   let status = stopped != 0 ? -(<i32>stopped) : index < 0 ? -COMMAND_UNKNOWN : copyCall(<u32>index);
   running = NOT_DEFERRED;
+  runningId = id;
   if (status >= 0) status = hal_app_command(inbox, status);
   callCount = 0;
   if (running == NOT_DEFERRED) answer(id, status);
@@ -290,7 +293,7 @@ export function commandRunning(): usize {
 /** Holds an answer for the running command. Returns the answer's number, counted from 1. */
 export function answerHold(): i32 {
   resultType = VALUE_NONE;
-  running = answer(commandId(), -COMMAND_INTERRUPTED);
+  running = answer(runningId, -COMMAND_INTERRUPTED);
   store<u8>(running, HELD, 23);
   return answerCount;
 }

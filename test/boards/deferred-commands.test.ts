@@ -38,6 +38,13 @@ test("a deferred command runs once, reports each change, and outlasts many other
   expect(answers(1)).toMatchObject([{ result: 42 }, { result: 42 }]);
 });
 
+test("a command that reports something before it is deferred runs once, and is answered", async () => {
+  const { run, answers } = await started();
+  for (const _ of [1, 2]) run("begin", { reports: 1 }, 77);
+  expect(run("finish")).toMatchObject({ result: 1 });
+  expect(answers(77)).toMatchObject([{ result: 42 }]);
+});
+
 test("four commands can be open, and the handle of an ended one is refused", async () => {
   const { run, answers } = await started();
   for (const id of [1, 2, 3, 4]) run("begin", {}, id);
