@@ -5,18 +5,24 @@
  * wiring.svg.
  */
 import {
-  CommandError,
-  command,
-  Ds18b20,
+  type Args,
   event,
   every,
+  HIGH,
+  LocalTime,
   metric,
   OneWire,
-  Relay,
-  setting,
-  twoPointControl,
-} from "tardigrade/app";
-import { LocalTime } from "tardigrade/firmware";
+  onCommand,
+  onShadow,
+  type ShadowNumber,
+  type Stored,
+  sendBatch,
+  shadowNumber,
+  shadowText,
+  stored,
+} from "tardigrade/firmware";
+import { Ds18b20 } from "tardigrade/firmware/drivers/ds18b20";
+import { Relay } from "tardigrade/firmware/drivers/relay";
 
 const HYSTERESIS = 0.25;
 const WATER_CELSIUS_MAX = 50;
@@ -28,6 +34,26 @@ function probe(name: string, address: bigint) {
   return { sensor: new Ds18b20(wire, address), series: metric(name, "Cel") };
 }
 
+/** Comes by the shadow, and is stored for a start without a gateway. */
+class Setting {
+  readonly kept: Stored;
+  private readonly wanted: ShadowNumber;
+  constructor(
+    name: string,
+    initial: number,
+    private readonly high: number,
+  ) {
+    const kept = stored(name, initial);
+    this.kept = kept;
+    this.wanted = shadowNumber(name, kept.value);
+  }
+  take() {
+    const value = this.wanted.value;
+    if (value >= 0 && value <= this.high) this.kept.set(value);
+    this.wanted.report(this.kept.value);
+  }
+}
+
 /** The rooms first, in the order of their valves. */
 const probes = [
   probe("living", 0x2900_0000_0000_0128n),
@@ -37,64 +63,64 @@ const probes = [
   probe("return", 0xf500_0000_0000_0528n),
   probe("outside", 0xac00_0000_0000_0628n),
 ];
-const water = probes[3].series;
-const valves = [10, 11, 12].map((pin) => new Relay(pin, { offLevel: "high" }));
-const pump = new Relay(13, { offLevel: "high", minOffMs: 10_000 });
+const water = probes[3].sensor;
+const valves = [10, 11, 12].map((pin) => new Relay(pin, HIGH, 0));
+const pump = new Relay(13, HIGH, 0, 10_000);
 
-const dayCelsius = setting("dayCelsius", 21, { min: 0, max: 28, unit: "Cel" });
-const nightCelsius = setting("nightCelsius", 17, { min: 0, max: 28, unit: "Cel" });
-const dayFromHour = setting("dayFromHour", 6, { min: 0, max: 24 });
-const dayUntilHour = setting("dayUntilHour", 22, { min: 0, max: 24 });
+const dayCelsius = new Setting("dayCelsius", 21, 28);
+const nightCelsius = new Setting("nightCelsius", 17, 28);
+const dayFromHour = new Setting("dayFromHour", 6, 24);
+const dayUntilHour = new Setting("dayUntilHour", 22, 24);
+const zone = shadowText("zone", ZONE);
+let zoneInUse = ZONE;
 const time = new LocalTime(ZONE);
-// The check also applies the zone, and the clock keeps its old one if it cannot read the new one.
-setting("zone", ZONE, { check: (zone) => time.setZone(zone) === 0 });
 const target = metric("target", "Cel");
 
 let turn = 0;
 
 async function measureNext() {
   const { sensor, series } = probes[turn];
-  series.record((await sensor.measure())?.celsius);
+  if ((await sensor.measure()) === 0) series.record(sensor.celsius);
   turn = (turn + 1) % probes.length;
-  if (turn === 0) target.record(wantedCelsius());
-  switchPump();
+  if (turn === 0) regulate();
 }
 
-function wantedCelsius(): number {
+function isDay(): boolean {
   const hour = time.minuteOfDay / 60;
-  const from = dayFromHour.value;
-  const until = dayUntilHour.value;
-  const isDay = hour < 0 || (from <= until ? hour >= from && hour < until : hour >= from || hour < until);
-  return (isDay ? dayCelsius : nightCelsius).value;
+  const from = dayFromHour.kept.value;
+  const until = dayUntilHour.kept.value;
+  return hour < 0 || (from <= until ? hour >= from && hour < until : hour >= from || hour < until);
 }
 
-function switchPump() {
+function regulate() {
+  const wanted = (isDay() ? dayCelsius : nightCelsius).kept.value;
+  for (const [room, valve] of valves.entries())
+    valve.write(probes[room].sensor.celsius < wanted + (valve.isOn ? HYSTERESIS : -HYSTERESIS));
   const wasOn = pump.isOn;
-  const isWaterSafe = water.value !== undefined && water.value <= WATER_CELSIUS_MAX;
-  pump.write(isWaterSafe && valves.some((valve) => valve.isOn));
+  pump.write(valves.some((valve) => valve.isOn) && water.celsius <= WATER_CELSIUS_MAX);
+  target.record(wanted);
+  sendBatch();
   if (pump.isOn !== wasOn) event(wasOn ? "pump-off" : "pump-on");
 }
 
-/** Logs the address of each sensor, and returns how many there are. */
-function scan(): number {
+function settingsChanged() {
+  for (const setting of [dayCelsius, nightCelsius, dayFromHour, dayUntilHour]) setting.take();
+  if (time.setZone(zone.value) === 0) zoneInUse = zone.value.toString();
+  zone.report(zoneInUse);
+}
+
+/** `scan`: logs the address of each sensor, and answers how many there are. */
+function scan(args: Args): number {
   const addresses = new BigUint64Array(16);
   const count = wire.search(addresses);
-  if (count < 0) throw new CommandError("The search failed. Check the wire and its pull-up resistor.");
+  if (count < 0) return count;
   for (const address of addresses.slice(0, count)) console.log(`0x${address.toString(16).padStart(16, "0")}`);
-  return count;
+  args.answer(count);
+  return 0;
 }
 
 export function setup() {
-  for (const [room, valve] of valves.entries())
-    twoPointControl({
-      input: probes[room].series,
-      target: wantedCelsius,
-      output: (on) => valve.write(on),
-      effect: "raises",
-      below: HYSTERESIS,
-      above: HYSTERESIS,
-      timeoutMs: 60_000,
-    });
   every(2000, measureNext);
-  command("scan", {}, scan);
+  onShadow(settingsChanged);
+  onCommand("scan", scan);
 }

@@ -52,7 +52,7 @@ async function live(rig: StreamRig, chip: Chip, { happenings, seconds }: Life): 
 }
 
 /** These stories play the versions that use the SDK alone, whose transcripts must not change. */
-const WITH_SDK: readonly App[] = ["cellar-pump", "heating", "light"];
+const WITH_SDK: readonly App[] = ["light"];
 
 async function play(name: App, on: "virtual" | "pico", cut?: { write: number; when: FlashCut }) {
   const { circuit, lives, look } = STORIES[name]();

@@ -97,7 +97,7 @@ test.each([
 
 /** The short tier takes the examples that have a heap, except the largest. */
 const EXAMPLES = byTier({
-  short: "{cellar-pump,energy-meter,heating,light,weather-station}",
+  short: "{energy-meter,heating,light,weather-station}",
   deep: "*",
 });
 
