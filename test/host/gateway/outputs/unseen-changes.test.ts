@@ -264,7 +264,7 @@ test("an owner that was cut off reaches a plug that has moved to another node me
   const plugs = [..."abcdef"].map((name) => site.addTasmotaPlug(name, { reportsEvery: "1h" }));
   await site.pass(30);
   const plug = plugs.find(({ id, node }) => node === site.ownerOf(id)) ?? expect.unreachable();
-  site.inject("network outage", { at: plug.node, for: "2m" });
+  site.inject("network outage", { at: site.ownerOf(plug.id), for: "2m" });
   await site.pass(150);
   await site.settle(site.request("shadow/set", { device: plug.id, desired: { power: true } }));
   await site.pass(3);
@@ -277,7 +277,7 @@ test("a decision that arrives late does not undo a knob that was turned after it
   const { knob } = (await site.addBoard<Parts>("pump", "test/fixtures/judged-relay/app.ts")).parts;
   await site.pass(5);
   const host = site.node.host as GatewayHost;
-  const held = vi.spyOn(host, "send").mockReturnValue(true);
+  const held = vi.spyOn(host, "send").mockReturnValue();
   await site.settle(site.request("shadow/set", { device: "pump", desired: { target: 3 } }));
   await site.pass(3);
   const late = held.mock.calls.filter(([, { kind }]) => kind === "shadow");
