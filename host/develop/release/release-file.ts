@@ -83,7 +83,7 @@ export async function writeRelease(
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
     ? make(false)
-    : makeFitting(make, options.slotBytes));
+    : makeFitting(make, boards, options.slotBytes));
   const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
   const { out = `${release.name}-${release.version}.wasm` } = options;
   writeNamedFile(out, file);
@@ -91,12 +91,17 @@ export async function writeRelease(
 }
 
 /** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
-async function makeFitting(make: (isSmallest: boolean) => Promise<Made>, slotBytes?: number): Promise<Made> {
+async function makeFitting(
+  make: (isSmallest: boolean) => Promise<Made>,
+  named: readonly string[] | undefined,
+  slotBytes?: number,
+): Promise<Made> {
   const bytesMax = slotBytes ?? DEFAULT_SLOT_BYTES;
+  // The Cortex-M0 has the longest code, and no released version had it. So it counts only if it is named.
+  const counts = (board: string): boolean =>
+    board === "cortex-m0" ? named !== undefined : isProcessor(board) || wifiBoard(board) !== undefined;
   const overflowing = ({ imageBytes }: Made): string[] =>
-    Object.entries(imageBytes).flatMap(([board, bytes]) =>
-      (isProcessor(board) || wifiBoard(board)) && bytes > bytesMax ? board : [],
-    );
+    Object.entries(imageBytes).flatMap(([board, bytes]) => (counts(board) && bytes > bytesMax ? board : []));
   const usual = await make(false).catch((error) => {
     if (!isTardigradeError(error) || !["BUILD_SIZE", "UPDATE_SIZE"].includes(error.code)) throw error;
   });
