@@ -81,12 +81,13 @@ function readStates(source: StateHistorySource, { row, name }: SeriesName, span:
   // A state that an earlier version has stored has no history.
   const [value, newest] = [row.reported.entries[name], samples[0]];
   if (value !== undefined && value !== newest?.value) {
-    // After the clock was set back, the change may lie in the future. The last message has not repeated it.
+    // After the clock was set back, the change may lie in the future. It then counts as long ago.
     const [last] =
       row.lastSeenMs > span.toMs ? [] : changesBefore(source, row, name, Number.MAX_SAFE_INTEGER);
     const isAhead = last?.value === value && last.timeMs > row.lastSeenMs + AHEAD_MS_MAX;
-    const present = sampleOf(Math.max(isAhead ? 0 : Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
-    if (present !== undefined && present.value !== newest?.value) samples.unshift(present);
+    if (isAhead) samples.length = 0;
+    const present = sampleOf(isAhead ? 0 : Math.max(Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
+    if (present !== undefined && present.value !== samples[0]?.value) samples.unshift(present);
   }
   return { samples: samples.reverse(), isCut: samples.length >= SAMPLES_MAX };
 }

@@ -44,14 +44,18 @@ test("a step forwards does not shorten an override to off", async () => {
   expect(plug.isOn).toBe(true);
 });
 
-test("a state that was true before its automation starts nothing when the clock is set back", async () => {
-  const { site, plug, wet, heat } = await rig();
-  await wet(true, 10);
-  site.cutPower(10);
-  await site.pass(60);
-  await site.settle(site.configure(whenWet(ON)));
-  await heat(20, 30);
-  site.stepClocks(-60 * MINUTE_MS);
-  for (let count = 0; count < 6; count += 1) await heat(20, 20);
-  expect(plug.isOn).toBe(false);
-});
+test.each([0, 3600])(
+  "a state from %i s after the start looks no newer when the clock is set back",
+  async (seconds) => {
+    const { site, plug, wet, heat } = await rig();
+    await site.pass(seconds);
+    await wet(true, 10);
+    site.cutPower(10);
+    await site.pass(60);
+    await site.settle(site.configure(whenWet(ON)));
+    await heat(20, 120);
+    site.stepClocks(-62 * MINUTE_MS);
+    for (let count = 0; count < 6; count += 1) await heat(20, 20);
+    expect(plug.isOn).toBe(false);
+  },
+);
