@@ -32,7 +32,11 @@ import { until } from "../support/until.ts";
 
 /** These steps are not run. Ours are parsed instead, with `value` in the place of each ellipsis. */
 const NOT_RUN: readonly { readonly step: string; readonly why: string; readonly value?: string }[] = [
-  { step: "npx tardi flash app.ts --board ………", value: "esp32", why: "It needs a board and its SDK." },
+  {
+    step: "npx tardi flash app.ts --board …… --trust release.pub",
+    value: "esp32",
+    why: "It needs a board and its SDK.",
+  },
   {
     step: "npx tardi wifi set DEVICE --board …… --network NAME --gateway HOST --ca FILE",
     value: "esp32",
