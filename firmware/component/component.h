@@ -39,10 +39,17 @@ void component_link_open(void);
 bool component_link_is_connecting(void);
 /** Returns true while the board must stay awake for a change of its settings. Only mqtt.c has it. */
 bool component_link_is_needed(void);
-/** Releases the pins that were in use before a reset. */
+/** Releases the pins that were in use before a reset, and forgets them. */
 void component_release_pins(const tardi_port_t* port);
 /** Runs the calls that tardi_post() has queued. */
 void component_deliver_posts(void);
+
+#define HAS_EDGES (TARDI_APP_USES_EDGES || TARDI_APP_USES_UART)
+/* The caller of these three holds the port's lock. */
+void component_edge_put(uint32_t pin, bool level, uint64_t at_us);
+/** Returns the oldest edge, or 0. */
+uint64_t component_edge_take(void);
+void component_edges_clear(void);
 
 /** The shared layer answers these imports of the app in place of the system. */
 uint32_t component_host_call(uint32_t address);

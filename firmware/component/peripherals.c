@@ -13,7 +13,6 @@
   (HAS_TIMED(member) ? component_port.timed_pins->member(__VA_ARGS__) : TARDI_NOT_SUPPORTED)
 /** An edge has six bits for its pin (firmware/system/edges.ts). */
 #define EDGE_PINS 64u
-#define EDGE_LOST (1u << 7)
 #define DONE_BY_DRIVER 1
 #define LEFT_TO_SYSTEM 0
 /** A look at the port's clock takes at least this long. A coarse clock therefore cannot stretch a wait. */
@@ -100,10 +99,6 @@ void port_sleep(bool is_asleep) {}
 
 /* Edges. The port's lock protects the queue. */
 
-#define HAS_EDGES (TARDI_APP_USES_EDGES || TARDI_APP_USES_UART)
-#define QUEUED_MAX (HAS_EDGES ? EDGES_MAX : 1)
-static uint64_t edges[QUEUED_MAX];
-static uint32_t head, tail, lost;
 /** The pins whose edges the app wants, as a bit set. */
 static uint64_t watched;
 static uint32_t uart_rx_pin;
@@ -112,21 +107,16 @@ static bool is_uart_open;
 static void set_watched(uint64_t pins) {
   uint32_t key = component_port.lock(TARDI_FROM_TASK);
   watched = pins;
-  if (pins == 0) head = tail = lost = 0;
+  if (pins == 0) component_edges_clear();
   component_port.unlock(TARDI_FROM_TASK, key);
 }
 
 /** A shift of 64 bits by a variable would call the compiler's library, which is in flash. */
 RUNS_FROM_RAM void tardi_edge_at(uint32_t pin, bool level, uint64_t now_us) {
   if (pin >= EDGE_PINS || !((uint32_t)(pin < 32 ? watched : watched >> 32) >> pin % 32 & 1)) return;
-  if (head - tail == QUEUED_MAX) {
-    lost = EDGE_LOST;
-    return;
-  }
   uint64_t uptime_us = now_us - component_started_us;
   /* The system takes an entry of 0 for none. */
-  edges[head++ % QUEUED_MAX] = (uptime_us == 0 ? 1 : uptime_us) << 8 | lost | pin << 1 | level;
-  lost = 0;
+  component_edge_put(pin, level, uptime_us == 0 ? 1 : uptime_us);
 }
 
 void tardi_edge(tardi_context_t from, uint32_t pin, bool level) {
@@ -152,7 +142,7 @@ int32_t port_edge_watch(uint32_t pin) {
 uint64_t port_edge_take(void) {
   if (!HAS_EDGES || watched == 0) return 0;
   uint32_t key = component_port.lock(TARDI_FROM_TASK);
-  uint64_t edge = head == tail ? 0 : edges[tail++ % QUEUED_MAX];
+  uint64_t edge = component_edge_take();
   component_port.unlock(TARDI_FROM_TASK, key);
   return edge;
 }

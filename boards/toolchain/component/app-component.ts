@@ -48,7 +48,7 @@ const COPIED = [
   .map((name) => `port/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `port/wasm/${name}`))
   .concat(["calls.c", "flash.c", "outputs.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
-  .concat(["component/component.h", "component/double-sum.h", "component/prelude.h"]);
+  .concat(["component.h", "double-sum.h", "edge-queue.c", "prelude.h"].map((name) => `component/${name}`));
 
 /** The names that our sources share with each other. The user's program may have the same ones. */
 const INTERNAL_NAME = /\b(?:app|base|component|crc32|hal|journal|mqttc|port|system)_(?![pl]\d+\b)\w+/g;
