@@ -21,7 +21,7 @@ export interface TestBoard<Name extends string = string> {
   pin(pin: number): number;
   /** Sets an ADC channel to a fraction of full scale, from 0 to 1. Channels start at 0. */
   setAnalog(channel: number, share: number): void;
-  /** Resets the board. Messages that are waiting in RAM are kept. */
+  /** Resets the board. Messages that are waiting in RAM are kept. An ESP32 holds its pins for 200 ms. */
   reset(): Promise<void>;
   /**
    * Cuts the power of the board and its parts for `time` (default a second). Only the flash keeps its

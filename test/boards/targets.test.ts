@@ -2,11 +2,12 @@
 /** The table of targets, as the build and the virtual board apply it. */
 import { expect, test } from "vitest";
 import { wifiBoard } from "../../boards/definitions/targets.ts";
-import { buildApp } from "../../boards/toolchain/build.ts";
+import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { ANY_BOARD } from "../../boards/toolchain/component/app-component.ts";
 import { firmwareFile } from "../../boards/toolchain/component/files.ts";
 import { buildFirmware } from "../../host/exports/testing.ts";
-import { ERRORS } from "../../protocols/table.ts";
+import { CAPABILITIES, ERRORS } from "../../protocols/table.ts";
 import { appWriter } from "../support/boards/written-app.ts";
 
 const FREEZER = "test/fixtures/apps/freezer/app.ts";
@@ -122,4 +123,58 @@ test("the virtual board has the pins, the features and the deep sleep of the boa
 test("the partition table gives an ESP32 the flash for data that its virtual board has", () => {
   const size = /^tardi_data,.* (\w+)$/m.exec(firmwareFile("component/ports/esp-idf-partitions-4mb.csv"))?.[1];
   expect(Number(size)).toBe(wifiBoard("esp32-c3")?.dataBytes);
+});
+
+test.each([
+  ["esp32-c3", [1, 30_000]],
+  ["pico-w", [0, 0]],
+])("between a reset and its boot, a virtual %s has the levels %j", async (name, levels) => {
+  const source = [
+    'import { after, Output, Pwm } from "tardigrade/firmware";',
+    "const heater = new Output(4), fan = new Pwm(5);",
+    "export function setup(): void { after(5000, () => { heater.write(true); fan.write(30_000); }); }",
+  ];
+  const { board, clock } = await (await buildFirmware(write(source, { board: name }))).start();
+  const pins = () => [board.pin(4), board.pin(5)];
+  for (const isLinked of [true, false]) {
+    if (!isLinked) await board.cutLink();
+    await clock.advance("6s");
+    const resetting = board.reset();
+    expect(pins()).toEqual(levels);
+    await resetting;
+    expect(pins()).toEqual([0, 0]);
+  }
+});
+
+test("a virtual ESP32 that loses power before its boot releases its pins, and stays off", async () => {
+  const source = [
+    'import { Output } from "tardigrade/firmware";',
+    "export function setup(): void { new Output(4).write(true); }",
+  ];
+  const { wasm } = await buildFor("esp32-c3", write(source, { board: "esp32-c3" }));
+  const alarms = new Set<() => void>();
+  const board = new VirtualBoard({
+    id: "heater",
+    system: new WebAssembly.Module((await buildSystem()).wasm),
+    image: {
+      app: new WebAssembly.Module(wasm),
+      name: "heater",
+      version: "1.0.0",
+      capabilities: 1 << CAPABILITIES.pins,
+    },
+    clock: {
+      monotonicMs: () => 0,
+      alarm: (_ms, call) => {
+        alarms.add(call);
+        return () => alarms.delete(call);
+      },
+    },
+    random: () => 0,
+    link: { kind: "message", send: () => true },
+  });
+  board.powerOn();
+  board.reset("watchdog");
+  expect([board.isPowered, board.pins.level(4)]).toEqual([true, 1]);
+  board.powerCut();
+  expect([board.isPowered, board.pins.level(4), alarms.size]).toEqual([false, 0, 0]);
 });

@@ -95,6 +95,8 @@ const BOARD_NAME = "virtual";
 const PICO_PINS: BoardPins = boardNamed("virtual");
 const RETAINED_BYTES = 8192;
 const STREAM_ROOM = 65_536;
+/** The time that an ESP32 is assumed to take from a reset until Tardigrade starts. */
+const ESP32_BOOT_MS = 200;
 const NEVER = 0xffff_ffff_ffff_ffffn;
 
 /** Thrown through the firmware, which ends where it is. */
@@ -122,6 +124,7 @@ export class VirtualBoard {
   #linkUp = false;
   #isBrokerUp = false;
   #cancel: () => void = () => {};
+  #cancelBoot: (() => void) | undefined;
   #running = false;
   #paused = false;
   /** Calls for a poll so far; one that comes during a poll makes it go round again. */
@@ -178,7 +181,7 @@ export class VirtualBoard {
     return this.#peripherals.isAsleep;
   }
   get isPowered(): boolean {
-    return this.#system !== undefined;
+    return this.#system !== undefined || this.#cancelBoot !== undefined;
   }
 
   /** Boots with empty RAM. */
@@ -199,6 +202,8 @@ export class VirtualBoard {
   #stop(): void {
     this.#peripherals.reset();
     this.#cancel();
+    this.#cancelBoot?.();
+    this.#cancelBoot = undefined;
     this.#system = undefined;
     this.#app.stop();
     this.pins.reset();
@@ -206,7 +211,7 @@ export class VirtualBoard {
 
   /**
    * Restarts with the retained region kept, as a processor's reset does; `damage` may change it meanwhile, as
-   * a wild write would.
+   * a wild write would. An ESP32 keeps driving its pins until it boots, 200 ms later.
    */
   reset(
     reason: Exclude<ResetReason, "power-on"> = "software",
@@ -218,8 +223,14 @@ export class VirtualBoard {
     const base = system.retained_base();
     const retained = new Uint8Array(system.memory.buffer, base, system.retained_bytes()).slice();
     damage(retained);
-    this.#stop();
-    this.#start(reason, { base, bytes: retained });
+    const boot = (): void => {
+      this.#stop();
+      this.#start(reason, { base, bytes: retained });
+    };
+    if (wifiBoardOf(this.#image)?.sdk !== "esp-idf" || this.#peripherals.isPoweredDown) return boot();
+    this.#system = undefined;
+    this.#app.stop();
+    this.#cancelBoot = this.#options.clock.alarm(ESP32_BOOT_MS, boot);
   }
 
   #wakeUp(keepsTime: boolean): void {

@@ -61,7 +61,7 @@ export class VirtualPins {
     return this.#target?.inputOnlyPins?.includes(pin) !== true;
   }
 
-  /** Turns every pin off, as a reset does. On an ESP32, firmware/component/outputs.c does that. */
+  /** Turns every pin off, as the reset of a Pico or the boot of an ESP32 does. */
   reset(): void {
     this.#modes.fill("off");
     this.#levels.fill(0);
