@@ -29,12 +29,16 @@ static uint32_t checksum_of(const uint32_t* pins) {
   return crc32_update(MARK, pins, WORDS * sizeof *pins);
 }
 
-void component_release_pins(const tardi_port_t* port) {
-  uint32_t* pins = tardi_memory.pins;
+void tardi_release_pins(const tardi_port_t* port) {
+  const uint32_t* pins = tardi_memory.pins;
+  if (component_port.name || !port || !port->pin_mode) return;
   if (pins[WORDS] == checksum_of(pins))
     for (uint32_t pin = 0; pin < PINS; pin += 1)
       if (has(pins, pin)) port->pin_mode(pin, TARDI_PIN_OFF, false);
-  memset(pins, 0, sizeof tardi_memory.pins);
+}
+void component_release_pins(const tardi_port_t* port) {
+  tardi_release_pins(port);
+  memset(tardi_memory.pins, 0, sizeof tardi_memory.pins);
 }
 
 /** An input counts too, because a bus or a UART may drive it. */

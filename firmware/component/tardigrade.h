@@ -380,6 +380,12 @@ int tardi_default_port(tardi_port_t* port);
 /* Running the app */
 
 /**
+ * Releases the pins that the app used before a reset, which an ESP32 keeps driving. Starting the app does
+ * that too. Call this first if your program has slow work to do before then. Afterwards it has no effect.
+ */
+void tardi_release_pins(const tardi_port_t* port);
+
+/**
  * Runs the app in a task of its own, and returns 0. If the port has no spawn(), it runs the app in the
  * caller, and returns only if it fails. The port is copied. The task leaves an eighth of the time to tasks of
  * lower priority, however busy the app is.

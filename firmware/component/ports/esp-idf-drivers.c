@@ -22,6 +22,7 @@
 static uint8_t modes[GPIO_NUM_MAX];
 /** The pins of the flash, the PSRAM and the link, and others that a driver had taken at the start. */
 static uint64_t reserved;
+static uint64_t watched;
 
 /* PWM. Each pin takes a channel of the LED controller, and each frequency takes a timer. */
 
@@ -31,7 +32,7 @@ static uint64_t reserved;
 #define PWM_BITS_MAX 13u
 
 static struct {
-  bool is_used;
+  bool is_used, is_off_high;
   uint8_t pin, timer;
 } channels[LEDC_CHANNEL_MAX];
 static uint32_t timer_hz[LEDC_TIMER_MAX];
@@ -83,6 +84,7 @@ static int start_pwm(uint32_t pin, uint32_t hz, bool is_high) {
   };
   if (ledc_channel_config(&output) != ESP_OK) return TARDI_PIN_INVALID;
   channels[channel].is_used = true;
+  channels[channel].is_off_high = is_high;
   channels[channel].pin = (uint8_t)pin;
   channels[channel].timer = (uint8_t)timer;
   return 0;
@@ -95,10 +97,8 @@ static int write_duty(uint32_t pin, uint32_t duty) {
 }
 static int pwm_frequency(uint32_t pin, uint32_t hz) {
   if (pin >= GPIO_NUM_MAX || modes[pin] != TARDI_PIN_PWM) return TARDI_PIN_INVALID;
-  /* An output that is off at its high level stays high until the app writes its next duty cycle. */
-  int channel = channel_for(pin);
-  uint32_t full = 1u << bits_at(timer_hz[channels[channel].timer]);
-  return start_pwm(pin, hz, ledc_get_duty(LEDC_LOW_SPEED_MODE, (ledc_channel_t)channel) >= full);
+  /* The output is off until the app writes its duty cycle again. */
+  return start_pwm(pin, hz, channels[channel_for(pin)].is_off_high);
 }
 
 /* Pins */
@@ -108,7 +108,10 @@ static int pin_mode(uint32_t pin, tardi_pin_mode_t mode, bool is_high) {
   if (mode >= TARDI_PIN_OUTPUT && !GPIO_IS_VALID_OUTPUT_GPIO((int)pin)) return TARDI_PIN_INVALID;
   int channel = channel_for(pin);
   /* A pin that stays a PWM output keeps its frequency. */
-  if (mode == TARDI_PIN_PWM && modes[pin] == mode) return write_duty(pin, is_high ? FULL_DUTY : 0);
+  if (mode == TARDI_PIN_PWM && modes[pin] == mode) {
+    channels[channel].is_off_high = is_high;
+    return write_duty(pin, is_high ? FULL_DUTY : 0);
+  }
   if (modes[pin] == TARDI_PIN_PWM) {
     ledc_stop(LEDC_LOW_SPEED_MODE, (ledc_channel_t)channel, is_high);
     channels[channel].is_used = false;
@@ -124,6 +127,8 @@ static int pin_mode(uint32_t pin, tardi_pin_mode_t mode, bool is_high) {
                                       : GPIO_MODE_INPUT_OUTPUT,
         .pull_up_en = is_input && is_high ? GPIO_PULLUP_ENABLE : GPIO_PULLUP_DISABLE,
         .pull_down_en = is_input && !is_high ? GPIO_PULLDOWN_ENABLE : GPIO_PULLDOWN_DISABLE,
+        /* An app may set a watched pin up again. */
+        .intr_type = is_input && (watched >> pin & 1) ? GPIO_INTR_ANYEDGE : GPIO_INTR_DISABLE,
     };
     if (mode == TARDI_PIN_OUTPUT) gpio_set_level((gpio_num_t)pin, is_high);
     if (gpio_config(&config) != ESP_OK) status = TARDI_PIN_INVALID;
@@ -166,8 +171,6 @@ static int32_t adc_read(uint32_t channel) {
 
 /* Edges */
 
-static uint64_t watched;
-
 #if CONFIG_TARDIGRADE_IRAM_INTERRUPTS
 #define EDGE_INTERRUPT_FLAGS ESP_INTR_FLAG_IRAM
 #else
@@ -177,10 +180,12 @@ static uint64_t watched;
 static int edge_watch(uint32_t pin) {
   static bool has_service;
   /* The program may have installed the service already. */
-  if (!has_service) gpio_install_isr_service(EDGE_INTERRUPT_FLAGS);
+  esp_err_t result = has_service ? ESP_OK : gpio_install_isr_service(EDGE_INTERRUPT_FLAGS);
+  if (result != ESP_OK && result != ESP_ERR_INVALID_STATE) return TARDI_NO_ROOM;
   has_service = true;
+  tardi_esp_begin_edges(pin);
   if (gpio_set_intr_type((gpio_num_t)pin, GPIO_INTR_ANYEDGE) != ESP_OK ||
-      gpio_isr_handler_add((gpio_num_t)pin, tardi_esp_on_edge, (void*)pin) != ESP_OK)
+      gpio_isr_handler_add((gpio_num_t)pin, tardi_esp_on_edge, (void*)(uintptr_t)pin) != ESP_OK)
     return TARDI_PIN_INVALID;
   watched |= 1ull << pin;
   return 0;

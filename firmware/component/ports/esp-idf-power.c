@@ -48,8 +48,7 @@ bool tardi_esp_sleep_lightly(uint32_t us) {
     gpio_wakeup_disable(pin);
     gpio_set_intr_type(pin, GPIO_INTR_ANYEDGE);
     gpio_intr_enable(pin);
-    bool level = gpio_get_level(pin);
-    if (level != (before >> pin & 1)) tardi_edge(TARDI_FROM_TASK, pin, level);
+    tardi_esp_look_for_edge(pin);
   }
   return has_slept;
 }

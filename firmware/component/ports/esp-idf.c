@@ -76,12 +76,31 @@ static uint32_t lock(tardi_context_t from) {
 static void unlock(tardi_context_t from, uint32_t key) {
   portEXIT_CRITICAL_SAFE(&section);
 }
-void TARDI_INTERRUPT_ATTR tardi_esp_on_edge(void* argument) {
-  uint32_t pin = (uint32_t)(uintptr_t)argument;
+
+/** The level of each watched pin after its latest edge. */
+static bool levels[GPIO_NUM_MAX];
+
+/** The chip does not say which edge it saw. An interrupt that finds the old level follows a whole pulse. */
+static void TARDI_INTERRUPT_ATTR record_edges(tardi_context_t from, uint32_t pin) {
   portENTER_CRITICAL_SAFE(&section);
-  tardi_edge_at(pin, gpio_get_level((gpio_num_t)pin), (uint64_t)esp_timer_get_time());
+  bool level = gpio_get_level((gpio_num_t)pin);
+  bool is_pulse = from == TARDI_FROM_INTERRUPT && level == levels[pin];
+  bool has_edge = is_pulse || level != levels[pin];
+  uint64_t at_us = (uint64_t)esp_timer_get_time();
+  if (is_pulse) tardi_edge_at(pin, !level, at_us);
+  if (has_edge) tardi_edge_at(pin, level, at_us);
+  levels[pin] = level;
   portEXIT_CRITICAL_SAFE(&section);
-  wake(TARDI_FROM_INTERRUPT);
+  if (has_edge) wake(from);
+}
+void TARDI_INTERRUPT_ATTR tardi_esp_on_edge(void* pin) {
+  record_edges(TARDI_FROM_INTERRUPT, (uint32_t)(uintptr_t)pin);
+}
+void tardi_esp_begin_edges(uint32_t pin) {
+  levels[pin] = gpio_get_level((gpio_num_t)pin);
+}
+void tardi_esp_look_for_edge(uint32_t pin) {
+  record_edges(TARDI_FROM_TASK, pin);
 }
 
 #if CONFIG_TARDIGRADE_WATCHDOG
@@ -167,6 +186,9 @@ int tardi_default_port(tardi_port_t* port) {
   static StaticSemaphore_t semaphore;
   if (wake_up) return tardi_refuse(TARDI_BUSY, "Call tardi_default_port() only once.");
   wake_up = xSemaphoreCreateBinaryStatic(&semaphore);
+  /* Outputs must go off even if a later step fails or crashes. A user's program may replace the pins. */
+  tardi_esp_add_drivers(port);
+  if (TARDI_KNOWS_BOARD) tardi_release_pins(port);
   esp_timer_create_args_t timer = {.callback = on_alarm, .name = "tardigrade"};
   if (esp_timer_create(&timer, &alarm_timer) != ESP_OK)
     return tardi_refuse(TARDI_NO_ROOM, "There is no memory for a timer.");
@@ -174,7 +196,6 @@ int tardi_default_port(tardi_port_t* port) {
 #if TARDI_USES_POWER && CONFIG_TARDIGRADE_SLEEP
   port->power = &tardi_esp_power;
 #endif
-  tardi_esp_add_drivers(port);
 #if TARDI_USES_MQTT
   return tardi_esp_add_wifi(port);
 #else

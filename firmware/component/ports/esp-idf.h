@@ -25,6 +25,10 @@ bool tardi_esp_needs_clocks(void);
 void tardi_esp_limit_pin(uint32_t pin, int channel, uint64_t us, bool is_off_high);
 /** This is the interrupt of a watched pin. */
 void tardi_esp_on_edge(void* pin);
+/** Notes the level that a pin has before its first edge. */
+void tardi_esp_begin_edges(uint32_t pin);
+/** Records an edge that came while the pin's interrupt was off. */
+void tardi_esp_look_for_edge(uint32_t pin);
 extern const tardi_timed_pins_t tardi_esp_timed_pins;
 
 extern const tardi_power_t tardi_esp_power;

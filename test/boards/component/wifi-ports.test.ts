@@ -7,8 +7,9 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
-import { type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
+import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
 import { byTier } from "../../support/tier.ts";
+import { KEY } from "../../support/updates/releases.ts";
 
 /** docs/guides/wifi-boards.md states these two. */
 const BACK_SECONDS_MAX = 360;
@@ -136,16 +137,41 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     expect(events("broker hears").findLast(({ value }) => value === SUBSCRIBE)?.second).toBeGreaterThan(60);
   });
 
-  // The ESP32's edge interrupt is in a file that this suite does not compile.
-  if (port === "pico-w")
-    test("counts every pulse at 100 Hz during handshakes and a radio restart", async () => {
-      const faults: Fault[] = [
-        ["pulses", 2, 302],
-        ["TLS fails", 0, ALWAYS],
-      ];
-      const events = await runBoard(program, 310, faults);
-      expect(events("radio off")).toHaveLength(1);
-      expect(events("tick").at(-1)?.value).toBe(300 * 200);
+  // The app sets the meter's pin up twice, and gpio_config() ends an interrupt that it is not told of.
+  test.each([
+    ["handshakes and a radio restart", "TLS fails", 300],
+    ["writes to flash", "slow flash", 20],
+    ["a computation of 4 s", "long computation", 20],
+  ])("counts every pulse at 500 Hz during %s", async (_title, fault, seconds) => {
+    const faults: Fault[] = [
+      ["pulses", 2, 2 + seconds],
+      [fault, 0, seconds],
+    ];
+    const events = await runBoard(program, seconds + 10, faults);
+    expect(events("radio off")).toHaveLength(Number(fault === "TLS fails"));
+    expect(events("tick").at(-1)?.value).toBe(seconds * 1000);
+    expect(events("pulses").at(-1)?.value).toBe(seconds * 500);
+  });
+
+  // gpio_isr_loop() does not say which edge came, and the pin may have bounced back by then.
+  test("counts a bouncing contact once for each pulse, also while it is busy", async () => {
+    const events = await runBoard(program, 30, [
+      ["pulses", 2, 22],
+      ["bounces", 2, 22],
+      ["long computation", 8, 12],
+    ]);
+    expect(events("pulses").at(-1)?.value).toBe(20 * 500);
+  });
+
+  if (port === "esp32-c3")
+    test("counts each edge once in light sleep, and afterwards", async () => {
+      const events = await runBoard(program, 90, [
+        ["own task", 0, ALWAYS],
+        ["sleep", 10, 12],
+        ["slow pulses", 2, 82],
+      ]);
+      expect(events("light sleep").length).toBeGreaterThan(400);
+      expect(events("tick").at(-1)?.value).toBe(80 * 10);
     });
 
   if (port === "esp32-c3")
@@ -154,7 +180,7 @@ describe.each(PORTS)("the port of the board %s", (port) => {
       test("its task enforces a time limit until there is memory for a timer", async () => {
         await expectRecovery(
           [
-            ["no memory for a timer", 0, 20],
+            ["no memory for a timer", 1, 20],
             ["slow flash", 30, ALWAYS],
           ],
           15,
@@ -207,5 +233,122 @@ describe.each(PORTS)("the port of the board %s", (port) => {
     const faults: Fault[] = [["power-down", 0, 3]];
     const events = await runBoard(program, 60, hasSettings ? faults : [...faults, ["no settings", 0, 1]]);
     expect(events(port === "pico-w" ? "radio off" : "deep sleep")).toHaveLength(Number(hasSettings));
+  });
+});
+
+describe("the drivers of an ESP32", () => {
+  const FLOATS = -1;
+  const HEATER = 6;
+  const RELAY = 7;
+  const FAN = 8;
+  const LAMP = 17;
+  let program: string;
+  beforeAll(async () => {
+    program = await portProgram("esp32-s3", "parts/app.ts", KEY.publicKey);
+  }, 240_000);
+  type Events = ReturnType<typeof eventsOf>;
+  const run = (seconds: number, ...faults: Fault[]) =>
+    runBoard(program, seconds, [["own task", 0, ALWAYS], ...faults]);
+  const values = (events: Events, name: string) => events(name).map(({ value }) => value);
+  /** Returns the percentage of the time for which each driven pin is high at that second. */
+  const drivenAt = (events: Events, at: number) =>
+    Object.fromEntries(
+      Array.from({ length: 22 }, (_, pin) => [
+        pin,
+        events(`pin ${pin}`).findLast(({ second }) => second <= at)?.value ?? FLOATS,
+      ]).filter(([, percent]) => percent !== FLOATS),
+    );
+
+  // esp_restart_noos() resets neither the pins nor the LED controller.
+  test("switch every output off after each watchdog reset, until the app is stopped", async () => {
+    const events = await run(60, ["app hangs", 0, ALWAYS]);
+    expect(events("reset")).toHaveLength(5);
+    for (const { second } of events("reset")) {
+      expect(drivenAt(events, second + 0.2)).toMatchObject({ [HEATER]: 100, [RELAY]: 0, [LAMP]: 50 });
+      expect(drivenAt(events, second + 0.5)[HEATER]).not.toBe(100);
+    }
+    expect(drivenAt(events, 60)).toEqual({ [RELAY]: 100, [FAN]: 100 });
+  });
+
+  test.each([
+    ["no partition tardigrade", "needs an unencrypted partition"],
+    ["no partition tardi_apps", 'need a partition "tardi_apps"'],
+    ["no partition ota_1", "need the partitions ota_0 and ota_1"],
+    ["no memory for a timer", "no memory for a timer"],
+  ])("release every pin although the port cannot start again: %s", async (fault, advice) => {
+    const { stderr } = await run(9, ["app hangs", 0, ALWAYS], [fault, 3, ALWAYS]).catch((error) => error);
+    expect(stderr).toContain(advice);
+    expect(drivenAt(eventsOf(stderr), 9)).toEqual({});
+  });
+
+  test("release every pin although Wi-Fi crashes at each start", async () => {
+    expect(drivenAt(await run(9, ["app hangs", 0, ALWAYS], ["Wi-Fi panics", 3, ALWAYS]), 9)).toEqual({});
+  });
+
+  test("end PWM at its time limit while the flash is busy, and start it again", async () => {
+    const openMs = values(await run(7, ["slow flash", 0, 2]), "valve was open");
+    expect([openMs[0], openMs.at(-1)]).toEqual([301, expect.closeTo(300, -1)]);
+    expect(openMs.length).toBeGreaterThan(2);
+  });
+
+  test("do not switch a fan fully on for a new frequency", async () => {
+    expect(new Set(values(await run(3), `pin ${FAN}`))).toEqual(new Set([100, 75]));
+  });
+
+  test.each(["nothing", "app traps", "panic during a read"])("reach every part after: %s", async (fault) => {
+    const events = await run(7, [fault, 2, 3]);
+    const expected = {
+      i2c: 42,
+      spi: 1 + 14 + 15,
+      uart: 2,
+      onewire: 0,
+      width: 70,
+      "strip bytes": 3,
+      adc: 0x4004,
+    };
+    for (const [name, value] of Object.entries(expected))
+      expect(events(name).find(({ second }) => second > 4)?.value, name).toBe(value);
+    expect(drivenAt(events, 7)).toMatchObject({ 14: 100, 15: 100 });
+  });
+
+  test.each([
+    ["no parts", "i2c", "PART_MISSING"],
+    ["part refuses", "i2c", "PART_REFUSED"],
+    ["SDA is shorted", "i2c", "BUS_STUCK"],
+    ["no parts", "onewire", "PART_MISSING"],
+    ["UART overflows", "uart", "INPUT_LOST"],
+    ["ADC is in use", "adc", "PART_BUSY"],
+  ] as const)("report a fault, and work again after it: %s, on %s", async (fault, name, code) => {
+    const [before, during, after] = values(await run(4, [fault, 2, 3]), name);
+    expect([during, after]).toEqual([-ERRORS[code].number, before]);
+  });
+
+  // gpio_install_isr_service() allocates its table of handlers.
+  test("give edges to a restarted app, although the first one lacked the memory", async () => {
+    const events = await run(7, ["no memory for interrupts", 0, 1], ["app traps", 1, 2], ["pulses", 3, 4]);
+    expect(values(events, "tick").at(-1)).toBe(1000);
+  });
+
+  test("keep stored values through erases and a reset, and count edges meanwhile", async () => {
+    const events = await run(120, ["panic during a read", 5, 6], ["pulses", 8, 118]);
+    const rounds = values(events, "rounds");
+    expect(rounds).toEqual(Array.from({ length: 118 }, (_, at) => at + 1));
+    expect(events("erase").at(-1)?.second).toBeGreaterThan(8);
+    expect(values(events, "tick").at(-1)).toBe(110_000);
+  });
+
+  test.each([
+    ["no partition tardi_data", 0, "NOT_SUPPORTED"],
+    ["protected flash", 2, "JOURNAL_FAILED"],
+  ] as const)("tell the app that a value is not stored: %s", async (fault, from, code) => {
+    expect(values(await run(3, [fault, from, ALWAYS]), "rounds")[1]).toBe(-ERRORS[code].number);
+  });
+
+  test.each([
+    ["Wi-Fi hangs", [60]],
+    ["nothing", []],
+  ])("restart a firmware on trial only if its app does not start: %s", async (fault, seconds) => {
+    const events = await run(65, ["firmware on trial", 0, 1], [fault, 0, 62]);
+    expect(events("reset").map(({ second }) => second)).toEqual(seconds);
   });
 });

@@ -1,6 +1,8 @@
 /** Faults by which a Wi-Fi board would stay offline, or leave something on. */
 import type { Mutant } from "../table.ts";
 
+const EDGES = "test/boards/component/edge-queue.test.ts";
+const TARGETS = "test/boards/targets.test.ts";
 const IMPROV = "test/boards/component/improv.test.ts";
 const PORTS = "test/boards/component/wifi-ports.test.ts";
 const RECOVERY = "test/boards/component/recovery.test.ts";
@@ -127,9 +129,79 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "board recovery: the queue of edges overflows during a handshake",
-    file: "firmware/component/peripherals.c",
-    find: "HAS_EDGES ? EDGES_MAX : 1",
-    replace: "HAS_EDGES ? EDGES_MAX / 2 : 1",
+    file: "firmware/component/edge-queue.c",
+    find: "} else if (unused) {",
+    replace: "} else if (false) {",
+    test: EDGES,
+  },
+  {
+    name: "board recovery: tallied bounces count as pulses",
+    file: "firmware/component/edge-queue.c",
+    find: "(us >= 5000) << 4",
+    replace: "0",
+    test: EDGES,
+  },
+  {
+    name: "board recovery: the playback of a tally ends early",
+    file: "firmware/component/edge-queue.c",
+    find: "(!chosen || chosen->is_latest)",
+    replace: "!chosen",
+    test: EDGES,
+  },
+  {
+    name: "board recovery: a fast signal delays the app without end",
+    file: "firmware/component/edge-queue.c",
+    find: "tally->slow_rounds < SLOW_ROUNDS_MAX",
+    replace: "true",
+    test: EDGES,
+  },
+  {
+    name: "board recovery: an ESP32 drives its pins while Wi-Fi crashes",
+    file: "firmware/component/ports/esp-idf.c",
+    find: "if (TARDI_KNOWS_BOARD) tardi_release_pins(port);",
+    replace: "",
     test: PORTS,
+  },
+  {
+    name: "board recovery: an ESP32 misses the pulses of a bouncing contact",
+    file: "firmware/component/ports/esp-idf.c",
+    find: "if (is_pulse) tardi_edge_at(pin, !level, at_us);",
+    replace: "",
+    test: PORTS,
+  },
+  {
+    name: "board recovery: an ESP32 ends the edges of a pin that is set up twice",
+    file: "firmware/component/ports/esp-idf-drivers.c",
+    find: "is_input && (watched >> pin & 1)",
+    replace: "false",
+    test: PORTS,
+  },
+  {
+    name: "board recovery: an ESP32 switches PWM on for a new frequency",
+    file: "firmware/component/ports/esp-idf-drivers.c",
+    find: "channels[channel_for(pin)].is_off_high",
+    replace: "false",
+    test: PORTS,
+  },
+  {
+    name: "board recovery: an ESP32 keeps a stuck I2C controller",
+    file: "firmware/component/ports/esp-idf-drivers.c",
+    find: "i2c_del_master_bus(i2c_bus);",
+    replace: "",
+    test: PORTS,
+  },
+  {
+    name: "board recovery: a virtual ESP32 releases its pins at the reset",
+    file: "boards/simulators/virtual/board.ts",
+    find: 'wifiBoardOf(this.#image)?.sdk !== "esp-idf"',
+    replace: "true",
+    test: TARGETS,
+  },
+  {
+    name: "board recovery: a virtual ESP32 boots without power",
+    file: "boards/simulators/virtual/board.ts",
+    find: "this.#cancelBoot?.();",
+    replace: "",
+    test: TARGETS,
   },
 ];

@@ -20,7 +20,7 @@ import { openWifiRelay } from "../../../host/gateway/features/wifi/relay.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { keyOf } from "./programs.ts";
-import type { Port } from "./wifi-ports.ts";
+import { COMPILED, type Port, standInsOf } from "./wifi-ports.ts";
 
 export const DEVICE = "pot";
 export const SETTINGS = {
@@ -34,7 +34,6 @@ export const SETTINGS = {
 };
 const STEP_MS = 100;
 const APP = "firmware/apps/check-wifi/app.ts";
-const COMPILED = /^src\/.*\.c$|^port\/.*-(console|improv|interrupts|limits|power|stream|wifi)\.c$/;
 const WRAPPED = "-Wl,--wrap=tardi_esp_stream,--wrap=tardi_tls_stream";
 const FLAGS = "-Wall -Werror -Og -ffunction-sections -Wl,--gc-sections -Iinclude -Iport -Isdk".split(" ");
 
@@ -53,7 +52,7 @@ export async function benchProgram(port: Port): Promise<string> {
     "-I.",
     ...sources,
     "board.c",
-    `${board.sdk}-stand-in.c`,
+    ...standInsOf(board),
     "-lm",
     "-o",
     "program",

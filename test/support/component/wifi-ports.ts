@@ -11,8 +11,8 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 import { keyOf } from "./programs.ts";
 
 const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
-/** The files for the buses, the flash and the clock are left out. */
-const COMPILED = /^src\/.*\.c$|^port\/.*-(console|improv|interrupts|limits|power|stream|wifi)\.c$/;
+/** pico-sdk.test.ts runs the Pico's files for the buses, the flash and the clock, on the real SDK. */
+export const COMPILED = /^(src\/|port\/.*esp-idf).*\.c$|^port\/.*-(console|improv|interrupts|wifi)\.c$/;
 const FLAGS = ["-O1", "-Wall", "-Werror", "-ffunction-sections", "-Wl,--gc-sections"];
 
 export const PORTS = ["esp32-c3", "pico-w"] as const;
@@ -20,9 +20,16 @@ export type Port = (typeof PORTS)[number];
 /** A name that test/fixtures/wifi-ports knows, and the seconds at which the fault begins and ends. */
 export type Fault = readonly [name: string, from: number, to: number];
 
-export async function portProgram(port: Port): Promise<string> {
+/** Returns the names of the C files that stand in for a board's SDK. */
+export function standInsOf({ sdk }: WifiBoard): string[] {
+  return readdirSync(FIXTURES).filter((name) => name.startsWith(sdk) && name.endsWith(".c"));
+}
+
+/** With the public key `trusted`, the board takes updates. */
+export async function portProgram(port: string, app = "app.ts", trusted?: string): Promise<string> {
   const board = wifiBoard(port) as WifiBoard;
-  const component = await buildAppComponent(join(FIXTURES, "app.ts"), board.sdk, { usesMqtt: true, board });
+  const options = { usesMqtt: true, board, key: trusted };
+  const component = await buildAppComponent(join(FIXTURES, app), board.sdk, options);
   const files = new Map(component.files);
   for (const name of readdirSync(FIXTURES).filter((one) => /\.[ch]$/.test(one)))
     files.set(`sdk/${name}`, readFileSync(join(FIXTURES, name), "utf8"));
@@ -31,7 +38,8 @@ export async function portProgram(port: Port): Promise<string> {
       if (!files.has(`port/${header}`) && !files.has(`include/${header}`))
         files.set(`sdk/${header}`, `#include "${board.sdk}-stand-in.h"\n`);
   const sources = [...files.keys()].filter((path) => COMPILED.test(path));
-  const args = [...FLAGS, "-Iinclude", "-Iport", "-Isdk", "sdk/world.c", `sdk/${board.sdk}-stand-in.c`];
+  const fixtures = ["world.c", ...standInsOf(board)].map((name) => `sdk/${name}`);
+  const args = [...FLAGS, "-Iinclude", "-Iport", "-Isdk", ...fixtures];
   const key = keyOf(files, [...args, ...sources].join(" "));
   await cached(key, [], async (folder) => {
     await writeComponent(folder, files);
@@ -44,7 +52,11 @@ export async function portProgram(port: Port): Promise<string> {
 export async function runBoard(program: string, seconds: number, faults: readonly Fault[], seed = 1) {
   const running = promisify(execFile)(program, [seed, seconds, ...faults.flat()].map(String));
   running.child.stdin?.end();
-  const lines = (await running).stderr.split("\n").map((line) => line.split(","));
+  return eventsOf((await running).stderr);
+}
+
+export function eventsOf(printed: string) {
+  const lines = printed.split("\n").map((line) => line.split(","));
   return (name: string) =>
     lines.flatMap(([ms, event, value]) =>
       event === name ? { second: Number(ms) / 1000, value: Number(value) } : [],
