@@ -151,13 +151,13 @@ test("a virtual ESP32 that loses power before its boot releases its pins, and st
     'import { Output } from "tardigrade/firmware";',
     "export function setup(): void { new Output(4).write(true); }",
   ];
-  const { wasm } = await buildFor("esp32-c3", write(source, { board: "esp32-c3" }));
+  const { watched } = await buildFor("esp32-c3", write(source, { board: "esp32-c3" }));
   const alarms = new Set<() => void>();
   const board = new VirtualBoard({
     id: "heater",
     system: new WebAssembly.Module((await buildSystem()).wasm),
     image: {
-      app: new WebAssembly.Module(wasm),
+      app: new WebAssembly.Module(watched),
       name: "heater",
       version: "1.0.0",
       capabilities: 1 << CAPABILITIES.pins,
