@@ -13,6 +13,11 @@
 #include "component.h"
 #include "table.generated.h"
 
+/** The tallies take 3.3 KB of RAM, which a user's own firmware may not have to spare. */
+#ifndef TARDI_TALLIES_EDGES
+#define TARDI_TALLIES_EDGES TARDI_KNOWS_BOARD
+#endif
+#define HAS_TALLIES (TARDI_APP_USES_EDGES && TARDI_TALLIES_EDGES)
 #define QUEUED_MAX (HAS_EDGES ? EDGES_MAX : 1)
 /** An edge that finds no room is lost. A clean signal takes a few steps, and noise about 160. */
 #define TALLIES_MAX 8u
@@ -96,8 +101,8 @@ INLINED bool record_step(struct tally* tally, bool level, uint64_t at_us) {
 }
 
 RUNS_FROM_RAM void component_edge_put(uint32_t pin, bool level, uint64_t at_us) {
-  struct tally *own = 0, *unused = TARDI_APP_USES_EDGES && tally_count == 0 ? tallies : 0;
-  for (uint32_t at = 0; TARDI_APP_USES_EDGES && tally_count != 0 && at < TALLIES_MAX; at += 1) {
+  struct tally *own = 0, *unused = HAS_TALLIES && tally_count == 0 ? tallies : 0;
+  for (uint32_t at = 0; HAS_TALLIES && tally_count != 0 && at < TALLIES_MAX; at += 1) {
     if (tallies[at].next == 0) unused = tallies + at;
     else if (pin_of(tallies[at].recorded) == pin) own = tallies + at;
     /* The order of two pins' edges is lost, and a rotary encoder depends on it. */
@@ -154,7 +159,7 @@ static uint64_t play(struct tally* tally) {
 uint64_t component_edge_take(void) {
   uint64_t first_us = head == tail ? UINT64_MAX : edges[tail % QUEUED_MAX] >> 8;
   struct tally* first = 0;
-  for (uint32_t at = 0; TARDI_APP_USES_EDGES && tally_count != 0 && at < TALLIES_MAX; at += 1) {
+  for (uint32_t at = 0; HAS_TALLIES && tally_count != 0 && at < TALLIES_MAX; at += 1) {
     if (tallies[at].next == 0 || tallies[at].next >> 8 >= first_us) continue;
     first = tallies + at;
     first_us = first->next >> 8;
@@ -165,6 +170,6 @@ uint64_t component_edge_take(void) {
 
 void component_edges_clear(void) {
   head = tail = lost = 0;
-  for (uint32_t at = 0; TARDI_APP_USES_EDGES && at < TALLIES_MAX; at += 1)
+  for (uint32_t at = 0; HAS_TALLIES && at < TALLIES_MAX; at += 1)
     if (tallies[at].next != 0) end_tally(tallies + at);
 }

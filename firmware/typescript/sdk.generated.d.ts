@@ -335,7 +335,7 @@ declare module "tardigrade/firmware" {
   export function reported(status: i32, name: string, detail: i64 | bigint): i32;
   /**
    * An input that reports each edge. It needs the capability `pins`. Up to 512 edges are queued while the app
-   * is busy. Further edges are lost, and the error INPUT_LOST is reported. A real Wi-Fi board or a C component
+   * is busy. Further edges are lost, and the error INPUT_LOST is reported. A real Wi-Fi board
    * keeps them, with averaged times. `status` is 0, -PIN_INVALID or -NOT_SUPPORTED.
    */
   export class Edges {
