@@ -38,7 +38,7 @@ describe("greenhouse", () => {
       await board.powerOn();
       await rig.open();
       const wanted = seconds / 2;
-      await rig.until(seconds * 1000 + 20_000, () => rig.of("telemetry").length >= wanted);
+      await rig.until(seconds * 1000 + 20_000, () => rig.accepted.length >= wanted);
       expect(rig.errors).toEqual([]);
       const sequenced = rig.accepted.map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
       return sequenced.slice(0, wanted);
@@ -55,7 +55,7 @@ describe("greenhouse", () => {
     const some = 120;
     const posix = await said((options) => posixTarget({ ...options, timeScale: 20 }), some);
     expect(posix).toEqual(virtual.slice(0, posix.length));
-    expect(posix.length).toBeGreaterThan(some / 2 - 5);
+    expect(posix).toHaveLength(some / 2);
   });
 });
 
