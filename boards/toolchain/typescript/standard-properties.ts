@@ -37,6 +37,13 @@ import type { World } from "./world.ts";
 
 type Read = (object: Value) => Value;
 
+/** The `Symbol.toStringTag` of each of the library's iterators. */
+const ITERATOR_TAGS: ReadonlyMap<string, string> = new Map([
+  ["IndexIterator", "Array Iterator"],
+  ["TextIterator", "String Iterator"],
+  ["MatchCursor", "RegExp String Iterator"],
+  ["GeneratorCursor", "Generator"],
+]);
 const PRIMITIVES: ReadonlyMap<string, number> = new Map([
   ["Undefined", UNDEFINED],
   ["Null", NULL],
@@ -76,6 +83,11 @@ export function standardProperty(body: Body, variant: Variant, key: string): Rea
         call: (inner, { receiver = UNDEFINED_VALUE }) => inner.library("iterate", receiver),
       }));
   if (typeof variant === "number") return undefined;
+  if (key === TAG_KEY && variant.declaration && world.program.originOf(variant.declaration) === "library") {
+    if (variant.name === "EntryIterator") return (one) => body.library("entryIteratorTag", one);
+    const iteratorTag = ITERATOR_TAGS.get(variant.name);
+    if (iteratorTag !== undefined) return () => stringValue(iteratorTag);
+  }
   const tag = key === TAG_KEY ? tagOf(world, variant) : "Object";
   if (Symbol.toStringTag in (Reflect.get(globalThis, tag).prototype ?? {})) return () => stringValue(tag);
   if (isArrayShape(variant)) return matchProperty(body, key);

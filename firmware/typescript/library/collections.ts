@@ -33,7 +33,7 @@ export class EntryIterator extends Cursor {
   private isDone = false;
 
   constructor(
-    private readonly collection: Collection,
+    readonly collection: Collection,
     private readonly kind: number,
   ) {
     super();
@@ -198,4 +198,8 @@ export class SetObject extends Collection {
   toString(): string {
     return "[object Set]";
   }
+}
+
+export function entryIteratorTag(iterator: EntryIterator): string {
+  return iterator.collection instanceof MapObject ? "Map Iterator" : "Set Iterator";
 }

@@ -114,6 +114,8 @@ test("classes, scopes and wrong calls of built-ins give Node's results and error
         show(outcome(function own() { "other"; "use strict"; own = 1; }));`,
       builtIns: `show(TypeError.prototype.name, Array.prototype.length, Function.prototype());
         show(new Map()[Symbol.toStringTag], Object.prototype.toString.call(Math));
+        for (const one of [[].keys(), "a"[Symbol.iterator](), new Map().keys(), new Set().keys(), "a".matchAll(/a/g), (function* () {})()])
+          show(Object.prototype.toString.call(one), one[Symbol.toStringTag]);
         show(Array.prototype.concat.call({ length: 3 }, [1]));
         function named() {}
         named.name = "other";
