@@ -150,6 +150,9 @@ void tardi_pico_add_wifi(tardi_port_t* port) {
   port->signal_dbm = signal_dbm;
   if (has_settings) port->radio = &radio;
   if (TARDI_USES_POWER) port->power = &power;
+}
+
+void tardi_pico_add_remote_wifi(tardi_port_t* port) {
   tardi_remote_wifi_add(port, (tardi_remote_wifi_t){&settings, stored, &mqtt, use_settings,
                                                     tardi_pico_wifi_status, tardi_pico_save_settings});
 }

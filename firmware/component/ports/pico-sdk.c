@@ -163,7 +163,7 @@ int tardi_default_port(tardi_port_t* port) {
   if (status != 0) return status;
 #if TARDI_KNOWS_BOARD
   tardi_pico_add_wifi(port);
-  if (!tardi_pico_has_spare_sector()) port->settings_channel = NULL;
+  if (tardi_pico_has_spare_sector()) tardi_pico_add_remote_wifi(port);
   tardi_pico_add_console(port);
 #endif
   if (critical_section_is_initialized(&section)) return 0;

@@ -31,6 +31,8 @@ void tardi_pico_run_beside_interrupts(void (*job)(void*), void* argument);
 #include "wifi-console.h"
 
 void tardi_pico_add_wifi(tardi_port_t* port);
+/** Lets the board take new settings over its link. */
+void tardi_pico_add_remote_wifi(tardi_port_t* port);
 void tardi_pico_poll_wifi(void);
 void tardi_pico_add_console(tardi_port_t* port);
 void tardi_pico_poll_console(void);
