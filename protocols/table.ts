@@ -801,6 +801,12 @@ export const ERRORS = {
     "degrade",
     "Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check their clocks and disks.",
   ),
+  HISTORY_SHORTENED: store(
+    421,
+    "warning",
+    "degrade",
+    "The disk is nearly full, so the gateway keeps less log or history than its settings ask for. Free some disk space.",
+  ),
   KV_COMPACTED: store(
     440,
     "warning",

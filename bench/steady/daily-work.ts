@@ -13,6 +13,7 @@ import { dueBatch, mergeAll } from "../../host/store/history/merge.ts";
 import { migrationStep } from "../../host/store/history/migration.ts";
 import { RecentReadings } from "../../host/store/history/recent.ts";
 import { DAY_MS } from "../../host/store/history/streams.ts";
+import { writeDueFiles } from "./closed-periods.ts";
 import { ownDisk } from "./own-disk.ts";
 import { PERIOD_MS, valuesOf } from "./values.ts";
 
@@ -33,10 +34,11 @@ export async function dailyWork(
   const { folder, devices, fleet } = work;
   using disk = ownDisk(folder);
   const clock = systemClock();
-  const { store, close } = await openState(folder, {
+  const opened = await openState(folder, {
     clock,
     logger: createLogger({ level: "error", clock }),
   });
+  const { store, close } = opened;
   await using _state = { [Symbol.asyncDispose]: close };
   const [history, recent] = [
     new History({ retentionMs: { raw: DAY_MS, minute: DAY_MS } }),
@@ -65,6 +67,7 @@ export async function dailyWork(
     if (dueBatch(store, savedMs) === undefined) continue;
     const before = await look();
     await mergeAll(store);
+    await writeDueFiles(opened, START_MS + atMs);
     for (let isDone = false; !isDone; )
       await store.transaction((transaction) => {
         isDone = history.expire(transaction, START_MS + atMs);

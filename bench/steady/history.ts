@@ -2,6 +2,7 @@
  * The size of the history and the time of its queries, beside VictoriaMetrics on the same readings. Ours are
  * stored through the gateway's checkpoints and merges. Both servers answer over HTTP.
  */
+
 import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -22,6 +23,7 @@ import { interleave, median, type SuiteOptions, sameChecksum, scaled } from "../
 import { type BenchRow, benchRow } from "../rows.ts";
 import { NAB, rowsOf } from "../sample-series.ts";
 import { until } from "../until.ts";
+import { writeDueFiles } from "./closed-periods.ts";
 import { valuesOf } from "./values.ts";
 
 const VICTORIA = "/usr/bin/victoria-metrics";
@@ -80,7 +82,8 @@ async function storeOurs(
 ): Promise<void> {
   const [clock, recent] = [systemClock(), new RecentReadings()];
   mkdirSync(data, { recursive: true });
-  const { store, close } = await openState(data, { clock, logger: createLogger({ level: "error", clock }) });
+  const opened = await openState(data, { clock, logger: createLogger({ level: "error", clock }) });
+  const { store, close } = opened;
   await store.transaction(migrationStep);
   for (const [from, nowMs] of all[0]?.timestamps.entries() ?? []) {
     if (from % savedMinutes !== 0) continue;
@@ -96,6 +99,7 @@ async function storeOurs(
     });
     await store.flush();
     if (dueBatch(store, nowMs) !== undefined) await mergeAll(store);
+    await writeDueFiles(opened, nowMs);
   }
   await close();
 }

@@ -192,7 +192,7 @@ const Store = section(
         hourDays: days("Days to keep hourly aggregates", 1825),
         maxMb: Type.Optional(
           whole(
-            "Megabytes that the state database may use; beyond that, the oldest days keep only their hourly aggregates (default: no limit)",
+            "Megabytes that the history's files and the state database may use; beyond that, the oldest days keep only their hourly aggregates (default: what the disk has room for)",
             { minimum: 1, maximum: 16_777_216 },
           ),
         ),

@@ -43,6 +43,8 @@ const OPTIONS: Kinds<GatewayOptions> = {
   random: "any",
   broker: "any",
   state: "any",
+  historyFiles: "any",
+  space: "any",
   retentionMs: "any",
   stampClock: "any",
   log: "any",

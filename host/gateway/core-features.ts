@@ -57,6 +57,6 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     ...(options.features ?? []),
     // It reports on the features above and passes requests to them, so they must be open while it is.
     ...(forwarder === undefined ? [] : [forwarding({ ...forwarder, logBytesMax: limits.logBytesMax })]),
-    maintenance(limits),
+    maintenance(limits, options),
   ] as const;
 }

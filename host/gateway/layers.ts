@@ -15,6 +15,7 @@ import {
   COMPACT_RECORDS_VERSION,
   DIGESTS_VERSION,
   FIRST_VERSION,
+  HISTORY_FILES_VERSION,
   STATES_AT_ENTRY_VERSION,
 } from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
@@ -191,7 +192,9 @@ export function layersOf(
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
     format: new LogFormat(
       stamps,
-      () => copies === undefined || copies.siteVersion >= COMPACT_RECORDS_VERSION,
+      (format) =>
+        copies === undefined ||
+        copies.siteVersion >= (format === "compact" ? COMPACT_RECORDS_VERSION : HISTORY_FILES_VERSION),
     ),
     syncDelayMs: limits.syncDelayMs,
     floors: new StampFloors(row, options.random),

@@ -2,6 +2,8 @@
 
 import type { Store } from "../cluster/records/store.ts";
 import type { Broker, Clock, Disk, Logger, Meter, Random } from "../io/seams.ts";
+import type { DiskSpace } from "../store/disk-space.ts";
+import type { HistoryFiles } from "../store/files/history-files.ts";
 import type { Resolution } from "../store/history/history.ts";
 import type { SegmentLogOptions } from "../store/segment-log.ts";
 import type { StateStore } from "../store/state-store.ts";
@@ -65,6 +67,10 @@ export interface GatewayOptions {
   readonly random: Random;
   readonly broker: Broker;
   readonly state: StateStore;
+  /** The files beneath `state`, into which closed periods of the history move. */
+  readonly historyFiles?: HistoryFiles | undefined;
+  /** With it, the log and the history give way when the disk is nearly full. */
+  readonly space?: DiskSpace | undefined;
   /** How long readings are kept, by resolution. */
   readonly retentionMs?: Partial<Record<Resolution, number>>;
   /**

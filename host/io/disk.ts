@@ -16,6 +16,7 @@ import {
   open,
   openSync,
   read,
+  readSync,
   writeSync,
 } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
@@ -46,6 +47,7 @@ export function nodeDisk(folder: string): Disk {
   };
   return {
     open: (path, options) => openFile(resolve(path), options?.create === true),
+    readNow: (path, offset, length) => readPart(resolve(path), offset, length),
     list: (folder) => guarded("list", folder, () => listFolder(resolve(folder))),
     makeFolder: (folder) => guarded("make the folder", folder, () => makeFolders(root, resolve(folder))),
     syncFolder: (folder) => syncFolder(resolve(folder)),
@@ -64,6 +66,20 @@ async function guarded<T>(operation: string, path: string, work: () => Promise<T
     return await work();
   } catch (cause) {
     throw diskError(operation, path, cause);
+  }
+}
+
+/** It keeps no file open, because Windows could not delete that. */
+function readPart(path: string, offset: number, length: number): Uint8Array {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(path, "r");
+    const bytes = new Uint8Array(length);
+    return bytes.subarray(0, readSync(descriptor, bytes, 0, length, offset));
+  } catch (cause) {
+    throw diskError("read", path, cause);
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
   }
 }
 

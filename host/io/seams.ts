@@ -130,6 +130,10 @@ export interface DiskFile {
 export interface Disk {
   /** Opens for reading and writing. Without `create`, a missing file rejects with NOT_FOUND. */
   open(path: string, options?: { readonly create?: boolean }): Promise<DiskFile>;
+  /**
+   * Reads a part of a file while the caller waits. The history's files need it. Throws NOT_FOUND or DISK_IO.
+   */
+  readNow?(path: string, offset: number, length: number): Uint8Array;
   /** Names in a folder, sorted; an absent folder has none. */
   list(folder: string): Promise<readonly string[]>;
   makeFolder(folder: string): Promise<void>;

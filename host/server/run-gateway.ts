@@ -43,7 +43,8 @@ async function serve(
       logger,
       monitor: gateway.errorMonitor,
       // A gateway that keeps its state in memory does not use the database.
-      onDamagedState: () => config.store.state !== "memory" && damaged.resolve("damaged"),
+      onDamagedState: () =>
+        config.store.state !== "memory" && !node.state.hasFailedRepair && damaged.resolve("damaged"),
     }),
   );
   const guarded = guardedBroker(broker, gateway.errorMonitor);

@@ -7,6 +7,7 @@ import { crc32 } from "../../protocols/crc.ts";
 import { replaceFile } from "../io/replace-file.ts";
 import type { Clock, Disk } from "../io/seams.ts";
 import type { Machine } from "../server/node/machine.ts";
+import { HISTORY_FOLDER } from "../store/files/file-reader.ts";
 import { openLmdbState } from "../store/lmdb-state.ts";
 import type { StateStore } from "../store/state-store.ts";
 import { SimulatedDisk } from "../world/disk.ts";
@@ -75,9 +76,12 @@ export class Storage {
       return bytes;
     };
     const fileBytes: Record<string, number> = {};
-    for (const name of await this.disk.list(".")) fileBytes[name] = await bytesOf(name);
+    for (const name of await this.disk.list(".")) if (name !== STATE) fileBytes[name] = await bytesOf(name);
     const entries = [...this.state.mount().range({ from: "", to: "\uffff" })];
-    const stateBytes = entries.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+    const stateBytes = entries.reduce(
+      (sum, [key, value]) => sum + key.length + value.length,
+      await bytesOf(STATE),
+    );
     return { fileBytes, stateKeys: entries.length, stateBytes };
   }
 
@@ -105,7 +109,8 @@ export class Storage {
       const real = await openLmdbState({ path: state });
       await copyEntries(real, this.state.mount());
       await real.close();
-      await rm(state, { recursive: true });
+      for (const name of readdirSync(state))
+        if (name !== HISTORY_FOLDER) await rm(join(state, name), { recursive: true });
     }
     const load = async (path: string): Promise<void> => {
       const real = join(this.#data, path);
@@ -119,6 +124,7 @@ export class Storage {
       await this.disk.syncFolder(path);
     };
     await load(".");
+    await rm(state, { recursive: true, force: true });
   }
 
   #database(path: string): SimulatedState {
@@ -143,7 +149,9 @@ async function copyEntries(from: StateStore, to: StateStore): Promise<void> {
 
 function folderOf(disk: Disk, folder: string): Disk {
   const at = (path: string): string => posix.join(folder, path);
+  const { readNow } = disk;
   return {
+    ...(readNow && { readNow: (path, offset, length) => readNow(at(path), offset, length) }),
     open: (path, options) => disk.open(at(path), options),
     list: (path) => disk.list(at(path)),
     makeFolder: async (path) => {

@@ -37,6 +37,9 @@ export interface PageEntry {
   readonly read: () => Uint8Array;
 }
 
+/** An entry, with the position of its value in the file. */
+type PlacedEntry = PageEntry & { readonly offset: number };
+
 interface Page {
   readonly number: number;
   readonly flags: number;
@@ -79,7 +82,7 @@ export class LmdbPages {
    * Yields what can be reached of the newest commit, and adds the ranges in which entries are missing to
    * `gaps`.
    */
-  *current(gaps: KeyRange[]): Generator<PageEntry> {
+  *current(gaps: KeyRange[]): Generator<PlacedEntry> {
     const meta = this.#meta;
     let count = 0;
     for (const entry of meta === undefined ? [] : this.#below(u64(meta, 136), ALL_KEYS, gaps, 0)) {
@@ -106,7 +109,7 @@ export class LmdbPages {
     return [...newest.values()];
   }
 
-  *#below(number: number, range: KeyRange, gaps: KeyRange[], depth: number): Generator<PageEntry> {
+  *#below(number: number, range: KeyRange, gaps: KeyRange[], depth: number): Generator<PlacedEntry> {
     const page = this.#page(number);
     if (page?.flags === LEAF) {
       const all = this.#entriesOf(page);
@@ -130,7 +133,7 @@ export class LmdbPages {
   }
 
   /** An entry that cannot be read is undefined. */
-  #entriesOf(page: Page): (PageEntry | undefined)[] {
+  #entriesOf(page: Page): (PlacedEntry | undefined)[] {
     return nodesOf(page).map((node) => {
       if (node === undefined || node.key === "" || node.sizeOrChild > VALUE_BYTES_MAX) return undefined;
       const { key, sizeOrChild: bytes, valueAt } = node;
@@ -145,8 +148,8 @@ export class LmdbPages {
   }
 
   /** The entry keeps no page in memory. */
-  #entryAt(key: string, offset: number, bytes: number): PageEntry {
-    return { key, read: () => this.#file.read(offset, bytes) };
+  #entryAt(key: string, offset: number, bytes: number): PlacedEntry {
+    return { key, offset, read: () => this.#file.read(offset, bytes) };
   }
 
   /** An intact page has its own number. */

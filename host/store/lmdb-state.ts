@@ -18,6 +18,8 @@ import { StateSums, SUMS_KEY } from "./state-sums.ts";
 
 /** LMDB's own bound, minus what the key's encoding adds. */
 export const LMDB_KEY_BYTES_MAX = 1900;
+/** LMDB needs up to this many times the size of its entries. */
+export const PAGE_FACTOR = 2;
 
 export interface LmdbStateOptions {
   /** Folder of the database, which is made when absent. */
@@ -106,6 +108,8 @@ class LmdbState implements StateStore {
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
   #last: Promise<void> = Promise.resolve();
+  /** Resolves when the last successful commit is durable. */
+  #synced: Promise<void> = Promise.resolve();
   #closed = false;
   /** The sums are undefined in a database of an earlier version, until a check has computed them. */
   #sums: StateSums | undefined;
@@ -140,7 +144,12 @@ class LmdbState implements StateStore {
     });
     const limit = options.limit ?? Number.POSITIVE_INFINITY;
     if (limit <= 0) return entries;
+    let previous: Uint8Array | undefined;
     for (const { key, value } of range) {
+      // A damaged branch page misleads the search, and whoever reads in pages would go in circles.
+      if (!reverse && (previous ? compareBytes(key, previous) <= 0 : compareBytes(key, from) < 0))
+        throw outOfOrder();
+      previous = key;
       const order = reverse ? compareBytes(key, from) : compareBytes(to, key);
       if (order < 0 || (!reverse && order === 0)) break;
       if (reverse && compareBytes(key, to) >= 0) continue;
@@ -172,7 +181,7 @@ class LmdbState implements StateStore {
     });
     // LMDB fills its pages when keys arrive in their order, and otherwise leaves a third of each empty.
     rows.sort(([a], [b]) => compareBytes(a, b));
-    if (this.#freeBytes !== undefined && (await this.#freeBytes()) < ROOM_BYTES_MIN) throw full();
+    if (this.#freeBytes !== undefined && !this.#fits(changes.bytes, await this.#freeBytes())) throw full();
     const sums = this.#sums?.copy();
     for (const [key, value] of rows) sums?.change(key, this.#database.getBinary(key), value);
     rows.push([SUMS_KEY_BYTES, sums?.encode(lastCommitOf(this.#database) + 1)]);
@@ -184,9 +193,25 @@ class LmdbState implements StateStore {
         }
       });
     } catch (error) {
-      throw await failureOf(error);
+      const failure = await failureOf(error);
+      // The package waits for ever for the sync of a failed commit, unless another follows. This one is
+      // empty.
+      await this.#database.remove(UNUSED_KEY).catch(failureOf);
+      throw failure;
     }
+    this.#synced = this.#database.flushed.then(() => undefined);
     this.#sums = sums;
+  }
+
+  /** A commit that fails halfway would keep the last of the disk, which the log and a start need. */
+  #fits(bytes: number, freeBytes: number): boolean {
+    const lackingBytes = PAGE_FACTOR * bytes + ROOM_BYTES_MIN - freeBytes;
+    if (lackingBytes <= 0 || freeBytes < ROOM_BYTES_MIN) return lackingBytes <= 0;
+    const { lastPageNumber, pageSize } = this.#database.getStats() as Record<
+      "lastPageNumber" | "pageSize",
+      number
+    >;
+    return lastPageNumber * pageSize - this.usedBytes() >= lackingBytes;
   }
 
   #large(work: (transaction: StateTransaction) => void): void {
@@ -211,6 +236,7 @@ class LmdbState implements StateStore {
       });
       write(SUMS_KEY_BYTES, sums?.encode(commit));
     });
+    this.#synced = this.#database.flushed.then(() => undefined);
     this.#sums = sums;
   }
 
@@ -224,14 +250,14 @@ class LmdbState implements StateStore {
 
   async flush(): Promise<void> {
     this.#mustBeOpen();
-    await this.#database.flushed;
+    await this.#synced;
   }
 
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
     await this.#last;
-    await this.#database.flushed;
+    await this.#synced;
     await this.#database.close();
   }
 
@@ -248,6 +274,8 @@ class LmdbState implements StateStore {
   }
 }
 
+/** No text has this encoding. */
+const UNUSED_KEY = Uint8Array.of(0xff);
 const COMMIT = { component: "state", operation: "commit" };
 /** A disk with less is full. */
 export const ROOM_BYTES_MIN = 64 * 1024;
@@ -260,6 +288,14 @@ async function failureOf(error: unknown): Promise<TardigradeError> {
   return new TardigradeError("DISK_IO", `The state database cannot be written: ${(cause as Error).message}`, {
     ...{ cause, context: COMMIT },
   });
+}
+
+function outOfOrder(): TardigradeError {
+  return new TardigradeError(
+    "STATE_CORRUPT",
+    "The state database is damaged: its keys are out of order. Stop the gateway, run `tardi repair`, and start it again.",
+    { context: { component: "state", operation: "read" } },
+  );
 }
 
 function full(cause?: unknown): TardigradeError {

@@ -43,7 +43,7 @@ export class Overlay implements StateReader {
     const entries: Row[] = [];
     let { from, to } = options;
     while (entries.length < limit && compareKeys(from, to) < 0) {
-      const span = { from, to, limit: limit - entries.length, reverse };
+      const span = { ...options, from, to, limit: limit - entries.length, reverse };
       const below = [...this.below.range(span)];
       const changes = this.#changes.range(span);
       // What comes behind the last of a list that was cut is not known yet.

@@ -7,12 +7,16 @@
 export interface StateReader {
   get(key: string): Uint8Array | undefined;
   /** Entries with from <= key < to, in order (or reversed), at most `limit`. */
-  range(options: {
-    readonly from: string;
-    readonly to: string;
-    readonly limit?: number;
-    readonly reverse?: boolean;
-  }): Iterable<readonly [key: string, value: Uint8Array]>;
+  range(options: RangeOptions): Iterable<readonly [key: string, value: Uint8Array]>;
+}
+
+export interface RangeOptions {
+  readonly from: string;
+  readonly to: string;
+  readonly limit?: number;
+  readonly reverse?: boolean;
+  /** Leaves out the chunks that have moved into the history's files (files/filed-state.ts). */
+  readonly withoutFiles?: boolean;
 }
 
 export interface StateTransaction extends StateReader {
@@ -42,4 +46,25 @@ export interface StateStore extends StateReader {
 export function handOver(transaction: StateTransaction, key: string, value: Uint8Array): void {
   if (transaction.adopt === undefined) transaction.put(key, value);
   else transaction.adopt(key, value);
+}
+
+/** Reads a range in pages of `size` entries. The store may change between two pages. */
+export function* pagesIn(
+  reader: StateReader,
+  range: Omit<RangeOptions, "limit" | "reverse">,
+  size: number,
+): Generator<(readonly [key: string, value: Uint8Array])[]> {
+  for (let { from } = range; ; ) {
+    const page = [...reader.range({ ...range, from, limit: size })];
+    if (page.length > 0) yield page;
+    if (page.length < size) return;
+    from = `${page.at(-1)?.[0]}\0`;
+  }
+}
+
+/** Yields the entries of pagesIn() one by one. */
+export function* entriesIn(
+  ...pages: Parameters<typeof pagesIn>
+): Generator<readonly [key: string, value: Uint8Array]> {
+  for (const page of pagesIn(...pages)) yield* page;
 }

@@ -166,6 +166,13 @@ export class SimulatedDisk implements Disk {
         if (!isFile(node)) throw new TardigradeError("DISK_IO", `${path} is a folder.`);
         return this.#handle(mount, path, node);
       },
+      readNow: (path, offset, length) => {
+        mustLive(mount);
+        const { folder, name } = this.#parent(path);
+        const node = folder.get(name);
+        if (node === undefined || !isFile(node)) throw notFound(path);
+        return node.read(offset, length);
+      },
       list: async (path) => {
         mustLive(mount);
         return this.#folder(partsOf(path))?.names() ?? [];

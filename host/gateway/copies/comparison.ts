@@ -13,10 +13,13 @@
  * Each answer says how far the other node had applied the logs. This node compares only when it has applied
  * them as far, because a reading whose record is still on its way would be added twice. Each node repairs
  * only itself. What cannot be repaired raises HISTORY_DIFFERS.
+ *
+ * The first round reads all days. Later ones begin with the oldest day whose file has changed at either node.
  */
 
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import { type FileVersions, fileVersions, unchangedUntil } from "../../store/files/versions.ts";
 import {
   digestOf,
   lackedOf,
@@ -38,7 +41,7 @@ import type { Projection } from "../state/projection.ts";
 import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
 import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
-import { DIGESTS_VERSION, STATES_VERSION } from "./versions.ts";
+import { DIGESTS_VERSION, HISTORY_FILES_VERSION, STATES_VERSION } from "./versions.ts";
 
 /** The first round begins this long after the start. */
 const FIRST_MS = 20_000;
@@ -46,7 +49,7 @@ const FIRST_MS = 20_000;
 export const ROUND_PAUSE_MS = 60_000;
 const PAUSE_FACTOR = 3;
 /**
- * A round reads the whole history. So while the nodes keep running and agreeing, each round doubles the
+ * A round reads several days. So while the nodes keep running and agreeing, each round doubles the
  * pause, up to this many times.
  */
 const CALM_FACTOR_MAX = 32;
@@ -64,6 +67,7 @@ const RANGE_COST = 200;
 const DIFFERENCES_MAX = 100_000;
 const ANSWER_MS = 10_000;
 const POLL_MS = 50;
+const FIRST_SERIES: SeriesCursor = { device: "", metric: "", fromMs: 0 };
 
 export interface ComparisonParts {
   readonly clock: Clock;
@@ -82,10 +86,14 @@ type Question = FrameOf<"pullDigests" | "pullPoints">;
 type Answer = FrameOf<"digests" | "points">;
 type Unasked<Kind extends Question["kind"]> = Omit<FrameOf<Kind>, "id">;
 
+type Versions = Readonly<Record<"own" | "theirs", FileVersions>>;
+
 /** A round with one other node. */
 interface Round {
   readonly peer: CopyPeer;
   readonly untilMs: number;
+  /** An earlier round has compared the readings before this time. */
+  unchangedMs: number;
   /** What this node had applied when it last looked. The other node must have it too. */
   places: readonly (readonly [run: number, place: number])[];
   readonly moveCount: number;
@@ -101,6 +109,8 @@ class Interrupted extends Error {}
 export class Comparison {
   readonly #parts: ComparisonParts;
   readonly #differing = new Set<CopyPeer>();
+  /** The files of both nodes at the start of the last round in which they agreed. */
+  readonly #agreed = new WeakMap<CopyPeer, Versions>();
   #asked: { readonly peer: CopyPeer; readonly id: number; answer?: Answer } | undefined;
   #lastId = 0;
   #nextMs: number;
@@ -157,6 +167,14 @@ export class Comparison {
       const { points, nextMs } = this.#read(question.range);
       return { kind: "points", ...head, toMs: nextMs ?? question.range.toMs, points: packPoints(points) };
     }
+    if (question.wantsFiles)
+      return {
+        kind: "digests",
+        ...head,
+        ranges: [],
+        cost: 0,
+        versions: fileVersions(this.#parts.state, clock.wallMs()),
+      };
     const { cursor, untilMs } = question;
     const sinceMs = Math.max(question.sinceMs, oldestKeptMs(clock, history));
     const ranges: FrameOf<"digests">["ranges"][number][] = [];
@@ -194,18 +212,29 @@ export class Comparison {
 
   async #compare(peer: CopyPeer): Promise<Round> {
     const { clock, history, projection } = this.#parts;
-    const [sinceMs, untilMs] = [oldestKeptMs(clock, history), clock.wallMs() - SETTLED_MS];
+    const oldestMs = oldestKeptMs(clock, history);
+    const untilMs = clock.wallMs() - SETTLED_MS;
     const places = this.#places();
     const round: Round = {
       peer,
       untilMs,
+      unchangedMs: 0,
       places,
       moveCount: projection.interpreter.moves.count,
       open: undefined,
       added: 0,
       misplaced: new Map(),
     };
-    let cursor: SeriesCursor | undefined = { device: "", metric: "", fromMs: 0 };
+    const versions = await this.#versions(round);
+    const agreed = this.#agreed.get(peer);
+    if (versions !== undefined && agreed !== undefined)
+      round.unchangedMs = Math.min(
+        unchangedUntil(agreed.own, versions.own, oldestMs),
+        unchangedUntil(agreed.theirs, versions.theirs, oldestMs),
+      );
+    // The nodes may have timed one reading on different sides of that time.
+    const sinceMs = Math.max(oldestMs, Math.floor(round.unchangedMs) - HOUR_MS);
+    let cursor: SeriesCursor | undefined = FIRST_SERIES;
     while (cursor !== undefined) {
       const page: FrameOf<"digests"> = await this.#ask(round, {
         kind: "pullDigests",
@@ -224,7 +253,23 @@ export class Comparison {
       cursor = page.next;
     }
     await this.#repair(round);
+    if (versions !== undefined && round.misplaced.size === 0) this.#agreed.set(peer, versions);
+    else this.#agreed.delete(peer);
     return round;
+  }
+
+  /** Resolves with undefined unless both nodes can have files. */
+  async #versions(round: Round): Promise<Versions | undefined> {
+    const own = fileVersions(this.#parts.state, this.#parts.clock.wallMs());
+    if (own.files.length === 0 || round.peer.version < HISTORY_FILES_VERSION) return undefined;
+    const { versions: theirs }: FrameOf<"digests"> = await this.#ask(round, {
+      kind: "pullDigests",
+      cursor: FIRST_SERIES,
+      sinceMs: 0,
+      untilMs: 0,
+      wantsFiles: true,
+    });
+    return theirs && { own, theirs };
   }
 
   /** Notes the readings of a range that only one side has. */
@@ -258,7 +303,8 @@ export class Comparison {
       await this.#fetch(round, tail);
       const isNew = ({ timeMs }: RawPoint): boolean => timeMs >= untilMs && !before.has(timeMs);
       const { lacked, misplaced } = lackedOf(open, isNew);
-      const readings = this.#withRoom(open, lacked).map((point) => ({ device, metric, ...point }));
+      const changed = lacked.filter(({ timeMs }) => timeMs >= round.unchangedMs);
+      const readings = this.#withRoom(open, changed).map((point) => ({ device, metric, ...point }));
       // A node that began in the middle of a run repeats other values of a state, which is no difference.
       if (isStateSeries(metric)) {
         if (readings.length > 0)

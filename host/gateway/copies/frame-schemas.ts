@@ -21,13 +21,22 @@ const SCHEMAS = {
     slices: Type.Array(Type.Object({ ...RANGE, resolution: Resolution })),
     next: Type.Optional(Cursor),
   }),
-  pullDigests: Type.Object({ id: Count, cursor: Type.Object(SERIES), sinceMs: Time, untilMs: Time }),
+  pullDigests: Type.Object({
+    id: Count,
+    cursor: Type.Object(SERIES),
+    sinceMs: Time,
+    untilMs: Time,
+    wantsFiles: Type.Optional(Type.Boolean()),
+  }),
   digests: Type.Object({
     id: Count,
     places: Places,
     ranges: Type.Array(Type.Object({ ...RANGE, digest: Text })),
     cost: Count,
     next: Type.Optional(Type.Object(SERIES)),
+    versions: Type.Optional(
+      Type.Object({ files: Type.Array(Type.Tuple([Type.Number(), Type.Number()])), openMs: Time }),
+    ),
   }),
   pullPoints: Type.Object({ id: Count, range: Type.Object(RANGE) }),
   points: Type.Object({ id: Count, places: Places, toMs: Time }),

@@ -19,6 +19,7 @@
  */
 
 import { deflate, inflate } from "../../io/deflate.ts";
+import type { FileVersions } from "../../store/files/versions.ts";
 import type { Origin } from "../ingest/record.ts";
 import type { SeriesCursor, StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { type JsonKind, readJsonFrame } from "./frame-schemas.ts";
@@ -61,6 +62,8 @@ export type Frame =
       readonly cursor: SeriesCursor;
       readonly sinceMs: number;
       readonly untilMs: number;
+      /** Asks for the versions of the history's files instead of digests. */
+      readonly wantsFiles?: boolean;
     }
   | {
       readonly kind: "digests";
@@ -71,6 +74,7 @@ export type Frame =
       readonly cost: number;
       /** Absent on the last page. */
       readonly next?: SeriesCursor;
+      readonly versions?: FileVersions;
     }
   | { readonly kind: "pullPoints"; readonly id: number; readonly range: SeriesRange }
   | {

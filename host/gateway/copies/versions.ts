@@ -6,13 +6,15 @@
  *   2  records of unknown types are copied as bytes; history older than the log; shadows merge by key
  *   3  nodes store without a lease, and compare their histories and their clocks
  *   4  records have the compact format; once a site writes it, no node can go back (ingest/log-format.ts)
- *   5  the node that a third-party device is connected to stores its states (links/plain/stored-states.ts)
+ *   5  the node that a third-party device is connected to stores its states (links/plain/stored-states.ts);
+ *      closed periods of the history are files, and no node can go back
  */
 import type { StateStore } from "../../store/state-store.ts";
 
 export const FIRST_VERSION = 1;
 export const NEWEST_VERSION = 5;
 export const STATES_AT_ENTRY_VERSION = 5;
+export const HISTORY_FILES_VERSION = 5;
 export const COMPACT_RECORDS_VERSION = 4;
 /** The first version whose nodes keep the history of states. An older one would take it for readings. */
 export const STATES_VERSION = 4;

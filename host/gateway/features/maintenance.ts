@@ -1,22 +1,24 @@
 /**
- * Background work on the store: it merges recent readings into the history, removes history beyond its
- * retention, and removes log that no reader needs any more.
+ * Background work on the store: it merges recent readings into the history, moves closed periods into files,
+ * and removes what is past its retention time or beyond a budget.
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Clock, Dispose } from "../../io/seams.ts";
-import { applyBudget, giveUpOldestDay } from "../../store/history/budget.ts";
-import { isPacked } from "../../store/history/format.ts";
+import type { Dispose } from "../../io/seams.ts";
+import { ignoreFullDisk } from "../../store/disk-space.ts";
+import type { HistoryFiles } from "../../store/files/history-files.ts";
+import { expiredFiles } from "../../store/files/schedule.ts";
+import { afterOldestDay, applyBudget, hasFilesOfDays, noteKeptSince } from "../../store/history/budget.ts";
 import type { History } from "../../store/history/history.ts";
 import { dueBatch, mergeStep } from "../../store/history/merge.ts";
 import { isMigrated, migrationStep } from "../../store/history/migration.ts";
-import { DAY_MS } from "../../store/history/streams.ts";
-import type { SegmentLog } from "../../store/segment-log.ts";
-import type { StateStore } from "../../store/state-store.ts";
 import { every } from "../every.ts";
 import { reportError } from "../ports.ts";
 import { RetentionTime } from "../time/retention-time.ts";
 import type { Feature } from "./feature.ts";
+import { type BudgetOptions, Budgets } from "./upkeep/budgets.ts";
+import { Filing, type FilingOptions } from "./upkeep/filing.ts";
+import { upkeepNotices } from "./upkeep/notices.ts";
 
 export const TICK_MS = 10_000;
 /** The least time between two searches for expired history. A search reads a chunk of every series. */
@@ -29,25 +31,26 @@ const EXPIRE_MS_MAX = 6 * 3_600_000;
 const MERGE_SHARE = 0.8;
 /** Packing old history is never urgent. */
 const MIGRATION_SHARE = 0.1;
+const FILING_SHARE = 0.3;
 
-export function maintenance({
-  logBytesMax,
-  historyBytesMax,
-}: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">): Feature {
-  return ({ clock, time, log, state, history, projection, appender, monitor, logger, broker }) => {
+export function maintenance(
+  { logBytesMax, historyBytesMax }: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">,
+  { historyFiles, space }: Pick<MaintenanceOptions, "historyFiles" | "space">,
+): Feature {
+  return (host) => {
+    const { clock, time, log, state, history, projection, appender, monitor, broker } = host;
     const open = new Maintenance({
-      ...{ clock, log, state, history, logBytesMax, historyBytesMax },
+      clock,
+      log,
+      state,
+      history,
+      logBytesMax,
+      historyBytesMax,
+      historyFiles,
+      space,
+      ...upkeepNotices(host),
       mayPack: () => appender.format.isCompact(),
-      onBudget: (isMet) => {
-        const days = Math.floor(history.retentionMs.raw / DAY_MS);
-        const message = `The history has reached store.history.maxMb, so single readings are kept for only ${days} days.`;
-        if (isMet) logger.warn(message);
-        else
-          monitor.report("CONFIG_INVALID", {
-            component: "history",
-            message: `${message} It is still too large. Raise that setting, or lower store.history.hourDays.`,
-          });
-      },
+      mayUseFiles: () => appender.format.isNewest(),
       applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
       firstClock: () => projection.firstClock,
       saveThrough: (offset) => projection.saveThrough(offset),
@@ -58,24 +61,12 @@ export function maintenance({
   };
 }
 
-export interface MaintenanceOptions {
-  readonly clock: Clock;
-  readonly log: SegmentLog;
-  readonly state: StateStore;
+export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly history: History;
-  readonly logBytesMax: number;
-  readonly historyBytesMax?: number | undefined;
-  /** The history was over its budget. `isMet` says whether deleting its oldest days was enough. */
-  readonly onBudget?: (isMet: boolean) => void;
-  /** Returns whether no earlier version will read this store again. */
+  /** Without it, all history stays in the state store. */
+  readonly historyFiles?: HistoryFiles | undefined;
+  /** Returns whether version 0.3.0 will never read this store again. */
   readonly mayPack?: () => boolean;
-  /**
-   * Returns the offset of the last record that is applied, and that the broker has too. It is -1 before the
-   * first.
-   */
-  readonly applied: () => number;
-  /** Resolves when the state on disk has the records up to this offset. */
-  readonly saveThrough: (offset: number) => Promise<void>;
   /** The corrections of earlier clocks are final. */
   readonly firstClock: () => number;
   /**
@@ -83,13 +74,16 @@ export interface MaintenanceOptions {
    * on each tick.
    */
   readonly clockIsKnown: () => boolean;
-  readonly onError: (error: unknown) => void;
 }
 
 export class Maintenance {
   readonly #options: MaintenanceOptions;
   readonly #time: RetentionTime;
+  readonly #budgets: Budgets;
+  readonly #filing: Filing | undefined;
   readonly #stop: Dispose;
+  /** A budget has deleted the readings before this time. A full disk may keep that from being saved. */
+  #givenUpMs = 0;
   #running: Promise<void> | undefined;
   #expireMs = 0;
   /** The newest batch of the merge that is under way. */
@@ -99,6 +93,8 @@ export class Maintenance {
   constructor(options: MaintenanceOptions) {
     this.#options = options;
     this.#time = new RetentionTime(options.clock, options.state);
+    this.#budgets = new Budgets(options, () => this.#giveUpDay());
+    this.#filing = options.historyFiles && new Filing(options.historyFiles, options);
     applyBudget(options.history, options.state, options.clock.wallMs());
     this.#stop = every(TICK_MS, options.clock, () => {
       this.#running ??= this.run()
@@ -111,29 +107,24 @@ export class Maintenance {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#filing?.close();
     this.#stop();
     await this.#running;
   }
 
   async run(): Promise<void> {
     try {
+      // This comes first, because a full disk fails all the rest.
+      if (await this.#budgets.keepReserve()) this.#filing?.retry();
       await this.#migrate();
       await this.#merge();
-      if (await this.#expire()) await this.#keepBudget();
+      const isFiled = this.#merging !== undefined || (await this.#filing?.run(TICK_MS * FILING_SHARE));
+      // Files take less room than the database, which may be enough for the budget.
+      if ((await this.#expire()) && isFiled !== false) await this.#budgets.limitHistory();
     } finally {
       // History that cannot be read must not let the log fill the disk.
-      await this.#trim();
+      await this.#budgets.trimLog();
     }
-  }
-
-  async #trim(): Promise<void> {
-    const { log, saveThrough, logBytesMax, applied } = this.#options;
-    // The state may only lean on a log that it has outlived: what is removed must be in the store, on disk.
-    // The forwarder has the bound to catch up, or a broker that is away for good would fill the disk.
-    const upTo = Math.min(applied(), log.startOfNewest(logBytesMax));
-    if (upTo <= log.start) return;
-    await saveThrough(upTo);
-    await log.removeBefore(upTo);
   }
 
   async #migrate(): Promise<void> {
@@ -145,19 +136,25 @@ export class Maintenance {
     }
   }
 
-  async #keepBudget(): Promise<void> {
-    const { state, historyBytesMax = Number.POSITIVE_INFINITY, onBudget } = this.#options;
-    // Packing old chunks may make enough room.
-    if ((state.usedBytes?.() ?? 0) <= historyBytesMax || (isPacked(state) && !isMigrated(state))) return;
-    let hasDays = true;
-    while (hasDays && (await state.flush().then(() => state.usedBytes?.() ?? 0)) > historyBytesMax) {
-      await state.transaction((transaction) => {
-        hasDays = giveUpOldestDay(transaction, this.#time.nowMs());
-      });
-      this.#expireMs = 0;
-      if (!(await this.#expire())) return;
+  async #giveUpDay(): Promise<boolean> {
+    const { state, history, historyFiles, clockIsKnown } = this.#options;
+    if (this.#closed || !clockIsKnown()) return false;
+    const nowMs = this.#time.nowMs();
+    const sinceMs = afterOldestDay(state, nowMs, this.#givenUpMs);
+    if (sinceMs === undefined) return false;
+    history.shortenRetention(nowMs - sinceMs);
+    this.#givenUpMs = sinceMs;
+    this.#expireMs = 0;
+    try {
+      await historyFiles?.expire(expiredFiles(state, nowMs, history.retentionMs));
+      await this.#expire();
+      await state.flush();
+    } catch (error) {
+      ignoreFullDisk(error);
+      // On a full disk only files make room, so no day goes unless files of days are left.
+      return hasFilesOfDays(state, sinceMs);
     }
-    onBudget?.(hasDays);
+    return true;
   }
 
   /** A large merge takes many ticks, so that the log is trimmed in between. */
@@ -176,7 +173,7 @@ export class Maintenance {
 
   /** Deletes all history that is too old, if a search is due. Returns whether it has completed one. */
   async #expire(): Promise<boolean> {
-    const { clock, state, history, firstClock, clockIsKnown } = this.#options;
+    const { clock, state, history, historyFiles, firstClock, clockIsKnown } = this.#options;
     let [isKnown, isDone] = [clockIsKnown(), false];
     if (clock.monotonicMs() < this.#expireMs) return false;
     let pauseMs = 0;
@@ -185,6 +182,7 @@ export class Maintenance {
         isKnown = clockIsKnown();
         if (!isKnown) return;
         const nowMs = this.#time.nowMs();
+        noteKeptSince(transaction, this.#givenUpMs);
         applyBudget(history, transaction, nowMs);
         isDone = history.expire(transaction, nowMs, { firstClock: firstClock() });
         if (isDone) this.#time.save(transaction);
@@ -192,7 +190,11 @@ export class Maintenance {
       pauseMs = Math.min(pauseMs + EXPIRE_STEP_MS, EXPIRE_MS_MAX);
       // What came meanwhile goes first.
       await new Promise<void>((resolve) => clock.alarm(0, resolve));
+      // Settling a clock's times can bring years of chunks back into the database.
+      if (!isDone && this.#merging === undefined) await this.#filing?.run(TICK_MS * FILING_SHARE);
     }
+    if (isDone && clockIsKnown())
+      await historyFiles?.expire(expiredFiles(state, this.#time.nowMs(), history.retentionMs));
     if (isDone) this.#expireMs = clock.monotonicMs() + Math.max(pauseMs, EXPIRE_MS);
     return isDone;
   }

@@ -58,9 +58,8 @@ const U64_MAX = 2n ** 64n - 1n;
 const FOLDER = "stamps";
 const PATH = `${FOLDER}/bound`;
 const MAGIC = 0x42545354;
-const VERSION = 1;
-/** The same layout. Version 0.3.0 and earlier refuse to start on it (log-format.ts). */
-const COMPACT_LOG_VERSION = 2;
+/** All versions have the same layout. They say which releases can read the data folder (log-format.ts). */
+export const FOLDER_VERSIONS = { first: 1, compact: 2, newest: 3 } as const;
 const SLOT_BYTES = 28;
 const SLOT_OFFSETS = [0, 4096] as const;
 
@@ -87,28 +86,28 @@ export class DurableStamps implements Stamps {
   #renewing: Promise<void> | undefined;
   #stop: Dispose;
   #isClosed = false;
-  #isLogCompact: boolean;
+  #version: number;
 
   /** For openStamps(). */
   constructor(options: DurableStampsOptions, file: DiskFile, kept: Kept) {
     this.#options = options;
     this.#file = file;
     this.#sequence = kept.sequence;
-    this.#isLogCompact = kept.isLogCompact;
+    this.#version = kept.version;
     this.#stamps = options.clockFrom(kept.bound);
     // Nothing is given before the first bound is on disk.
     this.#stamps.boundPersisted(kept.bound);
     this.#stop = this.#arm();
   }
 
-  get isLogCompact(): boolean {
-    return this.#isLogCompact;
+  get folderVersion(): number {
+    return this.#version;
   }
 
-  /** Notes that the log has compact records. If a renewal is under way, the next one saves the mark. */
-  markLogCompact(): void {
-    if (this.#isLogCompact || this.#isClosed) return;
-    this.#isLogCompact = true;
+  /** If a renewal is under way, the next one saves the version. */
+  raiseFolderVersion(version: number): void {
+    if (this.#version >= version || this.#isClosed) return;
+    this.#version = version;
     this.renew().catch(this.#options.onError);
   }
 
@@ -193,7 +192,7 @@ export class DurableStamps implements Stamps {
     const slot = new Uint8Array(SLOT_BYTES);
     const view = new DataView(slot.buffer);
     view.setUint32(0, MAGIC, true);
-    view.setUint32(4, this.#isLogCompact ? COMPACT_LOG_VERSION : VERSION, true);
+    view.setUint32(4, this.#version, true);
     view.setFloat64(8, sequence, true);
     view.setBigUint64(16, bound, true);
     view.setUint32(24, crc32(slot.subarray(0, 24)), true);
@@ -249,27 +248,27 @@ export async function openStamps(options: DurableStampsOptions): Promise<Durable
 interface Kept {
   readonly sequence: number;
   readonly bound: bigint;
-  readonly isLogCompact: boolean;
+  readonly version: number;
 }
 
 async function readKept(file: DiskFile): Promise<Kept> {
-  let kept: Kept = { sequence: 0, bound: 0n, isLogCompact: false };
+  let kept: Kept = { sequence: 0, bound: 0n, version: FOLDER_VERSIONS.first };
   for (const offset of SLOT_OFFSETS) {
     const slot = await file.read(offset, SLOT_BYTES);
     if (slot.length < SLOT_BYTES) continue;
     const view = new DataView(slot.buffer, slot.byteOffset, slot.byteLength);
     const sum = crc32(slot.subarray(0, 24));
     if (view.getUint32(0, true) !== MAGIC || view.getUint32(24, true) !== sum) continue;
-    const isLogCompact = view.getUint32(4, true) === COMPACT_LOG_VERSION;
-    if (view.getUint32(4, true) !== VERSION && !isLogCompact) {
+    const version = view.getUint32(4, true);
+    if (version < FOLDER_VERSIONS.first || version > FOLDER_VERSIONS.newest) {
       throw new TardigradeError(
         "FORMAT_VERSION",
         `${PATH} was written by another version of Tardigrade. Start that version, or remove the file so that timestamps start again from the system clock.`,
-        { context: { component: "stamps", version: view.getUint32(4, true) } },
+        { context: { component: "stamps", version } },
       );
     }
     const sequence = view.getFloat64(8, true);
-    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true), isLogCompact };
+    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true), version };
   }
   return kept;
 }

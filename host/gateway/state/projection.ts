@@ -6,6 +6,7 @@
 
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { Dispose, Logger, Meter } from "../../io/seams.ts";
+import { ignoreFullDisk } from "../../store/disk-space.ts";
 import { readBatches } from "../../store/history/batches.ts";
 import { mergeAll } from "../../store/history/merge.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
@@ -143,7 +144,8 @@ export class Projection {
       next = following;
     }
     if (count > 0) await this.#checkpointWhenRoom();
-    await this.state.flush();
+    // On a full disk the changes wait in memory, and the log still has their records.
+    await this.state.flush().catch(ignoreFullDisk);
     if (count > 0)
       logger.info("the state was brought up to date from the log records after its last checkpoint", {
         records: count,

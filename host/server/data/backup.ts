@@ -2,6 +2,7 @@
  * `tardi backup`: a gateway's data folder as one gzipped tar, whose own checksums tell a
  * damaged file. A stopped gateway's folder is locked meanwhile; a running one's is copied first.
  */
+
 import { createReadStream, existsSync } from "node:fs";
 import { mkdtemp, open, readdir, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -17,6 +18,7 @@ import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
+import { START_RESERVE } from "./disk-space.ts";
 import { keepPrivate } from "./private-files.ts";
 import { snapshot } from "./snapshot.ts";
 
@@ -44,6 +46,7 @@ export function isLeftOut(path: string): boolean {
   return (
     path === MEMBER_FOLDER ||
     path === DOWNLOAD_FOLDER ||
+    path === START_RESERVE ||
     // A restored run would repeat the steps that it has taken since.
     path === RUNS_FOLDER ||
     isLock(path) ||

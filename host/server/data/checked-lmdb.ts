@@ -2,9 +2,10 @@
  * Opens an LMDB database that may be damaged. Unless it is as a clean shutdown left it, another process
  * checks all of it first. A damaged one is replaced by a repaired copy, and kept beside it.
  */
+
 import { fork } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { open, rm, statfs } from "node:fs/promises";
+import { open, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -14,8 +15,12 @@ import { codeFile } from "../../io/code-file.ts";
 import { isBusy, removeWhenFreeSync, retryWhileBusy } from "../../io/machine/busy-files.ts";
 import { renameDurably, syncTree } from "../../io/machine/durable-files.ts";
 import type { Dispose, Logger } from "../../io/seams.ts";
+import type { DiskSpace } from "../../store/disk-space.ts";
+import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
+import { MARKS } from "../../store/files/periods.ts";
 import { openLmdbState, ROOM_BYTES_MIN } from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
+import { diskSpace, measureDisk, sizeOfFile } from "./disk-space.ts";
 import type { CheckMode } from "./lmdb-check.ts";
 
 const MB = 2 ** 20;
@@ -24,6 +29,10 @@ const CHECK_MS = 30_000;
 /** If the checking process needs longer than this to start, its time limit grows in proportion. */
 const USUAL_START_MS = 2_000;
 export const DATABASE = "data.mdb";
+/** While this file exists, it has a part of the database (shrink.ts). */
+export const SHRINKING = "shrinking.mdb";
+/** It says where the entries lie in that file. */
+export const SHRINKING_LIST = "shrinking.list";
 /** The reading process could not look (state-check.ts). */
 const NOT_READ = 2;
 /** On Windows, this is the exit code after Ctrl-C. */
@@ -39,6 +48,8 @@ const DAMAGED_KEPT = 2;
 
 export interface CheckedLmdb {
   readonly store: StateStore;
+  /** A simulated database has none. */
+  readonly space?: DiskSpace;
   close(): Promise<void>;
 }
 
@@ -54,8 +65,8 @@ export async function openCheckedLmdb(
     throw new TardigradeError("DISK_FULL", `The disk of ${data} is full; free space, then start again.`, {
       context: { component: "state", operation: "open", path },
     });
-  // A power cut came between the two renames of a repair.
-  if (!existsSync(path) && existsSync(repairedPath(path))) await renameDurably(repairedPath(path), path);
+  // A power cut came between the renames of a repair.
+  if (existsSync(repairedPath(path))) await putRepairedInPlace(path);
   removeReaderTable(path);
   if (isAsClosed(path)) await requireAccess(path);
   else if (!(await isStateWhole(path, "start"))) await onDamaged();
@@ -77,13 +88,27 @@ export async function openCheckedLmdb(
       );
     }
   };
-  return { store, close };
+  const reusableBytes = (): number =>
+    Math.max(0, sizeOfFile(join(path, DATABASE)) - (store.usedBytes?.() ?? 0));
+  return { store, space: diskSpace(data, reusableBytes), close };
 }
 
 /** Makes the next start check the whole database. */
 export function distrust(path: string): void {
+  writeMark(join(path, SUSPECT));
+}
+
+/**
+ * Makes the next start repair a damaged part of a data folder, if it is a database or a file of the history.
+ */
+export function markForRepair(data: string, part: string): void {
+  if (part.endsWith("state")) distrust(join(data, part));
+  if (part.startsWith(`state/${HISTORY_FOLDER}/`)) writeMark(join(data, part + MARKS.suspect));
+}
+
+function writeMark(path: string): void {
   try {
-    writeFileSync(join(path, SUSPECT), "");
+    writeFileSync(path, "");
   } catch {
     // There is no database, or the disk cannot record a clean shutdown either.
   }
@@ -114,7 +139,14 @@ export async function replaceLmdb(
   } finally {
     await remove(draft, scratchPath);
   }
-  const damaged = await moveAside(path, "damaged");
+  return putRepairedInPlace(path);
+}
+
+/** Returns the folder of the damaged database. */
+async function putRepairedInPlace(path: string): Promise<string> {
+  for (const name of [HISTORY_FOLDER, SHRINKING, SHRINKING_LIST])
+    if (existsSync(join(path, name))) await renameDurably(join(path, name), join(repairedPath(path), name));
+  const damaged = existsSync(path) ? await moveAside(path, "damaged") : path;
   await renameDurably(repairedPath(path), path);
   return damaged;
 }
@@ -127,7 +159,7 @@ export async function moveAside(path: string, kind: "damaged" | "set-aside"): Pr
 
 const repairedPath = (path: string): string => `${path}.repaired`;
 
-function openStore(path: string): Promise<StateStore> {
+export function openStore(path: string): Promise<StateStore> {
   return openLmdbState({ path, freeBytes: () => freeBytesOf(dirname(path)) });
 }
 
@@ -156,9 +188,7 @@ async function requireAccess(path: string): Promise<void> {
 }
 
 async function freeBytesOf(folder: string): Promise<number> {
-  const { bavail, bfree, bsize } = await statfs(folder);
-  // The last few percent of many disks are root's.
-  return (process.getuid?.() === 0 ? bfree : bavail) * bsize;
+  return (await measureDisk(folder)).freeBytes;
 }
 
 /**
@@ -216,7 +246,8 @@ export async function isStateWhole(path: string, mode: CheckMode): Promise<boole
   });
   cancel?.();
   // Opening it here throws the reason.
-  if (end === NOT_READ && mode !== "beside") await (await openLmdbState({ path })).close();
+  if (end === NOT_READ && (mode === "alone" || mode === "start"))
+    await (await openLmdbState({ path })).close();
   // Beside a busy gateway, a check that takes too long proves nothing.
   return end === 0 || end === NOT_READ || (isLate ? mode === "beside" : STOPPED.includes(end));
 }

@@ -7,8 +7,8 @@ import { figuresOf } from "../../gateway/features/reports/figures.ts";
 import { TEXT_FORMATS, type TextPoint, type TextResolution } from "../../observe/history-text.ts";
 import { History, type HistoryQuery } from "../../store/history/history.ts";
 import { SummaryReader } from "../../store/history/summaries.ts";
-import { openLmdbState } from "../../store/lmdb-state.ts";
 import type { StateReader } from "../../store/state-store.ts";
+import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
 import { type UnsavedHistory, withUnsaved } from "./with-unsaved.ts";
 
 export interface ExportJob {
@@ -31,9 +31,13 @@ const PAGE_POINTS_MAX = 50_000;
 
 let state: Promise<() => StateReader> | undefined;
 
-export async function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
+export function page(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
+  return readBesideGateway(() => readPage(query, task));
+}
+
+async function readPage(query: HistoryQuery, task: Task<ExportJob>): Promise<TextPage> {
   const { path, unsaved, resolution, format, timeZone } = task.shared;
-  state ??= openLmdbState({ path, readOnly: true }).then((saved) => withUnsaved(saved, unsaved));
+  state ??= openReadOnlyState(path).then((saved) => withUnsaved(saved, unsaved));
   const { points, nextMs } =
     resolution === "day" || resolution === "month"
       ? periodPoints((await state)(), query, resolution, timeZone)

@@ -8,14 +8,15 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { DeviceRow } from "../../gateway/state/device-row.ts";
 import { isGroup, tagOf } from "../../gateway/tags.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
+import { historyDamaged } from "../../store/history/damage.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries, type Series } from "../../store/history/series.ts";
-import { openLmdbState } from "../../store/lmdb-state.ts";
 import { counted, type Progress } from "../../terminal/output.ts";
-import { DATABASE } from "./checked-lmdb.ts";
+import { DATABASE, isStateWhole } from "./checked-lmdb.ts";
 import { EXPORT_THREADS_MAX } from "./export-limits.ts";
 import type * as tasks from "./export-tasks.ts";
 import { chooseSeries, pagesOf } from "./history-pages.ts";
+import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
 import { guardReading } from "./state-database.ts";
 import { allStates, statePages } from "./state-export.ts";
 import { readUnsavedHistory } from "./unsaved-history.ts";
@@ -55,12 +56,13 @@ export async function exportHistory(
       "FILE_UNREADABLE",
       `${options.data} holds no history; give a gateway's data folder with --data or --config.`,
     );
-  const state = await openLmdbState({ path, readOnly: true });
+  if (!(await isStateWhole(path, "read"))) throw historyDamaged(`the database in ${path} fails its checks`);
+  const state = await openReadOnlyState(path);
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
   const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
   const reader = withUnsaved(state, unsaved);
-  const all = states === undefined ? allSeries(reader()) : allStates(devices);
+  const all = states === undefined ? await readBesideGateway(() => allSeries(reader())) : allStates(devices);
   const wanted = {
     ...options,
     ...(options.device && { device: options.device.flatMap((name) => idsOf(name, all, devices)) }),

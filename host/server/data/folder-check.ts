@@ -1,8 +1,12 @@
 /** Reads everything in a data folder, and says what is damaged. It changes nothing. */
+
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { checkAudit, lossesAmong } from "../../io/audit/check.ts";
 import type { Disk } from "../../io/seams.ts";
+import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
+import { describePeriod, idOfName, MARKS } from "../../store/files/periods.ts";
+import { scanSortedFile } from "../../store/files/sorted-file.ts";
 import { examineLog } from "../../store/read-only-log.ts";
 import { DATABASE, isStateWhole } from "./checked-lmdb.ts";
 import type { Part } from "./part.ts";
@@ -17,6 +21,7 @@ export interface FolderCheck {
 }
 
 const PLACES_MAX = 3;
+const STATE_REMEDY = "start the gateway, which repairs it from the log and the other nodes";
 const LOG_REMEDIES: Readonly<Record<string, string>> = {
   log: "check the disk; history that was already saved is not affected, the gateway runs with the rest of the log, and retention deletes the damaged segment in time",
   broker: "check the disk; retained messages and sessions in that part are missing after a restart",
@@ -26,11 +31,8 @@ const LOG_REMEDIES: Readonly<Record<string, string>> = {
 /** The log and the state are always listed, and other parts only if they are damaged. */
 export async function checkFolder(check: FolderCheck): Promise<Part[]> {
   const { data } = check;
-  const first = [
-    await logPart(check, "log"),
-    await statePart(check, "state", "start the gateway, which repairs it from the log and the other nodes"),
-  ];
-  const others = [await statePart(check, "member/state", REPLACE_NODE)];
+  const first = [await logPart(check, "log"), await statePart(check, "state", STATE_REMEDY)];
+  const others = [await statePart(check, "member/state", REPLACE_NODE), ...(await damagedFiles(check))];
   for (const folder of ["member/raft", ...readdirSync(data)])
     if (folder !== "log" && (await hasSegments(check.disk, folder)))
       others.push(await logPart(check, folder));
@@ -74,6 +76,25 @@ async function statePart({ data, mode }: FolderCheck, part: string, remedy: stri
     found: isWhole ? "readable from end to end" : "it fails its checks",
     remedy: isWhole ? "" : remedy,
   };
+}
+
+/** A reader has marked a file if it found it missing, or found another file in its place. */
+async function damagedFiles({ disk }: FolderCheck): Promise<Part[]> {
+  const folder = `state/${HISTORY_FOLDER}`;
+  const names = await disk.list(folder);
+  const parts: Part[] = [];
+  for (const name of new Set(names.map((one) => one.replace(MARKS.suspect, "")))) {
+    const id = idOfName(name);
+    if (id === undefined) continue;
+    // The gateway may have replaced the file since it was listed.
+    const file = await disk.open(`${folder}/${name}`).catch(() => undefined);
+    const isWhole =
+      file === undefined || (await scanSortedFile(file).finally(() => file.close())) !== undefined;
+    if (isWhole && !names.includes(name + MARKS.suspect)) continue;
+    const found = `the ${describePeriod(id.period)} ${file === undefined ? "are missing" : "fail their checksums"}`;
+    parts.push({ part: `${folder}/${name}`, isWhole: false, found, remedy: STATE_REMEDY });
+  }
+  return parts;
 }
 
 function auditParts(data: string): Part[] {

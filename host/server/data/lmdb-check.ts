@@ -6,10 +6,10 @@ import { type Database, lastCommitOf, openLmdb, SUMS_KEY_BYTES } from "../../sto
 import { StateSums } from "../../store/state-sums.ts";
 
 /**
- * `beside` only reads, while another process writes. `alone` also tries writes, and rolls them back. `start`
- * then commits the checksums, which a database of an earlier version gets in this way.
+ * `read` only reads, while another process may write, and `beside` does so slowly. `alone` also tries writes,
+ * and rolls them back. `start` then commits the checksums, which a database of an earlier version lacks.
  */
-export type CheckMode = "beside" | "alone" | "start";
+export type CheckMode = "read" | "beside" | "alone" | "start";
 
 export interface LmdbCheckOptions {
   readonly path: string;
@@ -28,7 +28,8 @@ const TRIAL_BYTES = 1024;
 
 /** Resolves with whether the database is intact. Some damage makes it reject. */
 export async function checkLmdb({ path, mode, isReadable, pause }: LmdbCheckOptions): Promise<boolean> {
-  const database = await openLmdb({ path, readOnly: mode === "beside" });
+  const readOnly = mode === "read" || mode === "beside";
+  const database = await openLmdb({ path, readOnly });
   const transaction = database.useReadTransaction();
   const found = new StateSums();
   let storedBytes: Uint8Array | undefined;
@@ -46,7 +47,7 @@ export async function checkLmdb({ path, mode, isReadable, pause }: LmdbCheckOpti
     if (stepBytes >= trialKeys.length * TRIAL_BYTES) trialKeys.push(key);
     stepBytes += key.length + value.length;
     if (stepBytes < STEP_BYTES) continue;
-    if (mode !== "beside") tryWrites(database, trialKeys);
+    if (!readOnly) tryWrites(database, trialKeys);
     [stepBytes, trialKeys.length] = [0, 0];
     await pause();
   }
@@ -54,10 +55,10 @@ export async function checkLmdb({ path, mode, isReadable, pause }: LmdbCheckOpti
   if (storedBytes !== undefined) {
     const stored = StateSums.decode(storedBytes);
     if (stored === undefined) return false;
-    const isCurrent = mode === "beside" || stored.commit === lastCommitOf(database);
+    const isCurrent = readOnly || stored.commit === lastCommitOf(database);
     if (isCurrent && Buffer.compare(found.encode(stored.commit), storedBytes) !== 0) return false;
   }
-  if (mode !== "beside") {
+  if (!readOnly) {
     if (count !== (database.getStats() as { entryCount: number }).entryCount) return false;
     tryWrites(database, trialKeys);
   }

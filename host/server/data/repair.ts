@@ -2,6 +2,7 @@
  * `tardi repair`: what is damaged or set aside in a gateway's data folder, and what can be done about it. It
  * changes nothing unless it is told to, and deletes nothing then either.
  */
+
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -10,16 +11,22 @@ import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { createLogger } from "../../observe/logger.ts";
+import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
+import { type HistoryFiles, STEP_CHUNKS } from "../../store/files/history-files.ts";
+import { idOfName, spanOf } from "../../store/files/periods.ts";
+import { scanSortedFile } from "../../store/files/sorted-file.ts";
+import { usesFiles } from "../../store/history/format.ts";
 import { mergeAll } from "../../store/history/merge.ts";
+import type { PageEntry } from "../../store/lmdb-pages.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { green, print, printJson, progress, red, table, yellow } from "../../terminal/output.ts";
-import { distrust } from "./checked-lmdb.ts";
+import { markForRepair } from "./checked-lmdb.ts";
 import { DamagedState, inBatches } from "./damaged-state.ts";
 import { checkFolder } from "./folder-check.ts";
 import type { Part } from "./part.ts";
 import { salvageHistory } from "./salvage.ts";
 import { openState } from "./state-database.ts";
-import { isReadable } from "./state-entries.ts";
+import { CORRECTIONS, isAggregate, isReadable } from "./state-entries.ts";
 
 /** What a fresh start moves away; users, keys, the audit and the stamps' bound stay. */
 const DATA = ["log", "state", "forwarder"] as const;
@@ -48,7 +55,7 @@ export async function repairCommand(
     if (options.salvage) await salvage(data);
     if (options.merge) await merge(data);
     const parts = [...(await checkFolder({ data, disk: nodeDisk(data), mode: "alone" })), ...asidePart(data)];
-    for (const { part, isWhole } of parts) if (!isWhole && part.endsWith("state")) distrust(join(data, part));
+    for (const { part, isWhole } of parts) if (!isWhole) markForRepair(data, part);
     if (options.json) printJson({ data, parts });
     else
       print(
@@ -112,11 +119,14 @@ async function salvage(data: string): Promise<void> {
   const names = readdirSync(data).filter((name) => /^state\.set-aside-/.test(name));
   if (names.length === 0) return print("No state was set aside; there is nothing to salvage.");
   const clock = systemClock();
-  const { store, close } = await openState(data, { clock, logger: createLogger({ level: "warn", clock }) });
+  const { store, historyFiles, close } = await openState(data, {
+    clock,
+    logger: createLogger({ level: "warn", clock }),
+  });
   try {
     for (const name of names) {
       const line = progress(`Reading ${name}`);
-      const added = await salvageFrom(join(data, name), store);
+      const added = await salvageFrom(join(data, name), store, historyFiles);
       renameWhenFreeSync(join(data, name), join(data, name.replace("set-aside", "salvaged")));
       line.done(`${added} readings and aggregates recovered`);
     }
@@ -125,11 +135,41 @@ async function salvage(data: string): Promise<void> {
   }
 }
 
-async function salvageFrom(path: string, store: StateStore): Promise<number> {
+async function salvageFrom(
+  path: string,
+  store: StateStore,
+  files: HistoryFiles | undefined,
+): Promise<number> {
   using old = new DamagedState(path);
   const found = old.pages.anywhere(({ key, read }) => isReadable(key, read()));
   await inBatches(store, found, (transaction, { key, read }) => {
     if (ALSO_SALVAGED.test(key) && transaction.get(key) === undefined) transaction.put(key, read());
   });
-  return await salvageHistory(store, found);
+  const corrections = found.filter(({ key }) => key.startsWith(CORRECTIONS));
+  const disk = nodeDisk(join(path, HISTORY_FOLDER));
+  let added = 0;
+  // As in salvageHistory(), all aggregates come before the readings.
+  for (const areAggregates of [true, false]) {
+    for (const name of await disk.list(".")) {
+      const period = idOfName(name)?.period;
+      if (period === undefined || spanOf(period).stream.unitMs > 1 !== areAggregates) continue;
+      const entries: PageEntry[] = [];
+      const save = async (): Promise<void> => {
+        added += await salvageHistory(store, [...entries.splice(0), ...corrections]);
+      };
+      const file = await disk.open(name);
+      await scanSortedFile(file, async (some) => {
+        if (entries.push(...some.map(([key, value]) => ({ key, read: () => value }))) >= STEP_CHUNKS)
+          await save();
+      }).finally(() => file.close());
+      await save();
+      await store.flush();
+      if (usesFiles(store)) await files?.write(period, Date.now());
+    }
+    added += await salvageHistory(store, [
+      ...found.filter(({ key }) => isAggregate(key) === areAggregates),
+      ...corrections,
+    ]);
+  }
+  return added;
 }

@@ -6,7 +6,7 @@ import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import { LOG_DAMAGE_ALERT } from "../../gateway/runtime/storage-alerts.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
-import { distrust } from "./checked-lmdb.ts";
+import { markForRepair } from "./checked-lmdb.ts";
 import type { Part } from "./part.ts";
 import { damagedSmallFiles } from "./small-files.ts";
 
@@ -38,8 +38,8 @@ export function startScans({ data, everyMs, clock, logger, monitor, onDamagedSta
         code,
         message: `There is damage in ${join(data, part)}: ${found}. What to do: ${remedy}.`,
       });
-      if (part.endsWith("state")) distrust(join(data, part));
-      if (part === "state") onDamagedState();
+      markForRepair(data, part);
+      if (part.split("/")[0] === "state") onDamagedState();
     }
   };
   report(damagedSmallFiles(data));

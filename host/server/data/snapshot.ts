@@ -6,10 +6,14 @@
  *
  * and within a log the newest bytes first, since each batch vouches for those before it.
  */
+
 import { existsSync, readSync } from "node:fs";
-import { type FileHandle, mkdir, open, readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
-import { copyLmdb } from "../../store/lmdb-state.ts";
+import { copyFile, type FileHandle, link, mkdir, open, readdir, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
+import { allFiles, MARKS, nameOf } from "../../store/files/periods.ts";
+import { historyDamaged } from "../../store/history/damage.ts";
+import { copyLmdb, openLmdbState } from "../../store/lmdb-state.ts";
 import { DATABASE } from "./checked-lmdb.ts";
 import { guardReading } from "./state-database.ts";
 
@@ -22,10 +26,9 @@ export async function snapshot(
   { into, skips }: { readonly into: string; readonly skips: (path: string) => boolean },
 ): Promise<void> {
   const state = join(data, "state");
+  const mustBeUndisturbed = guardReading(state);
   if (existsSync(join(state, DATABASE))) {
-    const mustBeUndisturbed = guardReading(state);
-    await mkdir(join(into, "state"));
-    await copyLmdb({ from: state, to: join(into, "state") });
+    await copyState(state, join(into, "state"));
     mustBeUndisturbed();
   }
   const copyFolder = async (folder: string): Promise<void> => {
@@ -43,6 +46,40 @@ export async function snapshot(
       await copyFolder(`${folder}${name}/`);
   };
   await copyFolder("");
+}
+
+/** Copies the database, and the files that the copy names. If one was replaced meanwhile, it begins again. */
+async function copyState(from: string, to: string): Promise<void> {
+  await mkdir(to);
+  for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
+    await rm(join(to, DATABASE), { force: true });
+    await copyLmdb({ from, to });
+    const copy = await openLmdbState({ path: to, readOnly: true });
+    const paths = allFiles(copy).map((file) => join(HISTORY_FOLDER, nameOf(file)));
+    await copy.close();
+    await rm(join(to, "lock.mdb"), { force: true });
+    const take = (path: string): Promise<boolean> => linkOrCopy(join(from, path), join(to, path));
+    let isWhole = true;
+    for (const path of paths)
+      if (!((await take(path)) || (await take(path + MARKS.expired)) || (await take(path + MARKS.suspect))))
+        isWhole = false;
+    if (isWhole) return;
+  }
+  throw historyDamaged(`a file is missing from ${join(from, HISTORY_FOLDER)}`);
+}
+
+/**
+ * The history's files never change, so a link is as good as a copy. Resolves with false for a missing file.
+ */
+async function linkOrCopy(from: string, to: string): Promise<boolean> {
+  try {
+    await mkdir(dirname(to), { recursive: true });
+    if (!existsSync(to)) await link(from, to).catch(() => copyFile(from, to));
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
 }
 
 /** An open file outlives its removal. One that went before may have a successor that the list lacks. */

@@ -1,31 +1,61 @@
-/** Opens the state database of a gateway, and repairs it first if it is damaged. */
-import { statSync } from "node:fs";
+/**
+ * Opens the state database of a gateway and the history's files. It first repairs them if they are damaged.
+ */
+
+import { existsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import type { Clock, Logger } from "../../io/seams.ts";
+import { removeWhenFreeSync } from "../../io/machine/busy-files.ts";
+import type { Clock, Disk, Logger } from "../../io/seams.ts";
+import type { DiskSpace } from "../../store/disk-space.ts";
+import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
+import { HistoryFiles } from "../../store/files/history-files.ts";
+import { allFiles, sizeOf } from "../../store/files/periods.ts";
+import { isShrinkDue, usesFiles } from "../../store/history/format.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { writeBehind } from "../../store/write-behind.ts";
-import { distrust, moveAside, openCheckedLmdb, replaceLmdb } from "./checked-lmdb.ts";
+import {
+  type CheckedLmdb,
+  DATABASE,
+  distrust,
+  isStateWhole,
+  moveAside,
+  openCheckedLmdb,
+  replaceLmdb,
+  SHRINKING,
+} from "./checked-lmdb.ts";
+import { sizeOfFile } from "./disk-space.ts";
 
 /** This much of the state may be in memory only. A start reads that much of the log again. */
 const STATE_BEHIND = { keysMax: 65_536, bytesMax: 8 * 2 ** 20 };
+/** A start shrinks a database whose free pages have this size, and this many times that of its used ones. */
+const SHRINK = { bytesMin: 64 * 2 ** 20, factor: 4 };
 
 export interface OpenedState {
   readonly store: StateStore;
+  readonly historyFiles?: HistoryFiles;
+  readonly space?: DiskSpace | undefined;
+  /** Damaged files could not be repaired, so another restart would not help either. */
+  readonly hasFailedRepair?: boolean;
   /** The folder to which this start has moved a damaged database. */
   readonly setAside?: string;
   /** What was done about the damage, and what is lost. */
   readonly report?: string;
   close(): Promise<void>;
 }
-type Damage = Pick<OpenedState, "setAside" | "report">;
+type Damage = Pick<OpenedState, "setAside" | "report" | "hasFailedRepair">;
 
 /**
  * A gateway that starts makes a new table of readers, and may then overwrite the pages that a process beside
  * it is reading. The returned function throws if that has happened.
  */
 export function guardReading(path: string): () => void {
+  if (existsSync(join(path, SHRINKING)))
+    throw new TardigradeError(
+      "DISK_IO",
+      "The history is moving into files. Run this again when the gateway has started.",
+    );
   const table = () => statSync(join(path, "lock.mdb"), { throwIfNoEntry: false })?.ino;
   const before = table();
   return () => {
@@ -38,16 +68,41 @@ export function guardReading(path: string): () => void {
 export async function openState(
   data: string,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-  openDatabase = openCheckedLmdb,
+  machine: { readonly openDatabase: typeof openCheckedLmdb; disk(folder: string): Disk } = {
+    openDatabase: openCheckedLmdb,
+    disk: nodeDisk,
+  },
 ): Promise<OpenedState> {
   const path = join(data, "state");
   let damage: Damage = {};
+  const note = (more: Damage): void => {
+    if (more.report !== undefined)
+      damage = { ...damage, ...more, report: `${damage.report ?? ""} ${more.report}`.trim() };
+  };
   const onDamaged = async (): Promise<void> => {
     logger.error("the state database is damaged, and is being repaired", { code: "STATE_CORRUPT" });
-    damage = await repair(data, path);
+    note(await repair(data, path));
   };
-  const below = await openDatabase(path, { logger, onDamaged });
-  const store = writeBehind({ store: below.store, clock, ...STATE_BEHIND });
+  const has = (name: string): boolean => existsSync(join(path, name));
+  // A new database would name none of the files, and they would be deleted. An empty file is repaired.
+  if (has(HISTORY_FOLDER) && !has(DATABASE) && !has(SHRINKING)) writeFileSync(join(path, DATABASE), "");
+  // That empty file is a new database whose first start was interrupted.
+  if (has(SHRINKING) && sizeOfFile(join(path, DATABASE)) === 0) removeWhenFreeSync(join(path, DATABASE));
+  let below = await machine.openDatabase(path, { logger, onDamaged });
+  if (!has(SHRINKING) && (await shouldShrink(below))) {
+    await closeToShrink(path, below, logger);
+    below = await machine.openDatabase(path, { logger, onDamaged });
+  }
+  const historyFiles = new HistoryFiles(below.store, machine.disk(path));
+  if (has(SHRINKING)) {
+    const { finishShrinking } = await import("./shrink.ts");
+    if (!(await finishShrinking(path, historyFiles, clock.wallMs())))
+      note({
+        report: "Some entries were damaged while the history moved into files, and are lost. Check the disk.",
+      });
+  }
+  note(await repairSuspects(data, historyFiles));
+  const store = writeBehind({ store: historyFiles.store, clock, ...STATE_BEHIND });
   const close = async (): Promise<void> => {
     await store.close().catch((error: unknown) => {
       distrust(path);
@@ -57,7 +112,40 @@ export async function openState(
     });
     await below.close();
   };
-  return { store, ...damage, close };
+  return { store, historyFiles, space: below.space, ...damage, close };
+}
+
+async function shouldShrink({ store, space }: CheckedLmdb): Promise<boolean> {
+  if (space === undefined || !usesFiles(store)) return false;
+  const bytesMin = Math.max(SHRINK.bytesMin, SHRINK.factor * (store.usedBytes?.() ?? 0));
+  return isShrinkDue(store) || (await space.measure()).reusableBytes > bytesMin;
+}
+
+async function closeToShrink(path: string, database: CheckedLmdb, logger: Logger): Promise<void> {
+  logger.info(
+    "the state database is being shrunk; this can take a minute for each gigabyte, and may be interrupted",
+  );
+  const largestFileBytes = Math.max(0, ...allFiles(database.store).map(sizeOf));
+  await database.close();
+  const { beginShrinking } = await import("./shrink.ts");
+  if (!(await isStateWhole(path, "start"))) distrust(path);
+  else if (!(await beginShrinking(path, largestFileBytes)))
+    logger.warn("the disk has too little room to shrink the state database; the next start tries again");
+}
+
+async function repairSuspects(data: string, files: HistoryFiles): Promise<Damage> {
+  const suspects = await files.suspects();
+  if (suspects.length === 0) return {};
+  const { repairFiles } = await import("./file-repair.ts");
+  try {
+    const report = await repairFiles(data, files, suspects);
+    return report === undefined ? {} : { report };
+  } catch (error) {
+    return {
+      hasFailedRepair: true,
+      report: `Files of the history are damaged, and their repair failed (${(error as Error).message}). The next start tries again.`,
+    };
+  }
 }
 
 async function repair(data: string, path: string): Promise<Damage> {
@@ -69,7 +157,8 @@ async function repair(data: string, path: string): Promise<Damage> {
     let losses = "";
     const setAside = await replaceLmdb(path, async (repaired, replayed) => {
       using old = new DamagedState(path);
-      losses = await repairState({ disk: nodeDisk(data), old, repaired, replayed });
+      const files = new HistoryFiles(repaired, nodeDisk(path));
+      losses = await repairState({ disk: nodeDisk(data), old, files, repaired: files.store, replayed });
     });
     return {
       setAside,

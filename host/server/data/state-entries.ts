@@ -1,11 +1,13 @@
 /** What the checks and the repair know about the entries of a gateway's state database. */
+import { describePeriod, periodOf } from "../../store/files/periods.ts";
 import { BLOCKS_PREFIX, deviceOfBlock } from "../../store/history/batches.ts";
 import { isBlockIntact } from "../../store/history/block.ts";
 import { isChunkIntact } from "../../store/history/chunk.ts";
-import { placeOf, ROOT } from "../../store/history/streams.ts";
+import { digitsOf, placeOf, ROOT } from "../../store/history/streams.ts";
 
 export const CORRECTIONS = `${ROOT}clock/`;
-const JSON_KEYS = /^(gateway\/(applied$|alerts$|device(-update)?\/|run\/|clock)|recent\/index$)/;
+const JSON_KEYS =
+  /^(gateway\/(applied$|alerts$|device(-update)?\/|run\/|clock)|recent\/index$|history-file\/)/;
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 export const isBlock = (key: string): boolean => key.startsWith(BLOCKS_PREFIX);
@@ -17,7 +19,8 @@ export const isHistory = (key: string): boolean => isChunk(key) || isBlock(key);
 /** Judges an entry by its own format, which is all that a database without checksums allows. */
 export function isReadable(key: string, value: Uint8Array): boolean {
   if (isBlock(key)) return isBlockIntact(value);
-  if (isChunk(key)) return isChunkIntact(value);
+  // An empty value deletes a chunk of a file.
+  if (isChunk(key)) return isChunkIntact(value) || (value.length === 0 && periodOf(key) !== undefined);
   try {
     if (JSON_KEYS.test(key)) JSON.parse(decoder.decode(value));
     return true;
@@ -36,11 +39,5 @@ export function describeEntry(key: string): string {
   if (isBlock(key)) return `five minutes of the readings of ${deviceOfBlock(key)}`;
   const place = isChunk(key) ? placeOf(key) : undefined;
   if (place === undefined) return `the entry ${JSON.stringify(key.slice(0, 80))}`;
-  const { stream, span, series } = place;
-  const [first, last] = [0, stream.spanMs - 1].map((ms) =>
-    new Date(span * stream.spanMs + ms).toJSON()?.slice(0, 10),
-  );
-  return stream.unitMs === 1
-    ? `readings of ${series} on ${first}`
-    : `aggregates by ${stream.keptAs} of ${series} from ${first} to ${last}`;
+  return describePeriod(`${place.stream.letter}/${digitsOf(place.span)}`, place.series);
 }

@@ -6,29 +6,29 @@
  *   3. earlier copies of lost entries in the damaged file;
  *   4. in a site, the other nodes, once the gateway runs (gateway/copies/backfill.ts).
  */
-import { decodeRecord } from "../../gateway/ingest/record.ts";
-import { APPLIED_KEY, appliedEnd, decodeJson } from "../../gateway/state/checkpoint.ts";
-import { DerivedState } from "../../gateway/state/derived-state.ts";
-import { Holes } from "../../gateway/state/holes.ts";
+
+import { APPLIED_KEY, appliedEnd } from "../../gateway/state/checkpoint.ts";
 import { CLOCK_KEYS, continueClocksAfter } from "../../gateway/state/run-clocks.ts";
 import { updateKeysOf } from "../../gateway/state/saved-rows.ts";
-import { RUN_PREFIX, type SiteRun } from "../../gateway/state/site-runs.ts";
-import { systemClock } from "../../io/clock.ts";
-import type { Disk } from "../../io/seams.ts";
+import type { HistoryFiles } from "../../store/files/history-files.ts";
+import { allFiles, describePeriod, FILE_PREFIX } from "../../store/files/periods.ts";
 import { deviceOfBlock, INDEX_KEY } from "../../store/history/batches.ts";
-import { type HistorySlice, mergeSlice, readSlice } from "../../store/history/exchange.ts";
+import { mergeSlice } from "../../store/history/exchange.ts";
 import { History, TIME_MS_MAX } from "../../store/history/history.ts";
-import { mergeAll, mergeBlocks } from "../../store/history/merge.ts";
-import { RecentReadings } from "../../store/history/recent.ts";
+import { mergeBlocks } from "../../store/history/merge.ts";
 import { clockOf } from "../../store/history/salvage.ts";
 import { allSeries, entriesUnder, type Series } from "../../store/history/series.ts";
-import { HOUR_MS, isStateSeries } from "../../store/history/streams.ts";
+import { HOUR_MS } from "../../store/history/streams.ts";
 import { ALL_KEYS, type PageEntry } from "../../store/lmdb-pages.ts";
-import { readLogFrom } from "../../store/read-only-log.ts";
-import { segmentNames } from "../../store/recovery.ts";
-import { baseOfName } from "../../store/segment.ts";
-import type { StateReader, StateStore } from "../../store/state-store.ts";
 import { type DamagedState, inBatches } from "./damaged-state.ts";
+import {
+  askOtherNodes,
+  beginningOfLog,
+  derivedState,
+  type Replay,
+  replayLog,
+  slicesOf,
+} from "./log-replay.ts";
 import { salvageHistory } from "./salvage.ts";
 import {
   CORRECTIONS,
@@ -40,47 +40,49 @@ import {
   isHistory,
 } from "./state-entries.ts";
 
-const UNSAVED_RECORDS_MAX = 100_000;
 const NAMED_LOSSES_MAX = 5;
 
-interface Repair {
-  /** The data folder. */
-  readonly disk: Disk;
+interface Repair extends Replay {
   readonly old: DamagedState;
-  /** Both stores are empty at first. */
-  readonly repaired: StateStore;
-  readonly replayed: StateStore;
+  /** The old files of the history, beneath `repaired`, whose database is empty at first. */
+  readonly files: HistoryFiles;
 }
 
 /** Returns sentences that say what is lost. Rejects with STATE_CORRUPT if the result cannot be used. */
 export async function repairState(repair: Repair): Promise<string> {
-  const { disk, old, repaired } = repair;
+  const { disk, old, files, repaired } = repair;
   const lastClock = await copyIntact(repair);
   if (!old.hasLosses) return "Nothing is lost.";
   const end = repaired.get(APPLIED_KEY) === undefined ? Number.POSITIVE_INFINITY : appliedEnd(repaired);
   const copies = old
     .copies()
-    .filter(({ key }) => key !== INDEX_KEY && (repaired.get(key) === undefined || isHistory(key)));
+    .filter(
+      ({ key }) =>
+        key !== INDEX_KEY &&
+        !key.startsWith(FILE_PREFIX) &&
+        (repaired.get(key) === undefined || isHistory(key)),
+    );
   const others = copies.filter(({ key }) => !isHistory(key));
   await inBatches(repaired, others, (transaction, { key, read }) => transaction.put(key, read()));
-  const start = baseOfName(segmentNames(await disk.list("log"))[0] ?? "");
-  const sinceMs = await replay(repair, { start: start ?? 0, end });
+  const damagedPeriods: string[] = [];
+  for (const file of await files.newest()) if (!(await files.repair(file))) damagedPeriods.push(file.period);
+  const { start, sinceMs } = await beginningOfLog(disk);
+  await replayLog(repair, { start, end });
   const restored = await restoreEntries(repair, {
     outdated: new Set(others.map(({ key }) => key)),
     takesAll: !Number.isFinite(end),
     hasWholeLog: start === 0,
   });
-  await restoreHistory(repair, copies);
-  const isInSite = !entriesUnder(repaired, RUN_PREFIX).next().done;
-  await repaired.transaction((transaction) => {
-    continueClocksAfter(transaction, lastClock);
-    if (isInSite) new Holes().save(transaction, { passed: [] });
-  });
+  await restoreHistory(repair, copies, damagedPeriods.length > 0);
+  const clocks = new Set(allFiles(repaired).flatMap((file) => file.clocks));
+  await repaired.transaction((transaction) =>
+    continueClocksAfter(transaction, Math.max(lastClock, ...clocks)),
+  );
+  const fetches = await askOtherNodes(repaired);
   derivedState(repaired).load();
-  return [
-    ...lossesOf(old, { restored, hasWholeLog: start === 0, sinceMs }),
-    ...(isInSite ? ["This node fetches the readings that it lacks from the other nodes."] : []),
-  ].join(" ");
+  return [...lossesOf(old, { restored, damagedPeriods, hasWholeLog: start === 0, sinceMs }), ...fetches].join(
+    " ",
+  );
 }
 
 /**
@@ -95,40 +97,6 @@ async function copyIntact({ old, repaired }: Repair): Promise<number> {
     else if (key !== INDEX_KEY) transaction.put(key, value);
   });
   return lastClock;
-}
-
-function derivedState(store: StateStore): DerivedState {
-  const recent = new RecentReadings(Number.POSITIVE_INFINITY);
-  return new DerivedState({
-    store,
-    history: new History(),
-    recent,
-    clock: systemClock(),
-    duplicatesOf: () => 0,
-  });
-}
-
-/** Applies the log's records below the offset `end`. Returns the time of the first one. */
-async function replay(
-  { disk, repaired, replayed }: Repair,
-  { start, end }: { readonly start: number; readonly end: number },
-): Promise<number | undefined> {
-  // The log no longer says who wrote the runs that began before it.
-  await inBatches(replayed, entriesUnder(repaired, RUN_PREFIX), (transaction, [key, value]) => {
-    if (((decodeJson(value) as SiteRun).marks[0]?.[1] ?? 0) < start) transaction.put(key, value);
-  });
-  const derived = derivedState(replayed);
-  derived.load();
-  derived.savesInFull = true;
-  const save = (): Promise<void> => derived.state.checkpoint().then(() => mergeAll(derived.state));
-  let sinceMs: number | undefined;
-  for await (const records of readLogFrom(disk, "log", 0)) {
-    sinceMs ??= records[0] && decodeRecord(records[0].payload).wallMs;
-    derived.replay(records.filter(({ offset }) => offset < end));
-    if (derived.unsavedRecords >= UNSAVED_RECORDS_MAX) await save();
-  }
-  if (derived.applied >= 0) await save();
-  return sinceMs;
 }
 
 /**
@@ -161,10 +129,12 @@ async function restoreEntries(
 async function restoreHistory(
   { old, repaired, replayed }: Repair,
   copies: readonly PageEntry[],
+  hasDamagedFiles: boolean,
 ): Promise<void> {
   const devices = new Set([...old.damaged.keys()].filter(isHistory).map(deviceOf));
-  const needsAll = old.hasUnknownLosses || old.damaged.has(APPLIED_KEY);
-  const wanted = (): Series[] => allSeries(replayed).filter(({ device }) => needsAll || devices.has(device));
+  const needsAll = hasDamagedFiles || old.hasUnknownLosses || old.damaged.has(APPLIED_KEY);
+  const wanted = (): Series[] =>
+    allSeries(replayed, { withStates: true }).filter(({ device }) => needsAll || devices.has(device));
   // The log begins in the middle of an hour, whose aggregate needs the earlier readings too.
   const history = new History();
   await inBatches(replayed, wanted(), (transaction, series) => {
@@ -193,37 +163,29 @@ async function restoreHistory(
   await inBatches(repaired, slicesOf(replayed, wanted()), mergeSlice);
 }
 
-function* slicesOf(state: StateReader, all: readonly Series[]): Generator<HistorySlice> {
-  for (const series of all)
-    for (const resolution of isStateSeries(series.metric)
-      ? (["raw"] as const)
-      : (["raw", "minute", "hour"] as const)) {
-      const from = (fromMs: number): HistorySlice | undefined =>
-        readSlice(state, { ...series, resolution, fromMs });
-      for (let slice = from(0); slice !== undefined; slice = from(slice.toMs)) yield slice;
-    }
-}
-
 function lossesOf(
   old: DamagedState,
   {
     restored,
+    damagedPeriods,
     hasWholeLog,
     sinceMs,
   }: {
     readonly restored: ReadonlySet<string>;
+    readonly damagedPeriods: readonly string[];
     readonly hasWholeLog: boolean;
     readonly sinceMs: number | undefined;
   },
 ): string[] {
   const entries = [...old.damaged.keys()].filter((key) =>
-    isHistory(key) ? !hasWholeLog : !restored.has(key),
+    isHistory(key) ? !hasWholeLog : !restored.has(key) && !key.startsWith(FILE_PREFIX),
   );
   const gaps = old.gaps.map(
     ({ from, to }) =>
       `${hasWholeLog ? "lists that the log does not hold" : "entries"} between ${from === ALL_KEYS.from ? "the database's start" : describeEntry(from)} and ${to === ALL_KEYS.to ? "its end" : describeEntry(to)}`,
   );
-  const named = [...new Set([...entries.map(describeEntry), ...gaps])];
+  const periods = hasWholeLog ? [] : damagedPeriods.map((period) => describePeriod(period));
+  const named = [...new Set([...entries.map(describeEntry), ...periods, ...gaps])];
   if (named.length === 0 && old.hasUnknownLosses && !hasWholeLog)
     named.push("an entry that has been deleted since");
   const more = named.length > NAMED_LOSSES_MAX ? `; and ${named.length - NAMED_LOSSES_MAX} more` : "";

@@ -22,6 +22,7 @@ import type { Metrics } from "../../observe/metrics.ts";
 import { createMetrics } from "../../observe/metrics.ts";
 import { memoryState } from "../../store/memory-state.ts";
 import { distrust } from "../data/checked-lmdb.ts";
+import { useStartReserve } from "../data/disk-space.ts";
 import { mustNotBeRestoring, setMark } from "../data/folder-marks.ts";
 import { keepPrivate } from "../data/private-files.ts";
 import { BROKER_DAMAGE_ALERT } from "../data/scan.ts";
@@ -58,6 +59,7 @@ export interface OpenNode extends NodeBase {
   /** The devices as the gateway knows them, against which saved rules are checked. */
   readonly devices: DeviceRows;
   readonly broker: Broker;
+  readonly state: OpenedState;
   /** It is undefined for a gateway that runs alone. */
   readonly shared: SiteAccess | undefined;
   readonly access: AccessParts;
@@ -100,7 +102,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   const state: OpenedState =
     config.store.state === "memory"
       ? { store: memoryState(), close: async () => undefined }
-      : await openState(resolve(data), parts, machine.openDatabase);
+      : await openState(resolve(data), parts, machine);
   closers.unshift(() => state.close());
   setMark(data, "ran-alone", shared === undefined);
   const options = gatewayOptions(config, parts);
@@ -144,6 +146,8 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     features: [...(features.features ?? []), ruleChecks],
     broker,
     state: state.store,
+    historyFiles: state.historyFiles,
+    space: state.space,
     meter: metrics.meter,
     logger,
     onFatal,
@@ -169,13 +173,28 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);
   };
   const close = (): Promise<void> => closeAll(closers);
-  return { ...base, gateway, devices, broker, shared, access, certificates, token, failed, apply, close };
+  return {
+    ...base,
+    gateway,
+    devices,
+    broker,
+    state,
+    shared,
+    access,
+    certificates,
+    token,
+    failed,
+    apply,
+    close,
+  };
 }
 
 /** Another gateway, here or in another container, may own the folder. So nothing is read before the lock. */
 async function takeDataFolder(data: string, { machine, logger, closers }: NodeBase): Promise<void> {
   await mkdir(data, { recursive: true });
   keepPrivate(data);
+  if (await useStartReserve(data))
+    logger.warn("the disk is full, so this start has used a part of its reserve");
   logPlatform(data, logger);
   const owner = await machine.disk(resolve(data)).lock("lock");
   closers.unshift(() => owner.release());

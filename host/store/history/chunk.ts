@@ -67,7 +67,7 @@ export function headerOf(chunk: Uint8Array): ChunkHeader {
   };
 }
 
-/** A damaged chunk has no entries. The scan of the data folder finds it, and has it repaired. */
+/** To writers a damaged chunk has no entries, so that new readings are stored. Readers (read.ts) throw. */
 export function isChunkIntact(chunk: Uint8Array): boolean {
   return chunk.length >= HEADER_BYTES && viewOf(chunk).getUint16(CRC_AT, true) === checksumOf(chunk);
 }

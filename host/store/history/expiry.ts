@@ -1,5 +1,9 @@
-/** Deletes expired history, a bounded number of entries a call, so that readings do not wait. */
+/**
+ * Deletes expired history from the database, a bounded number of entries a call, so that readings do not
+ * wait. Files expire whole (files/schedule.ts). It reads only those in which a clock's times must be settled.
+ */
 
+import { allFiles, keysOf } from "../files/periods.ts";
 import type { StateTransaction } from "../state-store.ts";
 import { headerOf } from "./chunk.ts";
 import { ChunkBuilder } from "./chunk-builder.ts";
@@ -10,18 +14,23 @@ import {
   DAY_MS,
   endOf,
   fullPrefix,
+  keptMsOf,
   OPEN_PREFIX,
   placeOf,
-  READINGS_OF,
+  RESOLUTIONS,
   type Resolution,
   STREAMS,
   type Stream,
 } from "./streams.ts";
 import { closeChunk } from "./write.ts";
 
-const RESOLUTIONS = ["raw", "minute", "hour"] as const;
-/** Chunks that grow, full ones by age, then what version 0.1 left. */
-const PARTS: readonly (Stream | Resolution | "open")[] = ["open", ...STREAMS, ...RESOLUTIONS];
+/** Files follow the streams, because a chunk may move from the database into a file during a round. */
+const PARTS: readonly (Stream | Resolution | "open" | "files")[] = [
+  "open",
+  ...STREAMS,
+  "files",
+  ...RESOLUTIONS,
+];
 /** A chunk whose span is over for so long grows no more, mostly because its device is gone. */
 const SETTLE_MS = 2 * DAY_MS;
 
@@ -48,14 +57,15 @@ export class Expiry {
     // A chunk of a run that is over may stand anywhere.
     const isSettled = [...corrections.clocks].every((clock) => clock >= firstClock);
     const leastOffMs = isSettled ? Math.min(...corrections.values) : Number.NEGATIVE_INFINITY;
-    const look = { transaction, nowMs, corrections, firstClock, leastOffMs };
+    const look = { transaction, nowMs, corrections, firstClock, leastOffMs, withoutFiles: true };
     let left = keysMax;
     while (left > 0) {
       const part = PARTS[this.#part] as (typeof PARTS)[number];
       if (part === "open") left -= this.#open({ ...look, keysMax: left });
+      else if (part === "files") left -= this.#files({ ...look, keysMax: left });
       else if (typeof part === "string")
         left -= expireOld(transaction, part, nowMs - this.#retentionMs[part], left);
-      else left -= this.#full(part, { ...look, keysMax: left });
+      else left -= this.#full(fullPrefix(part), { ...look, keysMax: left });
       if (left <= 0) return false;
       this.#from = "";
       this.#part = (this.#part + 1) % PARTS.length;
@@ -68,14 +78,27 @@ export class Expiry {
     return false;
   }
 
-  /** How many entries it looked at; fewer than allowed at the end. */
-  #full(stream: Stream, look: Look): number {
-    // Readings that stand for roll-ups stay as long as any resolution needs them.
-    const served = RESOLUTIONS.filter((one) => one === stream.keptAs || READINGS_OF[one].includes(stream));
-    const beforeMs = look.nowMs - Math.max(...served.map((one) => this.#retentionMs[one]));
-    return this.#each(fullPrefix(stream), look, (key, chunk) => {
+  #files(look: Look): number {
+    const isOver = (clock: number): boolean => clock < look.firstClock && look.corrections.of(clock) !== 0;
+    if (![...look.corrections.clocks].some(isOver)) return 0;
+    let looked = 0;
+    for (const { period, clocks } of allFiles(look.transaction))
+      if (clocks.some(isOver))
+        looked += this.#full(keysOf(period).from, {
+          ...look,
+          keysMax: look.keysMax - looked,
+          withoutFiles: false,
+        });
+    return looked;
+  }
+
+  /** Returns the number of entries that it has read, which is below the limit at the end. */
+  #full(prefix: string, look: Look): number {
+    return this.#each(prefix, look, (key, chunk) => {
       const place = placeOf(key);
       if (place === undefined) return true;
+      const { stream } = place;
+      const beforeMs = look.nowMs - keptMsOf(stream, this.#retentionMs);
       const startMs = place.span * stream.spanMs;
       // They stand in the order of their spans: behind this one nothing is old.
       if (startMs + look.leastOffMs > beforeMs) return false;
@@ -112,7 +135,8 @@ export class Expiry {
     // One of the first entries is usually too young, and then the others need not be read.
     while (looked < look.keysMax) {
       const until = Math.min(4 * looked + 1, look.keysMax);
-      const span = { from: this.#from || prefix, to: endOf(prefix), limit: until - looked };
+      const from = this.#from > prefix ? this.#from : prefix;
+      const span = { from, to: endOf(prefix), limit: until - looked, withoutFiles: look.withoutFiles };
       for (const [key, chunk] of look.transaction.range(span)) {
         if (!visit(key, chunk)) return looked;
         looked += 1;
@@ -132,6 +156,7 @@ export interface ExpiryOptions {
 }
 
 interface Look {
+  readonly withoutFiles: boolean;
   readonly firstClock: number;
   readonly transaction: StateTransaction;
   readonly nowMs: number;

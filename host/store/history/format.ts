@@ -1,6 +1,6 @@
 /**
- * Says whether a store's history is written in packed columns. Version 0.3.0 reads only rows, so a node keeps
- * to those until its whole site is upgraded. Both forms are always read.
+ * Says in which form a store's history is written. Version 0.3.0 reads only rows, and version 0.4.0 reads no
+ * files. A node keeps to the older form until its whole site is upgraded. All forms are always read.
  */
 import type { StateReader, StateTransaction } from "../state-store.ts";
 
@@ -18,4 +18,22 @@ export function packedUntil(reader: StateReader): string {
 /** From now on, new history is packed. */
 export function notePacked(transaction: StateTransaction, until: string): void {
   transaction.put(KEY, new TextEncoder().encode(until));
+}
+
+/** Its value is 1 while the database still has the size from before the files, and 0 afterwards. */
+export const FILES_KEY = "history-in-files";
+const SHRINK_BYTES_MIN = 8 * 2 ** 20;
+
+export function usesFiles(reader: StateReader): boolean {
+  return reader.get(FILES_KEY) !== undefined;
+}
+
+export function isShrinkDue(reader: StateReader): boolean {
+  return reader.get(FILES_KEY)?.[0] === 1;
+}
+
+/** From now on, closed periods move into files. Returns whether the next start shrinks the database. */
+export function beginFiles(transaction: StateTransaction, databaseBytes: number): boolean {
+  transaction.put(FILES_KEY, Uint8Array.of(Number(databaseBytes >= SHRINK_BYTES_MIN)));
+  return isShrinkDue(transaction);
 }

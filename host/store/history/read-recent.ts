@@ -1,8 +1,9 @@
 /** Finds the readings of one series that are not in its chunks yet (recent.ts). */
 import type { StateReader } from "../state-store.ts";
 import { batchPrefix, readBatches, UNSAVED_PREFIX } from "./batches.ts";
-import { type BlockSeries, seriesOfBlocks } from "./block.ts";
+import { type BlockSeries, isBlockIntact, seriesOfBlocks } from "./block.ts";
 import type { Corrections } from "./clocks.ts";
+import { historyDamaged } from "./damage.ts";
 import { DAY_MS, HOUR_MS, type Span } from "./streams.ts";
 
 /** Readings within a span of true time, which are decoded when they are needed. */
@@ -23,6 +24,7 @@ export function recentPoints(
   const read = (key: string): BlockSeries["points"] => {
     const block = reader.get(key);
     if (block === undefined) return [];
+    if (!isBlockIntact(block)) throw historyDamaged(`recent readings of ${device} fail their checksum`);
     return seriesOfBlocks([block], metric)
       .flatMap(({ clock, points }) => {
         if (clock !== (onlyClock ?? clock)) return [];

@@ -1,9 +1,11 @@
-/** Reads a range of one series from all its chunks, in order. */
+/** Reads a range of one series from all its chunks, in order. Damage throws STATE_CORRUPT. */
 
+import { describePeriod, FILE_PREFIX } from "../files/periods.ts";
 import type { StateReader } from "../state-store.ts";
 import {
   addToRollup,
   headerOf,
+  isChunkIntact,
   mergeRollup,
   type Rollup,
   rawColumns,
@@ -11,6 +13,7 @@ import {
   rollupEntries,
 } from "./chunk.ts";
 import { Corrections } from "./clocks.ts";
+import { historyDamaged } from "./damage.ts";
 import { oldBounds, oldReadings, oldRollups } from "./format1.ts";
 import { type Points, recentPoints } from "./read-recent.ts";
 import {
@@ -199,23 +202,39 @@ export class SeriesReader {
    */
   #numbers(stream: Stream, { fromMs, toMs }: Span): number[] {
     const prefix = fullPrefix(stream);
-    const numbers: number[] = [];
+    const files = `${FILE_PREFIX}${stream.letter}/`;
+    const numbers = new Set<number>();
     let next = 0;
     for (const offMs of this.#corrections.values.toSorted((a, b) => b - a)) {
       const last = Math.min(SPAN_MAX, Math.floor((toMs - 1 - offMs) / stream.spanMs));
       next = Math.max(next, Math.floor((fromMs - offMs) / stream.spanMs));
+      if (next > last) continue;
+      for (const [key] of this.#reader.range({
+        from: files + digitsOf(next),
+        to: files + digitsOf(last + 1),
+      }))
+        numbers.add(Number.parseInt(key.slice(files.length), 36));
       while (next <= last) {
-        const range = { from: prefix + digitsOf(next), to: prefix + digitsOf(last + 1), limit: 1 };
+        const range = {
+          from: prefix + digitsOf(next),
+          to: prefix + digitsOf(last + 1),
+          limit: 1,
+          withoutFiles: true,
+        };
         const [first] = this.#reader.range(range);
         const span = first && placeOf(first[0])?.span;
-        if (span !== undefined) numbers.push(span);
+        if (span !== undefined) numbers.add(span);
         next = (span ?? last) + 1;
       }
     }
-    return numbers;
+    return [...numbers].sort((a, b) => a - b);
   }
 
-  #place({ unitMs, spanMs }: Stream, span: number, chunk: Uint8Array): Found {
+  #place({ letter, unitMs, spanMs }: Stream, span: number, chunk: Uint8Array): Found {
+    if (!isChunkIntact(chunk))
+      throw historyDamaged(
+        `the ${describePeriod(`${letter}/${digitsOf(span)}`, this.#series)} fail their checksum`,
+      );
     const { clock, first, last } = headerOf(chunk);
     const startMs = span * spanMs + this.#corrections.of(clock);
     return { clock, startMs, fromMs: startMs + first * unitMs, toMs: startMs + (last + 1) * unitMs, chunk };

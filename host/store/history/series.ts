@@ -1,6 +1,6 @@
 /** Which series the history holds, those of removed devices too. */
 
-import type { StateReader } from "../state-store.ts";
+import { entriesIn, type StateReader } from "../state-store.ts";
 import { BLOCKS_PREFIX, deviceOfBlock } from "./batches.ts";
 import { seriesOfBlocks } from "./block.ts";
 import { endOf, isStateSeries, placeOf, ROOT } from "./streams.ts";
@@ -12,8 +12,8 @@ export interface Series {
 
 const PAGE_KEYS = 1000;
 
-/** Returns the series of metrics, sorted, and none of states. There is no index, so it reads every key. */
-export function allSeries(reader: StateReader): Series[] {
+/** Returns the series, sorted. There is no index, so it reads every key. */
+export function allSeries(reader: StateReader, { withStates = false } = {}): Series[] {
   const found = new Set<string>();
   for (const [key] of entriesUnder(reader, ROOT)) {
     const place = placeOf(key);
@@ -25,20 +25,17 @@ export function allSeries(reader: StateReader): Series[] {
   for (const [key] of entriesUnder(reader, "history/")) found.add(key.split("/").slice(3).join("/"));
   return [...found].sort().flatMap((series) => {
     const [device = "", metric] = series.split("/");
-    return metric === undefined || isStateSeries(series)
+    return metric === undefined || (isStateSeries(series) && !withStates)
       ? []
       : { device, metric: decodeURIComponent(metric) };
   });
 }
 
 /** Reads the entries a page at a time. An empty prefix stands for all. */
-export function* entriesUnder(reader: StateReader, prefix: string): Generator<readonly [string, Uint8Array]> {
-  for (let from = prefix || "\u0001"; ; ) {
-    const entries = [
-      ...reader.range({ from, to: prefix === "" ? "\u{10ffff}" : endOf(prefix), limit: PAGE_KEYS }),
-    ];
-    yield* entries;
-    if (entries.length < PAGE_KEYS) return;
-    from = `${entries.at(-1)?.[0]}\0`;
-  }
+export function entriesUnder(reader: StateReader, prefix: string): Generator<readonly [string, Uint8Array]> {
+  return entriesIn(
+    reader,
+    { from: prefix || "\u0001", to: prefix === "" ? "\u{10ffff}" : endOf(prefix) },
+    PAGE_KEYS,
+  );
 }

@@ -12,6 +12,7 @@
  * stands for them, and is kept as long as they would be.
  */
 export type Resolution = "raw" | "minute" | "hour";
+export const RESOLUTIONS = ["raw", "minute", "hour"] as const;
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 3_600_000;
@@ -51,6 +52,12 @@ export const READINGS_OF: Readonly<Record<Resolution, readonly Stream[]>> = {
   minute: [AS_MINUTES, AS_HOURS],
   hour: [AS_HOURS],
 };
+
+/** Readings that stand for roll-ups stay as long as any resolution needs them. */
+export function keptMsOf(stream: Stream, retentionMs: Readonly<Record<Resolution, number>>): number {
+  const served = RESOLUTIONS.filter((one) => one === stream.keptAs || READINGS_OF[one].includes(stream));
+  return Math.max(...served.map((one) => retentionMs[one]));
+}
 
 /** A roll-up has seven fields and a reading two, so it is larger than this many readings. */
 const FEW_READINGS = 3;

@@ -2,13 +2,15 @@
 /**
  * A simulated gateway fills a real state database. It is then damaged, and compared with what it held before.
  */
+
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import { SavedRows } from "../../../host/gateway/state/saved-rows.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { isStateWhole } from "../../../host/server/data/checked-lmdb.ts";
+import { isStateWhole, markForRepair } from "../../../host/server/data/checked-lmdb.ts";
 import { openState } from "../../../host/server/data/state-database.ts";
+import { periodOf } from "../../../host/store/files/periods.ts";
 import { History } from "../../../host/store/history/history.ts";
 import { entriesUnder } from "../../../host/store/history/series.ts";
 import { openLmdb, openLmdbState } from "../../../host/store/lmdb-state.ts";
@@ -109,6 +111,31 @@ test.each([
   expect(await start()).toEqual({ contents: before, report: expect.stringContaining("has been repaired") });
   expect(await isStateWhole(state, "alone")).toBe(true);
 });
+
+test.each(["a file", "the database", "both"])(
+  "with history in files, damage in %s is repaired from the log",
+  async (place) => {
+    const { store, historyFiles, close } = await openState(data, {
+      clock: systemClock(),
+      logger: quietLogger,
+    });
+    for (const period of new Set(
+      [...entriesUnder(store, "readings/")].flatMap(([key]) => periodOf(key) ?? []),
+    ))
+      await historyFiles?.write(period, 0);
+    await close();
+    for (const name of place === "the database" ? [] : readdirSync(join(state, "history"))) {
+      flipNear(join(state, "history", name), /TGHB/, 100);
+      if (place === "a file") markForRepair(data, `state/history/${name}`);
+    }
+    if (place !== "a file") flipNear(database, /"root":\[\d/, 0);
+    expect(await start()).toEqual({
+      contents: before,
+      report: expect.stringContaining("has restored all readings"),
+    });
+    expect(await start()).toEqual({ contents: before });
+  },
+);
 
 test("a flipped bit in a key does not move readings to another day", async () => {
   flipNear(database, CHUNK, -1);

@@ -19,7 +19,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a repair does not take readings from the log",
     file: "host/server/data/state-repair.ts",
-    find: "await restoreHistory(repair, copies);",
+    find: "await restoreHistory(repair, copies, damagedPeriods.length > 0);",
     replace: "",
     test: "test/host/server/state-repair.test.ts",
   },
@@ -33,7 +33,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a running gateway does not repair its state",
     file: "host/server/data/scan.ts",
-    find: 'if (part === "state") onDamagedState();',
+    find: 'if (part.split("/")[0] === "state") onDamagedState();',
     replace: "",
     test: "test/host/server/damaged-folder.test.ts",
   },

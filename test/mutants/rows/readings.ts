@@ -85,8 +85,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "readings: compact records are written beside an old node",
     file: "host/gateway/layers.ts",
-    find: ">= COMPACT_RECORDS_VERSION",
-    replace: ">= 0",
+    find: "? COMPACT_RECORDS_VERSION",
+    replace: "? 0",
     test: "test/host/gateway/time/identity-and-time.test.ts",
   },
   {

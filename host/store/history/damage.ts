@@ -1,0 +1,14 @@
+/** The error for history that cannot be read. Damage must never look like a time without readings. */
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+
+export function historyDamaged(finding: string): TardigradeError {
+  return new TardigradeError(
+    "STATE_CORRUPT",
+    `The history is damaged: ${finding}. The gateway repairs it after its next scan. To repair it now, stop the gateway, run \`tardi repair\`, and start it again.`,
+    { context: { component: "history" } },
+  );
+}
+
+export function isDamage(error: unknown): boolean {
+  return isTardigradeError(error) && error.code === "STATE_CORRUPT";
+}
