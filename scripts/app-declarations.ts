@@ -8,12 +8,13 @@ import ts from "typescript";
 import { code, page } from "./reference/markdown.ts";
 
 const FOLDER = "firmware/typescript/app";
+const LAST = ["./sensors", "./parts/", "./buses/i2c", "./buses/"];
 const INTRO = `These are the exports of \`tardigrade/app\`, which [the guide](../guides/firmware.md) teaches. Declare metrics, settings, states, commands, controllers and parts at the top level or in \`setup()\`. A name has 1 to 24 bytes.`;
 
 export function appApiFiles(): ReadonlyMap<string, string> {
   const lists = parse(sourceOf("index.ts")).statements.filter(ts.isExportDeclaration);
   const passedOn = lists.filter((list) => !pathOf(list).startsWith("."));
-  const sections = lists.filter((list) => !passedOn.includes(list)).map(sectionOf);
+  const sections = sectionsOf(lists.filter((list) => !passedOn.includes(list)));
   const body = [
     'import type * as sdk from "tardigrade/firmware";',
     ...passedOn.map((list) => list.getText()),
@@ -32,6 +33,16 @@ export function appApiFiles(): ReadonlyMap<string, string> {
     ["firmware/typescript/app.generated.d.ts", declarations],
     ["docs/reference/app.md", reference],
   ]);
+}
+
+/** Joins the files that have the same title. Parts follow the rest, and the bases of drivers come last. */
+function sectionsOf(lists: readonly ts.ExportDeclaration[]): readonly { title: string; text: string }[] {
+  const rankOf = (list: ts.ExportDeclaration) => LAST.findIndex((start) => pathOf(list).startsWith(start));
+  const files = lists.toSorted((a, b) => rankOf(a) - rankOf(b)).map(sectionOf);
+  return [...new Set(files.map(({ title }) => title))].map((title) => ({
+    title,
+    text: files.flatMap((file) => (file.title === title ? [file.text] : [])).join("\n\n"),
+  }));
 }
 
 /** Returns the declarations of the listed names. The title is the first sentence of their file. */

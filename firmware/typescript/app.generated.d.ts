@@ -10,14 +10,20 @@ declare module "tardigrade/app" {
     OneWire,
     PULL_DOWN,
     PULL_UP,
+    Spi,
+    secondUart,
     sendWithin,
+    setClock,
     sleep,
     stored,
+    UART_8E1,
+    UART_8N2,
+    UART_8O1,
+    Uart,
   } from "tardigrade/firmware";
   export { Button } from "tardigrade/firmware/drivers/button";
   export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
   export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
-  export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
   /** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
   export type Argument = {
     readonly isOptional?: boolean;
@@ -140,27 +146,6 @@ declare module "tardigrade/app" {
 
   /** Rounds readings to 0 to 9 decimals. */
   export function round(decimals: number): Filter;
-  /** Ends the steps of `I2cPart.attempt()`. Throw it if a checksum or an identity is wrong. */
-  export class PartError extends Error {
-    name: string;
-    /** The gateway gets `code` as the error. */
-    constructor(code: "PART_DATA" | "PART_WRONG" | "SENSOR_RANGE");
-  }
-
-  /** A part on an I2C bus. A transfer has up to 256 bytes, and throws a PartError if it fails. */
-  export class I2cPart {
-    /** Error records have the `name` and the 7-bit `address`. */
-    constructor(name: string, bus: sdk.I2c, address: number);
-    /**
-     * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
-     * unless the last attempt had the same. So does an attempt while another is running, as PART_BUSY.
-     */
-    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
-    write(bytes: readonly number[] | Uint8Array): void;
-    read(count: number): DataView;
-    /** Writes bytes, such as a register's address, and reads `count` bytes after a repeated start. */
-    writeRead(bytes: readonly number[] | Uint8Array, count: number): DataView;
-  }
   /** A named series of readings. */
   export interface Metric {
     /** The last filtered reading. It is undefined before the first one, and after a failed measurement. */
@@ -248,102 +233,6 @@ declare module "tardigrade/app" {
     /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
     measure(low?: number, high?: number): number | undefined;
   }
-  /** Four analog inputs on I2C, at 0x48 (the default) to 0x4b. */
-  export class Ads1115 {
-    constructor(bus: sdk.I2c, address?: number);
-    /** Measures up to 4.096 V in 35 ms. A failure is reported, and gives undefined. */
-    measure(channel: 0 | 1 | 2 | 3): Promise<{
-      volts: number;
-    } | undefined>;
-  }
-
-  /** A light sensor on I2C, at 0x23 (the default) or 0x5c. */
-  export class Bh1750 {
-    constructor(bus: sdk.I2c, address?: number);
-    /** Takes 206 ms. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      lux: number;
-    } | undefined>;
-  }
-
-  /** A weather sensor on I2C, at 0x76 (the default) or 0x77. */
-  export class Bme280 {
-    constructor(bus: sdk.I2c, address?: number);
-    /** Takes 36 ms. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      celsius: number;
-      humidity: number;
-      pascals: number;
-    } | undefined>;
-  }
-
-  /** A thermometer and hygrometer on one pin. It needs the capability `pulses`. */
-  export class Dht22 {
-    constructor(pin: number);
-    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      celsius: number;
-      humidity: number;
-    } | undefined>;
-  }
-
-  /** A thermometer on 1-Wire. It needs an address only if it shares its bus. */
-  export class Ds18b20 {
-    constructor(bus: sdk.OneWire, address?: bigint);
-    /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      celsius: number;
-    } | undefined>;
-  }
-
-  /** An ultrasonic distance sensor for 0.02 to 4 m. On 5 V, its pin ECHO needs a divider down to 3.3 V. */
-  export class HcSr04 {
-    constructor(trig: number, echo: number);
-    /** Takes 61 ms, and assumes 20 °C by default. A failure is reported, and gives undefined. */
-    measure(airCelsius?: number): Promise<{
-      meters: number;
-    } | undefined>;
-  }
-
-  /** A load cell's converter. The filter `calibrate()` turns its counts into a weight. */
-  export class Hx711 {
-    constructor(dout: number, sck: number);
-    /** Usually takes up to 130 ms. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      counts: number;
-    } | undefined>;
-  }
-
-  /** A current sensor on I2C, at 0x40 (the default) to 0x4f. The default shunt has 0.1 Ω. */
-  export class Ina219 {
-    constructor(bus: sdk.I2c, address?: number, shuntOhms?: number);
-    /** Takes 28 ms. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      volts: number;
-      amperes: number;
-    } | undefined>;
-  }
-
-  /** A carbon dioxide sensor on I2C. */
-  export class Scd4x {
-    constructor(bus: sdk.I2c);
-    /** Takes up to 6 s, or 12 s at first. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      ppm: number;
-      celsius: number;
-      humidity: number;
-    } | undefined>;
-  }
-
-  /** A thermometer and hygrometer on I2C, at 0x44 (the default) to 0x46. */
-  export class Sht4x {
-    constructor(bus: sdk.I2c, address?: number);
-    /** Takes 35 ms. A failure is reported, and gives undefined. */
-    measure(): Promise<{
-      celsius: number;
-      humidity: number;
-    } | undefined>;
-  }
   /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
   export interface State<Value, Written = Value> {
     /** The current value. It has always passed the checks of the declaration. */
@@ -423,4 +312,402 @@ declare module "tardigrade/app" {
   export function state(name: string, initial: boolean, options?: BooleanOptions & StateOptions): State<boolean>;
 
   export function state(name: string, initial: number, options?: NumberOptions & StateOptions): State<number>;
+  /** Four analog inputs on I2C, at 0x48 (the default) to 0x4b. */
+  export class Ads1115 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Measures up to 4.096 V in 35 ms. A failure is reported, and gives undefined. */
+    measure(channel: 0 | 1 | 2 | 3): Promise<{
+      volts: number;
+    } | undefined>;
+  }
+
+  /** A light sensor on I2C, at 0x23 (the default) or 0x5c. */
+  export class Bh1750 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 206 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      lux: number;
+    } | undefined>;
+  }
+
+  /** A weather sensor on I2C, at 0x76 (the default) or 0x77. */
+  export class Bme280 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 36 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+      pascals: number;
+    } | undefined>;
+  }
+
+  /** A thermometer and hygrometer on one pin. It needs the capability `pulses`. */
+  export class Dht22 {
+    constructor(pin: number);
+    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+
+  /** A thermometer on 1-Wire. It needs an address only if it shares its bus. */
+  export class Ds18b20 {
+    constructor(bus: sdk.OneWire, address?: bigint);
+    /** Returns up to 32 addresses on a bus, in 16 ms for each. A failure is reported, and gives none. */
+    static search(bus: sdk.OneWire): bigint[];
+    /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+    } | undefined>;
+  }
+
+  /** An ultrasonic distance sensor for 0.02 to 4 m. On 5 V, its pin ECHO needs a divider down to 3.3 V. */
+  export class HcSr04 {
+    constructor(trig: number, echo: number);
+    /** Takes 61 ms, and assumes 20 °C by default. A failure is reported, and gives undefined. */
+    measure(airCelsius?: number): Promise<{
+      meters: number;
+    } | undefined>;
+  }
+
+  /** A load cell's converter. The filter `calibrate()` turns its counts into a weight. */
+  export class Hx711 {
+    constructor(dout: number, sck: number);
+    /** Usually takes up to 130 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      counts: number;
+    } | undefined>;
+  }
+
+  /** A current sensor on I2C, at 0x40 (the default) to 0x4f. The default shunt has 0.1 Ω. */
+  export class Ina219 {
+    constructor(bus: sdk.I2c, address?: number, shuntOhms?: number);
+    /** Takes 28 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      volts: number;
+      amperes: number;
+    } | undefined>;
+  }
+
+  /** A carbon dioxide sensor on I2C. */
+  export class Scd4x {
+    constructor(bus: sdk.I2c);
+    /** Takes up to 6 s, or 12 s at first. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      ppm: number;
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+
+  /** A thermometer and hygrometer on I2C, at 0x44 (the default) to 0x46. */
+  export class Sht4x {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 35 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+  /** An OLED on I2C, at 0x3c (the default) or 0x3d, as 8 or 4 rows of 21 characters. It shows ASCII and °. */
+  export class Ssd1306 {
+    constructor(bus: sdk.I2c, address?: number, height?: 32 | 64);
+    /** Replaces a row, counted from 0, and sends it in the background. A failure is reported. */
+    print(row: number, text: string): void;
+  }
+
+  export interface OledOptions {
+    /** The default is "ssd1306". Modules of 1.3 inches usually have an SH1106, whatever their label says. */
+    readonly controller?: "ssd1306" | "sh1106";
+    /** The default is 0x3c. */
+    readonly address?: number;
+    /** The default is 64. */
+    readonly height?: 32 | 64;
+  }
+
+  /** An OLED on I2C, for graphics. It is 128 pixels wide, from the top left. Draw, and then call `show()`. */
+  export class Oled {
+    constructor(bus: sdk.I2c, options?: OledOptions);
+    /** Chooses whether drawing lights pixels, as it does at first, or darkens them. */
+    setInk(ink: "light" | "dark"): void;
+    clear(): void;
+    pixel(x: number, y: number): void;
+    line(x0: number, y0: number, x1: number, y1: number): void;
+    rectangle(x: number, y: number, width: number, height: number): void;
+    fill(x: number, y: number, width: number, height: number): void;
+    circle(x: number, y: number, radius: number): void;
+    /** Writes ASCII and ° in cells of 6 × 8 pixels times `scale`. Returns the x behind the text. */
+    text(x: number, y: number, text: string, scale?: number): number;
+    /** Draws the set bits of an image. Each row begins with a new byte, whose highest bit is on the left. */
+    bitmap(x: number, y: number, width: number, rows: readonly number[] | Uint8Array): void;
+    /** Sends the picture. Wait for that before you draw the next. A failure is reported, and gives false. */
+    show(): Promise<boolean>;
+  }
+
+  /** A strip of up to 1,024 WS2812B pixels, which begins dark. It needs the capability `pulses`. */
+  export class Ws2812 {
+    readonly length: number;
+    constructor(pin: number, length: number);
+    /** Sets a pixel for the next `show()`. `color` is 0xRRGGBB, and `brightness` is limited to 0 to 1. */
+    set(pixel: number, color: number, brightness?: number): void;
+    fill(color: number, brightness?: number): void;
+    /** Takes 0.4 ms, and 30 µs a pixel. */
+    show(): void;
+  }
+  /** A clock with a battery on I2C, which keeps UTC. A failure is reported, and gives undefined or false. */
+  export class Ds3231 {
+    constructor(bus: sdk.I2c);
+    /** Returns the milliseconds since 1970, for `setClock()`. It fails if the clock was never set, or stopped. */
+    read(): number | undefined;
+    /** Sets the clock to a time in the years 2000 to 2099, and cancels its alarm. */
+    write(ms: number): boolean;
+    /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
+    wakeAfter(seconds: number): boolean;
+    /** The driver reports only what fails in a read. */
+  }
+
+  /** A position. What the receiver left out is undefined. */
+  export interface Fix {
+    /** In degrees. South and west are negative. */
+    readonly latitude: number;
+    readonly longitude: number;
+    /** In metres above sea level. */
+    readonly altitude: number | undefined;
+    /** In metres a second. */
+    readonly speed: number | undefined;
+    /** In degrees from true north. */
+    readonly course: number | undefined;
+    /** In milliseconds since 1970, for `setClock()`. */
+    readonly timeMs: number | undefined;
+    readonly satellites: number;
+  }
+
+  /** A satellite receiver that sends NMEA sentences, usually at 9,600 baud. A silence of 5 s is reported. */
+  export class Gps {
+    constructor(uart: sdk.Uart);
+    /** The present position, or undefined while the receiver has none or is silent. */
+    get fix(): Fix | undefined;
+    /** Calls `callback` for each new position, usually once a second. */
+    onFix(callback: (fix: Fix) => void): void;
+  }
+
+  /** The acceleration along each axis in g, and the rotation around it in degrees a second. */
+  export type Motion = Readonly<Record<"x" | "y" | "z" | "gyroX" | "gyroY" | "gyroZ", number>>;
+
+  export interface Mpu6050Options {
+    /** 0x68 (the default) or 0x69. */
+    readonly address?: number;
+    /** The default is 4. Values beyond a range are clipped to it. */
+    readonly rangeG?: 2 | 4 | 8 | 16;
+    /** The default is 500. */
+    readonly rangeDegrees?: 250 | 500 | 1000 | 2000;
+  }
+
+  /** An accelerometer and gyroscope on I2C. It samples by its own clock, so a busy board misses nothing. */
+  export class Mpu6050 {
+    constructor(bus: sdk.I2c, options?: Mpu6050Options);
+    /** Calls `callback` for each sample. A failure is reported, gives undefined, and restarts the part. */
+    onSample(callback: (motion: Motion | undefined) => void): void;
+    /** Begins to sample after 100 ms. More than 250 samples a second need a bus of 400 kHz. */
+    start(hz: 4 | 5 | 8 | 10 | 20 | 25 | 40 | 50 | 100 | 125 | 200 | 250 | 500 | 1000): void;
+    /** Puts the part to sleep. */
+    stop(): void;
+  }
+  /**
+   * Sixteen pins on I2C, at 0x20 (the default) to 0x27. GPA0 is pin 0, and GPB0 is pin 8. All begin as inputs
+   * with a pull-up. Outputs keep their level when the app stops. A failure is reported, and gives undefined or
+   * false.
+   */
+  export class Mcp23017 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Makes a pin an output with this level. */
+    write(pin: number, level: "low" | "high"): boolean;
+    /** Makes a pin an input, by default with a pull-up. */
+    release(pin: number, hasPullUp?: boolean): boolean;
+    read(pin: number): "low" | "high" | undefined;
+    /** Returns the levels of all pins, with pin 0 in the lowest bit. */
+    readAll(): number | undefined;
+  }
+  export interface ModbusOptions {
+    /** The pin at DE and /RE of an RS-485 transceiver that does not turn round by itself. */
+    readonly enablePin?: number;
+    /** How long to wait for an answer. The default is 500. */
+    readonly timeoutMs?: number;
+    /** Whether the device puts the low half of a 32-bit value into the first of its two registers. */
+    readonly isLowWordFirst?: boolean;
+  }
+
+  /**
+   * A Modbus RTU device. Addresses count from 0, so register 30001 of a manual is input 0. The requests of all
+   * devices take turns, and a device's ninth open request fails as PART_BUSY. A failure is reported, and gives
+   * undefined or false.
+   */
+  export class Modbus {
+    /** `unit` is 1 to 247. */
+    constructor(uart: sdk.Uart, unit: number, options?: ModbusOptions);
+    /** The code of the exception in the last answer, if it was one. */
+    get exception(): number | undefined;
+    /** Reads 1 to 125 input registers, by function 4. */
+    readInputs(address: number, count: number): Promise<Registers | undefined>;
+    /** Reads 1 to 125 holding registers, by function 3. */
+    readHoldings(address: number, count: number): Promise<Registers | undefined>;
+    /** Writes a whole number from -32,768 to 65,535, by function 6. */
+    writeRegister(address: number, value: number): Promise<boolean>;
+    /** Writes 1 to 123 such numbers, by function 16. */
+    writeRegisters(address: number, values: readonly number[]): Promise<boolean>;
+    /** Writes a signed or unsigned 32-bit integer to two registers, by function 16. */
+    writeInt32(address: number, value: number): Promise<boolean>;
+    /** Writes a finite 32-bit float to two registers, by function 16. */
+    writeFloat(address: number, value: number): Promise<boolean>;
+    /** Switches a coil, by function 5. */
+    writeCoil(address: number, on: boolean): Promise<boolean>;
+  }
+
+  /** The registers of one answer, by their addresses in the device. One that was not read throws a RangeError. */
+  export class Registers {
+    uint16(address: number): number;
+    int16(address: number): number;
+    uint32(address: number): number;
+    int32(address: number): number;
+    float(address: number): number;
+  }
+  /** A hobby servo, which is limp until the first `write()`. It needs the capability `pins`. */
+  export class Servo {
+    /** The options are the pulses for 0° and 180°, by default 1,000 and 2,000 µs. */
+    constructor(pin: number, options?: {
+      lowUs?: number;
+      highUs?: number;
+    });
+    /** Turns to an angle, which is limited to 0 to 180. NaN is reported, and changes nothing. */
+    write(degrees: number): void;
+    /** Ends the pulses, so that the servo stops holding its angle. */
+    release(): void;
+  }
+
+  export interface MoveOptions {
+    /** The top speed in steps a second, from 1 to 5,000. The default is 200. */
+    readonly speed?: number;
+    /** In steps a second per second, at least 1. The default is 1,000. */
+    readonly acceleration?: number;
+  }
+
+  /** A stepper motor, which accelerates and brakes evenly. It needs the capability `pins`. */
+  export class Stepper {
+    /** Takes the pins STEP and DIR of a driver such as the A4988, or IN1 to IN4 of a ULN2003. */
+    constructor(step: number, dir: number, in3?: number, in4?: number);
+    /** The steps since the start. You can set it while the motor rests, for example at a limit switch. */
+    get position(): number;
+    set position(steps: number);
+    get isMoving(): boolean;
+    /**
+     * Moves to a position within a billion steps of 0, and returns whether the motor arrived there. A call
+     * during another move, or with a number out of range, is reported.
+     */
+    moveTo(position: number, options?: MoveOptions): Promise<boolean>;
+    /** Brakes, and ends the move before its target. */
+    stop(): void;
+  }
+  /** An RFID reader on SPI, in mode 0. An identifier can be copied, so it does not prove who holds a card. */
+  export class Rc522 {
+    constructor(bus: sdk.Spi);
+    /**
+     * Looks for a card for 90 ms. `uid` has 8, 14 or 20 hexadecimal digits, or is undefined without a card. A
+     * failure is reported, and gives undefined.
+     */
+    read(): Promise<{
+      uid: string | undefined;
+    } | undefined>;
+  }
+  /** A part on an I2C bus. A transfer has up to 256 bytes, and throws a PartError if it fails. */
+  export class I2cPart {
+    /** Error records have the `name` and the 7-bit `address`. */
+    constructor(name: string, bus: sdk.I2c, address: number);
+    /**
+     * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
+     * unless the last attempt had the same. So does an attempt while another is running, as PART_BUSY.
+     */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    /** Works like `attempt()`, for steps that do not wait. */
+    attemptNow<Result>(steps: () => Result): Result | undefined;
+    write(bytes: readonly number[] | Uint8Array): void;
+    read(count: number): DataView;
+    /** Writes bytes, such as a register's address, and reads `count` bytes after a repeated start. */
+    writeRead(bytes: readonly number[] | Uint8Array, count: number): DataView;
+  }
+
+  /** A part on an ADC channel. It needs the capability `adc`. */
+  export class AnalogPart {
+    /** Error records have the `name` and the `channel`. */
+    constructor(name: string, channel: number);
+    /** Works like `I2cPart.attempt()`. */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    /** Returns the voltage as a share of the full scale, from 0 to 1. */
+    read(): number;
+  }
+
+  /** Ends the steps of a part's `attempt()`. Throw it if a checksum or an identity is wrong. */
+  export class PartError extends Error {
+    name: string;
+    /** The gateway gets `code` as the error. A `detail`, such as fault bits, replaces the address or pin. */
+    constructor(code: "PART_DATA" | "PART_MISSING" | "PART_REFUSED" | "PART_WRONG" | "SENSOR_RANGE", detail?: number);
+  }
+
+  /** A part that answers with short pulses on one pin. It needs the capability `pulses`. */
+  export class PulsePart {
+    /** Error records have the `name` and the `pin`. */
+    constructor(name: string, pin: number);
+    /** Works like `I2cPart.attempt()`. */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    /**
+     * Pulls the pin low for `lowUs` (up to 25,000), and returns the microseconds (up to 255) of the next `count`
+     * high levels (up to 256). It throws PART_MISSING if none comes, and PART_DATA if too few come.
+     */
+    read(lowUs: number, count: number): Uint8Array;
+  }
+
+  /**
+   * A part on SPI. Each call selects it once, for up to 256 bytes. SPI has no acknowledgement, so a missing
+   * part reads as 0xff or 0. Check a register whose value you know.
+   */
+  export class SpiPart {
+    /** Error records have the `name` and the `detail`, such as the pin that selects the part. */
+    constructor(name: string, bus: sdk.Spi, detail?: number);
+    /** Works like `I2cPart.attempt()`. */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    /** Works like `attempt()`, for steps that do not wait. */
+    attemptNow<Result>(steps: () => Result): Result | undefined;
+    write(bytes: readonly number[] | Uint8Array): void;
+    read(count: number): DataView;
+    /** Writes bytes, such as a register's address, and then reads `count` bytes while it sends zeros. */
+    writeRead(bytes: readonly number[] | Uint8Array, count: number): DataView;
+    /** Writes bytes, and returns those that the part sent at the same time. */
+    transfer(bytes: readonly number[] | Uint8Array): DataView;
+  }
+
+  export interface FrameOptions {
+    /** How long to wait for the whole frame. */
+    readonly timeoutMs: number;
+    /** The first bytes of the frame. Whatever comes before them is skipped. */
+    readonly header?: readonly number[];
+    /** Checks the frame, usually by its checksum. If it fails, the search goes on from the next byte. */
+    readonly isValid?: (frame: DataView) => boolean;
+  }
+
+  /** A part on a serial line. Several parts may share a line, and their attempts then take turns. */
+  export class UartPart {
+    /** Error records have the `name` and the `detail`, such as the part's address. */
+    constructor(name: string, uart: sdk.Uart, detail?: number);
+    /** Works like `I2cPart.attempt()`. It first discards what was received, such as a late answer. */
+    attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
+    /** Queues up to 256 bytes, and returns at once. */
+    write(bytes: readonly number[] | Uint8Array): void;
+    /**
+     * Waits for a frame of `count` bytes, including its header. At the timeout, it throws PART_MISSING if the
+     * line was silent, and otherwise PART_DATA.
+     */
+    read(count: number, options: FrameOptions): Promise<DataView>;
+    /** Discards what was received and not yet read. */
+    discard(): void;
+  }
 }

@@ -11,14 +11,26 @@ export {
   OneWire,
   PULL_DOWN,
   PULL_UP,
+  Spi,
+  secondUart,
   sendWithin,
+  setClock,
   sleep,
   stored,
+  UART_8E1,
+  UART_8N2,
+  UART_8O1,
+  Uart,
 } from "tardigrade/firmware";
 export { Button } from "tardigrade/firmware/drivers/button";
 export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
 export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
-export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
+export { AnalogPart } from "./buses/analog-part.ts";
+export { PartError } from "./buses/attempts.ts";
+export { I2cPart } from "./buses/i2c-part.ts";
+export { PulsePart } from "./buses/pulse-part.ts";
+export { SpiPart } from "./buses/spi-part.ts";
+export { type FrameOptions, UartPart } from "./buses/uart-part.ts";
 export {
   type Argument,
   type ArgumentValues,
@@ -34,8 +46,15 @@ export {
   twoPointControl,
 } from "./control.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
-export { I2cPart, PartError } from "./i2c-part.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
+export { Oled, type OledOptions, Ssd1306, Ws2812 } from "./parts/displays.ts";
+export { Ds3231 } from "./parts/ds3231.ts";
+export { type Fix, Gps } from "./parts/gps.ts";
+export { Mcp23017 } from "./parts/mcp23017.ts";
+export { Modbus, type ModbusOptions, type Registers } from "./parts/modbus.ts";
+export { type MoveOptions, Servo, Stepper } from "./parts/motors.ts";
+export { type Motion, Mpu6050, type Mpu6050Options } from "./parts/mpu6050.ts";
+export { Rc522 } from "./parts/rc522.ts";
 export { Analog, Output, type OutputOptions, Pwm, Relay } from "./pins.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
 export {

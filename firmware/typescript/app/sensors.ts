@@ -11,6 +11,8 @@ import { Ina219 as Ina219Driver } from "tardigrade/firmware/drivers/ina219";
 import { Scd4x as Scd4xDriver } from "tardigrade/firmware/drivers/scd4x";
 import { Sht4x as Sht4xDriver } from "tardigrade/firmware/drivers/sht4x";
 
+const ONE_WIRE_DEVICES_MAX = 32;
+
 /** Four analog inputs on I2C, at 0x48 (the default) to 0x4b. */
 export class Ads1115 {
   private readonly driver: Ads1115Driver;
@@ -82,6 +84,15 @@ export class Ds18b20 {
   /** @setup */
   constructor(bus: sdk.OneWire, address?: bigint) {
     this.driver = new Ds18b20Driver(bus, address);
+  }
+  /** Returns up to 32 addresses on a bus, in 16 ms for each. A failure is reported, and gives none. */
+  static search(bus: sdk.OneWire): bigint[] {
+    const found = new BigUint64Array(ONE_WIRE_DEVICES_MAX);
+    const count = bus.search(found);
+    if (count < 0) sdk.reportError(-count, "ds18b20");
+    const addresses: bigint[] = [];
+    for (let at = 0; at < count; at += 1) addresses.push(found[at]);
+    return addresses;
   }
   /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number } | undefined> {

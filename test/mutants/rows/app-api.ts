@@ -95,7 +95,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a driver's measurements overlap",
-    file: "firmware/typescript/app/i2c-part.ts",
+    file: "firmware/typescript/app/buses/attempts.ts",
     find: "this.isBusy = true;",
     replace: "",
     test: "test/boards/typescript/app-api/parts.test.ts",

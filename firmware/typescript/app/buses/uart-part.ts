@@ -1,0 +1,93 @@
+/** Your own drivers. This is their base on a serial line. */
+import * as sdk from "tardigrade/firmware";
+import { Attempts, bufferOf, checked, PartError } from "./attempts.ts";
+import { type Turns, turnsOf } from "./turns.ts";
+
+/** The size of the board's receive buffer. */
+const BUFFER_BYTES = 256;
+const DISCARD_BYTES = 32;
+/** A reader looks again after the time of 16 characters, long before the buffer is full. */
+const POLL_BITS = 160;
+
+export interface FrameOptions {
+  /** How long to wait for the whole frame. */
+  readonly timeoutMs: number;
+  /** The first bytes of the frame. Whatever comes before them is skipped. */
+  readonly header?: readonly number[];
+  /** Checks the frame, usually by its checksum. If it fails, the search goes on from the next byte. */
+  readonly isValid?: (frame: DataView) => boolean;
+}
+
+/** A part on a serial line. Several parts may share a line, and their attempts then take turns. */
+export class UartPart {
+  private readonly attempts: Attempts;
+  private readonly turns: Turns;
+
+  /** Error records have the `name` and the `detail`, such as the part's address. */
+  constructor(
+    name: string,
+    private readonly uart: sdk.Uart,
+    detail = 0,
+  ) {
+    this.attempts = new Attempts(name, detail);
+    this.turns = turnsOf(uart);
+  }
+
+  /** Works like `I2cPart.attempt()`. It first discards what was received, such as a late answer. */
+  attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
+    return this.attempts.run(async () => {
+      await this.turns.take();
+      try {
+        this.discard();
+        return await steps();
+      } finally {
+        this.turns.pass();
+      }
+    });
+  }
+  /** Queues up to 256 bytes, and returns at once. */
+  write(bytes: readonly number[] | Uint8Array): void {
+    checked(this.uart.write(bufferOf(bytes, bytes.length), bytes.length));
+  }
+  /**
+   * Waits for a frame of `count` bytes, including its header. At the timeout, it throws PART_MISSING if the
+   * line was silent, and otherwise PART_DATA.
+   */
+  async read(count: number, options: FrameOptions): Promise<DataView> {
+    const bytes = new Uint8Array(count);
+    const frame = new DataView(bytes.buffer);
+    const untilUs = sdk.exactNow() + options.timeoutMs * 1000;
+    let filled = 0;
+    let wasSilent = true;
+    while (true) {
+      // Endless noise must not keep other callbacks from running, so one pass takes one buffer at most.
+      for (let skipped = 0; skipped < BUFFER_BYTES; skipped += 1) {
+        if (this.uart.skipGarbled()) {
+          if (options.isValid === undefined) throw new PartError("PART_DATA");
+          wasSilent = false;
+        }
+        filled += checked(this.uart.read(bytes, filled));
+        if (filled < count) break;
+        if (isFrame(frame, options)) return frame;
+        wasSilent = false;
+        bytes.copyWithin(0, 1);
+        filled -= 1;
+      }
+      const isInTime = sdk.exactNow() < untilUs;
+      if (!isInTime) throw new PartError(wasSilent && filled === 0 ? "PART_MISSING" : "PART_DATA");
+      await sdk.sleep((POLL_BITS * 1000) / this.uart.baud);
+    }
+  }
+  /** Discards what was received and not yet read. */
+  discard(): void {
+    const bytes = new Uint8Array(DISCARD_BYTES);
+    for (let total = 0; total <= BUFFER_BYTES; total += DISCARD_BYTES) {
+      if (this.uart.read(bytes) === 0) return;
+    }
+  }
+}
+
+function isFrame(frame: DataView, { header, isValid }: FrameOptions): boolean {
+  if (header?.some((byte, at) => frame.getUint8(at) !== byte)) return false;
+  return isValid === undefined || isValid(frame);
+}
