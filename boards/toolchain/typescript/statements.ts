@@ -98,7 +98,10 @@ function lowerThrow(body: Body, node: ts.Expression): void {
   if (ts.isNewExpression(node) && node.arguments?.length === 1 && !needsObject) {
     const [message] = node.arguments;
     const declaration = classNamed(world, node.expression);
-    if (declaration && originOf(declaration) === "library" && message && ts.isStringLiteralLike(message)) {
+    // `throwError` can create only JavaScript's own errors, and not those of `tardigrade/app`.
+    const isCaught = declaration && world.program.isAppApi(declaration) && body.isSet(world.catches);
+    const hasShortForm = declaration && originOf(declaration) === "library" && !isCaught;
+    if (hasShortForm && message && ts.isStringLiteralLike(message)) {
       throwError(body, node.expression.getText(), message.text);
       return;
     }
