@@ -20,29 +20,41 @@ const HEADER = [
 /** What a real one needs beside its signals. */
 const HARDWARE: Readonly<Record<PartTypeName, { supply?: string; pullUp?: string; note?: string }>> = {
   ads1115: { supply: "3V3", pullUp: "4.7 kΩ" },
+  aht20: { supply: "3V3", pullUp: "4.7 kΩ" },
   bh1750: { supply: "3V3", pullUp: "4.7 kΩ" },
+  bl0942: { supply: "3V3", note: "Use an isolated module. The chip itself is at mains voltage." },
   bme280: { supply: "3V3", pullUp: "4.7 kΩ" },
   button: { note: "The pin's own pull-up will do." },
+  dht11: { supply: "3V3", pullUp: "4.7 kΩ" },
   dht22: { supply: "3V3", pullUp: "4.7 kΩ" },
   ds18b20: { supply: "3V3", pullUp: "4.7 kΩ" },
   ds3231: { supply: "3V3", pullUp: "4.7 kΩ" },
   gps: { supply: "3V3" },
   "hc-sr04": { supply: "VBUS", note: "ECHO through a divider of 1 kΩ and 2 kΩ." },
+  hd44780: { supply: "VBUS", note: "SDA and SCL need a level shifter." },
   hx711: { supply: "3V3" },
   ina219: { supply: "3V3", pullUp: "4.7 kΩ" },
+  max31855: { supply: "3V3" },
+  max31865: { supply: "3V3" },
   mcp23017: { supply: "3V3", pullUp: "4.7 kΩ" },
+  "mh-z19": { supply: "VBUS" },
   modbus: {
     supply: "3V3",
     note: "Through a MAX3485: /RE to DE, A and B to the device, 120 Ω at each end. Bias: 390 Ω from A to 3V3, and from B to GND.",
   },
   mpu6050: { supply: "3V3", pullUp: "4.7 kΩ" },
+  ntc: { supply: "3V3", note: "The input is between the thermistor and its fixed resistor." },
+  pcf8574: { supply: "3V3", pullUp: "4.7 kΩ" },
+  pmsx003: { supply: "VBUS" },
   "pulse-meter": {},
+  pzem004t: { supply: "VBUS", note: "TX and RX need a level shifter." },
   rc522: { supply: "3V3", note: "RST to 3V3." },
   relay: { supply: "VBUS", note: "A module whose input takes 3.3 V." },
   "rotary-encoder": {},
   scd4x: { supply: "3V3", pullUp: "4.7 kΩ" },
   serial: { supply: "3V3" },
   servo: { supply: "5 V" },
+  sht3x: { supply: "3V3", pullUp: "4.7 kΩ" },
   sht4x: { supply: "3V3", pullUp: "4.7 kΩ" },
   ssd1306: { supply: "3V3", pullUp: "4.7 kΩ" },
   stepper: { supply: "3V3", note: "The motor needs a supply of its own." },
@@ -50,6 +62,7 @@ const HARDWARE: Readonly<Record<PartTypeName, { supply?: string; pullUp?: string
   ws2812: { supply: "5 V", note: "DIN through a 74AHCT125 and 330 Ω. A supply of its own, with 1000 µF." },
 };
 
+const FIRST_ADC_PIN = 26;
 const ROW = 20;
 const TOP = 100;
 const LANE = 56;
@@ -183,7 +196,9 @@ function resistor(x: number, y: number, value: string): readonly string[] {
 }
 
 function leadsOf(wired: WiredPart) {
-  return Object.entries(partOf(wired).leads).map(([name, { pin, hasPullUp }]) => ({
+  const { leads, analog } = partOf(wired);
+  const out = analog && { out: { pin: FIRST_ADC_PIN + analog.channel, hasPullUp: false } };
+  return Object.entries({ ...leads, ...out }).map(([name, { pin, hasPullUp }]) => ({
     name: name.toUpperCase(),
     net: `GP${pin}`,
     header: placeOf(HEADER.indexOf(`GP${pin}`)),

@@ -8,11 +8,19 @@
 import { Timeline } from "./timeline.ts";
 import { type BoardSide, Lead, Wire } from "./wire.ts";
 
+/** The voltage that a part puts on an ADC channel. It overrides `board.setAnalog()`. */
+export interface AnalogOutput {
+  readonly channel: number;
+  /** Returns the voltage as a share of the full scale, from 0 to 1. */
+  share(isUnplugged: boolean): number;
+}
+
 export interface Part {
   /** The part's name in its data sheet. */
   readonly title: string;
   /** The part's leads, by pin name. */
   readonly leads: Readonly<Record<string, Lead>>;
+  readonly analog?: AnalogOutput;
   /** Called when the part loses or regains power. The part forgets what it was doing. */
   reset?(): void;
   /** Returns lines that describe the part's state, for a terminal. */
@@ -25,6 +33,7 @@ export class Circuit {
   readonly board: BoardSide = { changed: () => {}, pwm: () => undefined };
   readonly #parts: readonly Part[];
   readonly #wires: (Wire | undefined)[] = [];
+  readonly #unplugged = new Set<Part>();
 
   constructor(parts: readonly Part[] = []) {
     this.#parts = parts;
@@ -38,6 +47,11 @@ export class Circuit {
   wire(pin: number): Wire {
     this.#wires[pin] ??= new Wire(pin, this.time, this.board);
     return this.#wires[pin];
+  }
+  /** Returns the share of the full scale at an ADC channel, or undefined if no part is on it. */
+  analogAt(channel: number): number | undefined {
+    const part = this.#parts.find(({ analog }) => analog?.channel === channel);
+    return part?.analog?.share(this.#unplugged.has(part));
   }
   connect(lead: Lead): void {
     lead.join(this.wire(lead.pin));
@@ -55,6 +69,8 @@ export class Circuit {
   unplug(part: Part): () => void {
     const cut = (isCut: boolean): void => {
       for (const lead of Object.values(part.leads)) lead.isCut = isCut;
+      if (isCut) this.#unplugged.add(part);
+      else this.#unplugged.delete(part);
       part.reset?.();
     };
     cut(true);

@@ -8,6 +8,9 @@ import { Lead } from "./wire.ts";
 
 const [YEAR, ALARM_1, CONTROL, STATUS, REGISTERS] = [0x06, 0x07, 0x0e, 0x0f, 0x13];
 const [ALARM_1_FLAG, INTERRUPT_ON_ALARM_1, OSCILLATOR_STOPPED] = [0x01, 0x05, 0x80];
+const TEMPERATURE = 0x11;
+const CONTROL_AT_POWER_ON = 0x1c;
+const EN32KHZ = 0x08;
 
 const toBcd = (value: number): number => Number.parseInt(`${value}`, 16);
 const fromBcd = (byte: number): number => Number(byte.toString(16));
@@ -16,6 +19,7 @@ export class Ds3231 implements Part {
   readonly title = "DS3231";
   readonly i2c: I2cTarget;
   readonly leads: I2cTarget["leads"] & { readonly sqw?: Lead };
+  celsius = 20;
   /** Without its battery, the clock forgets the time in a power cut. */
   hasBattery = true;
   /** Whether it shows the hours from 1 to 12, as another program may have left it. */
@@ -26,6 +30,7 @@ export class Ds3231 implements Part {
 
   constructor(options: I2cPins & { readonly sqw?: number }) {
     checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", sqw: "number" });
+    this.#registers.set([CONTROL_AT_POWER_ON, EN32KHZ], CONTROL);
     const device = byteRegisters({
       begin: () => this.#latch(),
       read: (register) => this.#get(register),
@@ -49,8 +54,8 @@ export class Ds3231 implements Part {
     this.i2c.reset();
     if (this.hasBattery) return;
     this.timeMs = Date.UTC(2000, 0);
-    this.#registers.fill(0)[STATUS] = OSCILLATOR_STOPPED;
-    this.#write(CONTROL, 0x1c);
+    this.#registers.fill(0)[STATUS] = OSCILLATOR_STOPPED | EN32KHZ;
+    this.#write(CONTROL, CONTROL_AT_POWER_ON);
   }
 
   #get(register: number): number {
@@ -62,12 +67,14 @@ export class Ds3231 implements Part {
     const hours = now.getUTCHours();
     const date = [now.getUTCDay() || 7, now.getUTCDate(), now.getUTCMonth() + 1, now.getUTCFullYear() % 100];
     this.#registers.set([now.getUTCSeconds(), now.getUTCMinutes(), hours, ...date].map(toBcd));
+    const quarters = Math.round(this.celsius * 4);
+    this.#registers.set([quarters >> 2, quarters << 6], TEMPERATURE);
     if (this.hasTwelveHours) this.#registers[2] = (hours < 12 ? 0x40 : 0x60) | toBcd(hours % 12 || 12);
   }
 
   #write(register: number, byte: number): void {
     // Flags can only be cleared.
-    this.#registers[register] = register === STATUS ? this.#get(STATUS) & byte : byte;
+    this.#registers[register] = register === STATUS ? (this.#get(STATUS) | EN32KHZ) & byte : byte;
     if (register === YEAR) {
       const [second, minute, hour, , day, month = 1, year = 0] = Array.from(this.#registers, fromBcd);
       this.timeMs = Date.UTC(2000 + year, month - 1, day, hour, minute, second);

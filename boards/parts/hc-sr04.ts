@@ -23,6 +23,7 @@ export class HcSr04 implements Part {
       trig: new Lead(options.trig, { onChange: (level) => this.#trigger(level) }),
       echo: new Lead(options.echo),
     };
+    this.leads.echo.drive(0);
   }
 
   #trigger(level: Level): void {

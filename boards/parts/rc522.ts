@@ -10,14 +10,23 @@ const [COMMAND, COM_IRQ, FIFO_DATA, FIFO_LEVEL, BIT_FRAMING] = [0x01, 0x04, 0x09
 const [TX_CONTROL, TX_ASK, T_MODE, T_PRESCALER, T_RELOAD, VERSION] = [0x14, 0x15, 0x2a, 0x2b, 0x2c, 0x37];
 const [TRANSCEIVE, SOFT_RESET] = [0x0c, 0x0f];
 const [TIMER_IRQ, RX_IRQ] = [0x01, 0x20];
+const DIV_IRQ = 0x05;
+const MODE = 0x11;
+const CRC_RESULT = 0x21;
+const CALC_CRC = 0x03;
+const CRC_IRQ = 0x04;
+const CRC_PRESETS = [0x0000, 0x6363, 0xa671, 0xffff];
+const REQA = 0x26;
+const WUPA = 0x52;
+const HLTA = [0x50, 0x00];
 const CARRIER_HZ = 13_560_000;
 /** A byte and its parity bit, at 128 cycles of the carrier each. */
 const BYTE_NS = (9 * 128 * SECOND) / CARRIER_HZ;
 const CARD_START_NS = 5 * MS;
 
 /** Returns a frame with its CRC_A. */
-export function withCrcA(bytes: readonly number[]): readonly number[] {
-  let crc = 0x6363;
+export function withCrcA(bytes: readonly number[], preset = 0x6363): readonly number[] {
+  let crc = preset;
   for (const byte of bytes)
     for (let bit = 0; bit < 8; bit += 1) crc = (crc ^ (byte >> bit)) & 1 ? (crc >> 1) ^ 0x8408 : crc >> 1;
   return [...bytes, crc & 0xff, crc >> 8];
@@ -34,6 +43,7 @@ export class Rc522 implements Part {
   #fieldSinceNs = Number.POSITIVE_INFINITY;
   /** The cascade level at which the card waits to be selected. */
   #level: number | undefined;
+  #isHalted = false;
 
   constructor(options: Readonly<Record<"sck" | "mosi" | "miso" | "cs", number>>) {
     checkOptionsOrWarn("parts", options, { sck: "number", mosi: "number", miso: "number", cs: "number" });
@@ -52,6 +62,7 @@ export class Rc522 implements Part {
         `A card's uid has 8, 14 or 20 hexadecimal digits, unlike "${uid}".`,
       );
     this.#uid = uid;
+    this.#isHalted = false;
     this.#level = undefined;
   }
   /** An identifier of four bytes as a number, or 0 for no card. */
@@ -65,6 +76,7 @@ export class Rc522 implements Part {
   reset(): void {
     this.#registers.fill(0);
     this.#registers[VERSION] = 0x92;
+    this.#registers[MODE] = 0x3f;
     this.#fifo = [];
     this.#write(TX_CONTROL, 0x80);
   }
@@ -82,16 +94,26 @@ export class Rc522 implements Part {
   }
 
   #write(register: number, byte: number): void {
-    this.#registers[register] = register === COM_IRQ ? this.#read(COM_IRQ) & ~byte : byte;
+    this.#registers[register] = [COM_IRQ, DIV_IRQ].includes(register) ? this.#read(register) & ~byte : byte;
     if (register === FIFO_DATA) this.#fifo.push(byte);
     else if (register === FIFO_LEVEL && byte & 0x80) this.#fifo = [];
     else if (register === COMMAND && byte === SOFT_RESET) this.reset();
+    else if (register === COMMAND && byte === CALC_CRC) this.#calculateCrc();
     else if (register === BIT_FRAMING && byte & 0x80 && this.#read(COMMAND) === TRANSCEIVE)
       this.#transmit(byte & 7);
-    else if (register === TX_CONTROL) {
-      this.#fieldSinceNs = byte & 3 ? this.leads.cs.time.nowNs : Number.POSITIVE_INFINITY;
-      this.#level = undefined;
-    }
+    else if (register === TX_CONTROL) this.#switchField((byte & 3) !== 0);
+  }
+
+  #switchField(isOn: boolean): void {
+    this.#fieldSinceNs = isOn ? this.leads.cs.time.nowNs : Number.POSITIVE_INFINITY;
+    this.#level = undefined;
+    this.#isHalted = false;
+  }
+
+  #calculateCrc(): void {
+    const frame = withCrcA(this.#fifo.splice(0), CRC_PRESETS[this.#read(MODE) & 3]);
+    this.#registers.set(frame.slice(-2).reverse(), CRC_RESULT);
+    this.#registers[DIV_IRQ] = CRC_IRQ;
   }
 
   #transmit(lastBits: number): void {
@@ -113,7 +135,9 @@ export class Rc522 implements Part {
     const uid = (this.#uid.match(/../g) ?? []).map((pair) => Number.parseInt(pair, 16));
     const [level, lastLevel] = [this.#level, (uid.length - 4) / 3];
     if (level === undefined) {
-      if (lastBits !== 7 || (frame[0] !== 0x26 && frame[0] !== 0x52)) return undefined;
+      this.#isHalted ||= frame.join() === withCrcA(HLTA).join();
+      const isCalled = frame[0] === WUPA || (frame[0] === REQA && !this.#isHalted);
+      if (lastBits !== 7 || !isCalled) return undefined;
       this.#level = 0;
       return [(lastLevel << 6) | 0x04, 0x00];
     }

@@ -1,17 +1,42 @@
-/** Sensirion SCD4x on I2C: periodic measurement. Other commands are not modelled, and refused. */
+/**
+ * Sensirion SCD41 on I2C. It stores all settings, but pressure and self-calibration do not change its values.
+ */
 import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
+import { wordAt } from "./bytes.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
-import { sensirionBytes } from "./sht4x.ts";
-import { MS, SECOND } from "./timeline.ts";
+import { sensirionBytes, sensirionCrc } from "./sht4x.ts";
+import { MS } from "./timeline.ts";
 
 const START = 0x21b1;
+const START_LOW_POWER = 0x21ac;
 const STOP = 0x3f86;
 const DATA_READY = 0xe4b8;
 const READ = 0xec05;
-const PERIOD_NS = 5 * SECOND;
-const BUSY_MS = { startUp: 30, command: 1, stop: 500 } as const;
+const SINGLE_SHOT = 0x219d;
+const SINGLE_SHOT_RHT_ONLY = 0x2196;
+const FORCED_RECALIBRATION = 0x362f;
+const PERSIST_SETTINGS = 0x3615;
+const GET_SERIAL_NUMBER = 0x3682;
+const GET_SENSOR_VARIANT = 0x202f;
+const SELF_TEST = 0x3639;
+const FACTORY_RESET = 0x3632;
+const REINIT = 0x3646;
+const POWER_DOWN = 0x36e0;
+const WAKE_UP = 0x36f6;
+const SETTINGS = {
+  temperatureOffset: { set: 0x241d, get: 0x2318, initial: 1498 },
+  altitude: { set: 0x2427, get: 0x2322, initial: 0 },
+  pressure: { set: 0xe000, get: 0xe000, initial: 1013 },
+  selfCalibration: { set: 0x2416, get: 0x2313, initial: 1 },
+  selfCalibrationTarget: { set: 0x243a, get: 0x233f, initial: 400 },
+  initialPeriod: { set: 0x2445, get: 0x2340, initial: 44 },
+  standardPeriod: { set: 0x244e, get: 0x234b, initial: 156 },
+};
+const WHILE_MEASURING = [STOP, DATA_READY, READ, SETTINGS.pressure.set];
+const START_UP_MS = 30;
+const NEVER = Number.POSITIVE_INFINITY;
 
 export class Scd4x implements Part {
   readonly title = "SCD4x";
@@ -23,7 +48,14 @@ export class Scd4x implements Part {
   /** Simulates a fault: one bit of each word is flipped. */
   isNoisy = false;
   /** When the next unread measurement is there; Infinity while it is idle. */
-  #measuredNs = Number.POSITIVE_INFINITY;
+  #measuredNs = NEVER;
+  #periodNs = NEVER;
+  #measuresCo2 = true;
+  #isAsleep = false;
+  #correctionPpm = 0;
+  /** The settings that were changed, by the command that sets them. */
+  #settings: Record<number, number> = {};
+  #eeprom: Record<number, number> = {};
   #busyUntilNs = 0;
   #received: number[] = [];
   #answer: number[] = [];
@@ -35,8 +67,7 @@ export class Scd4x implements Part {
         this.#received = [];
         return this.leads.sda.time.nowNs >= this.#busyUntilNs && (!isRead || this.#answer.length > 0);
       },
-      write: (byte) =>
-        this.#received.push(byte) === 1 || this.#command(((this.#received[0] as number) << 8) | byte),
+      write: (byte) => this.#write(byte),
       read: () => this.#answer.shift() ?? 0xff,
     });
     this.leads = this.i2c.leads;
@@ -44,30 +75,95 @@ export class Scd4x implements Part {
 
   reset(): void {
     this.i2c.reset();
-    this.#stop(BUSY_MS.startUp);
+    this.#isAsleep = false;
+    this.#measureAfter(NEVER, NEVER);
+    this.#reload(START_UP_MS);
+  }
+
+  /** Takes two bytes of a command. A word and its CRC may follow. */
+  #write(byte: number): boolean {
+    const count = this.#received.push(byte);
+    const command = wordAt(this.#received, 0);
+    if (count === 2) return this.#command(command);
+    if (count !== 5) return count < 5;
+    const word = wordAt(this.#received, 2);
+    if (sensirionCrc(word) !== byte) return false;
+    if (command === FORCED_RECALIBRATION) {
+      this.#work(400, [counts(0x8000 + word - this.ppm - this.#correctionPpm)]);
+      this.#correctionPpm = word - this.ppm;
+    } else {
+      this.#settings[command] = word;
+      this.#work(1, []);
+    }
+    return true;
   }
 
   #command(command: number): boolean {
+    if (this.#isAsleep) {
+      this.#isAsleep = command !== WAKE_UP;
+      if (!this.#isAsleep) this.#work(START_UP_MS, []);
+      return false;
+    }
+    if (this.#periodNs !== NEVER && !WHILE_MEASURING.includes(command)) return false;
+    const setting = Object.values(SETTINGS).find(({ set, get }) => command === set || command === get);
+    if (command === setting?.get) this.#work(1, [this.#settings[setting.set] ?? setting.initial]);
+    return setting !== undefined || this.#runMeasurement(command) || this.#runMaintenance(command);
+  }
+
+  #runMeasurement(command: number): boolean {
     const { nowNs } = this.leads.sda.time;
     const isReady = nowNs >= this.#measuredNs;
-    if (command === START && this.#measuredNs === Number.POSITIVE_INFINITY)
-      this.#measuredNs = nowNs + PERIOD_NS;
-    else if (command === STOP) this.#stop(BUSY_MS.stop);
-    else if (command === DATA_READY) this.#work(BUSY_MS.command, [isReady ? 0x8006 : 0x8000]);
-    else if (command === READ) this.#work(BUSY_MS.command, isReady ? this.#take(nowNs) : []);
-    else return false;
+    if (command === START) this.#measureAfter(5000, 5000);
+    else if (command === START_LOW_POWER) this.#measureAfter(30_000, 30_000);
+    else if (command === SINGLE_SHOT) this.#measureOnce(5000, true);
+    else if (command === SINGLE_SHOT_RHT_ONLY) this.#measureOnce(50, false);
+    else if (command === DATA_READY) this.#work(1, [isReady ? 0x8006 : 0x8000]);
+    else if (command === READ) this.#work(1, isReady ? this.#take(nowNs) : []);
+    else if (command === STOP) {
+      this.#measureAfter(NEVER, NEVER);
+      this.#work(500, []);
+    } else return false;
     return true;
   }
+
+  #runMaintenance(command: number): boolean {
+    if (command === GET_SERIAL_NUMBER) this.#work(1, [0xf896, 0x9f07, 0x3bbe]);
+    else if (command === GET_SENSOR_VARIANT) this.#work(1, [0x1440]);
+    else if (command === SELF_TEST) this.#work(10_000, [0]);
+    else if (command === POWER_DOWN) this.#isAsleep = true;
+    else if (command === REINIT) this.#reload(START_UP_MS);
+    else if (command === PERSIST_SETTINGS) {
+      this.#eeprom = this.#settings;
+      this.#reload(800);
+    } else if (command === FACTORY_RESET) {
+      this.#eeprom = {};
+      this.#correctionPpm = 0;
+      this.#reload(1200);
+    } else return command === FORCED_RECALIBRATION;
+    return true;
+  }
+
+  #measureAfter(ms: number, periodMs: number): void {
+    this.#measuredNs = this.leads.sda.time.nowNs + ms * MS;
+    this.#periodNs = periodMs * MS;
+    this.#measuresCo2 = true;
+  }
+  #measureOnce(ms: number, measuresCo2: boolean): void {
+    this.#measureAfter(ms, NEVER);
+    this.#measuresCo2 = measuresCo2;
+    this.#work(ms, []);
+  }
   #take(nowNs: number): readonly number[] {
-    this.#measuredNs = nowNs + PERIOD_NS - ((nowNs - this.#measuredNs) % PERIOD_NS);
+    const { set, initial } = SETTINGS.temperatureOffset;
+    this.#measuredNs = nowNs + this.#periodNs - ((nowNs - this.#measuredNs) % this.#periodNs);
     return [
-      counts(this.ppm, [0, 40_000]),
-      counts(((this.celsius + 45) / 175) * 65_535),
+      this.#measuresCo2 ? counts(this.ppm + this.#correctionPpm, [0, 40_000]) : 0,
+      counts(((this.celsius + 45) / 175) * 65_535 + initial - (this.#settings[set] ?? initial)),
       counts(this.humidity * 655.35),
     ];
   }
-  #stop(ms: number): void {
-    this.#measuredNs = Number.POSITIVE_INFINITY;
+  #reload(ms: number): void {
+    this.#settings = { ...this.#eeprom };
     this.#work(ms, []);
   }
   #work(ms: number, words: readonly number[]): void {

@@ -1,17 +1,24 @@
 /**
- * Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater's commands are not modelled, and refused.
+ * Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater takes its time, but warms nothing.
  */
 import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
+import { bytesOf, crc8Of } from "./bytes.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
 import { MS } from "./timeline.ts";
 
-/** Longest measurement by command: high, medium and low repeatability. */
+/** Longest measurement by command: high, medium and low repeatability, and then with the heater. */
 const MEASURE_MS = new Map([
   [0xfd, 8.3],
   [0xf6, 4.5],
   [0xe0, 1.6],
+  [0x39, 1100],
+  [0x32, 110],
+  [0x2f, 1100],
+  [0x24, 110],
+  [0x1e, 1100],
+  [0x15, 110],
 ]);
 const READ_SERIAL = 0x89;
 const SOFT_RESET = 0x94;
@@ -19,13 +26,7 @@ const START_UP_MS = 1;
 const SERIAL = [0x1234, 0xbeef];
 
 export function sensirionCrc(word: number): number {
-  let register = 0xff;
-  for (const byte of [word >> 8, word & 0xff]) {
-    register ^= byte;
-    for (let shifts = 0; shifts < 8; shifts += 1)
-      register = register & 0x80 ? (register << 1) ^ 0x131 : register << 1;
-  }
-  return register;
+  return crc8Of(bytesOf([word]));
 }
 
 /** Each word with its CRC. */

@@ -24,6 +24,7 @@ declare module "tardigrade/app" {
   export { Button } from "tardigrade/firmware/drivers/button";
   export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
   export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
+  export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
   /** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
   export type Argument = {
     readonly isOptional?: boolean;
@@ -410,13 +411,196 @@ declare module "tardigrade/app" {
       humidity: number;
     } | undefined>;
   }
-  /** An OLED on I2C, at 0x3c (the default) or 0x3d, as 8 or 4 rows of 21 characters. It shows ASCII and °. */
-  export class Ssd1306 {
-    constructor(bus: sdk.I2c, address?: number, height?: 32 | 64);
-    /** Replaces a row, counted from 0, and sends it in the background. A failure is reported. */
-    print(row: number, text: string): void;
+
+  /** A thermometer and hygrometer on I2C. It warms itself if it measures more often than every 2 s. */
+  export class Aht20 {
+    constructor(bus: sdk.I2c);
+    /** Usually takes 83 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
   }
 
+  /**
+   * A thermometer and hygrometer on one pin. It needs the capability `pulses`, and blocks the app for 24 ms.
+   */
+  export class Dht11 {
+    constructor(pin: number);
+    /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+
+  /** A converter for a thermocouple on SPI, in mode 0. The bus's pin `mosi` stays unconnected. */
+  export class Max31855 {
+    /**
+     * `type` is the letter after the chip's name. The chip takes a thermocouple to be linear. For K, the
+     * default, the driver corrects that from -200 to 1,372 °C.
+     */
+    constructor(bus: sdk.Spi, options?: {
+      type?: "K" | "J" | "N" | "T" | "E" | "R" | "S";
+    });
+    /**
+     * Takes 101 ms. A failure is reported, and gives undefined. A faulty probe is SENSOR_RANGE, with the detail
+     * 1 if it is open, 2 if it touches ground, and 4 if it touches the supply.
+     */
+    measure(): Promise<{
+      celsius: number;
+      coldJunctionCelsius: number;
+    } | undefined>;
+  }
+
+  export interface Max31865Options {
+    /** The resistance at 0 °C, which is 100 for a PT100 (the default) and 1,000 for a PT1000. */
+    readonly nominalOhms?: number;
+    /** The module's reference resistor. The default is 4.3 times `nominalOhms`. */
+    readonly referenceOhms?: number;
+    /** The default is 2. The module's solder bridges must agree. */
+    readonly wires?: 2 | 3 | 4;
+    /** The frequency to filter out. The default is 50. */
+    readonly mainsHz?: 50 | 60;
+  }
+
+  /** A converter for a PT100 or PT1000 on SPI, in mode 1 or 3: `new Spi(sck, mosi, miso, cs, 1)`. */
+  export class Max31865 {
+    constructor(bus: sdk.Spi, options?: Max31865Options);
+    /**
+     * Takes 87 ms. A failure is reported, and gives undefined. A broken or shorted probe is SENSOR_RANGE, with
+     * the Fault Status register as its detail.
+     */
+    measure(): Promise<{
+      celsius: number;
+      ohms: number;
+    } | undefined>;
+  }
+
+  export interface MhZ19Options {
+    /**
+     * Whether the sensor takes each day's lowest value for 400 ppm. Switch it off in a greenhouse or cellar.
+     * Without this option, the sensor keeps its setting.
+     */
+    readonly hasSelfCalibration?: boolean;
+    /** The default is 180,000. An MH-Z19C needs 60,000. */
+    readonly preheatMs?: number;
+  }
+
+  /** A carbon dioxide sensor at 9,600 baud. */
+  export class MhZ19 {
+    constructor(uart: sdk.Uart, options?: MhZ19Options);
+    /**
+     * A failure is reported, and gives undefined. The result is also undefined, without a report, for
+     * `preheatMs` after the board starts or a missing sensor returns. The sensor makes its values up meanwhile.
+     */
+    measure(): Promise<{
+      ppm: number;
+    } | undefined>;
+    /**
+     * Declares the present air to have 400 ppm. Run the sensor outdoors for 20 minutes first. A failure, or a
+     * call while the sensor preheats, is reported and gives false.
+     */
+    calibrateZero(): Promise<boolean>;
+  }
+
+  export interface NtcOptions {
+    /** The thermistor's resistance at 25 °C. The default is 10,000. */
+    readonly nominalOhms?: number;
+    /** The B constant in kelvins. The default is 3,950. */
+    readonly beta?: number;
+    /** The coefficients A, B and C. They replace `nominalOhms` and `beta`, and fit a wider range. */
+    readonly steinhartHart?: readonly [number, number, number];
+    /** The divider's fixed resistor. The default is 10,000. */
+    readonly seriesOhms?: number;
+    /** Where the thermistor's other end is. The default is "ground". */
+    readonly wiredTo?: "ground" | "supply";
+    /** The ADC's full scale, divided by the divider's supply. The default is 1, as on a Pico at 3V3. */
+    readonly fullScaleShare?: number;
+  }
+
+  /** A thermistor with a fixed resistor on an ADC channel. It needs the capability `adc`. */
+  export class Ntc {
+    constructor(channel: number, options?: NtcOptions);
+    /**
+     * Takes 20 ms. Within 2 % of an end of the scale, the probe counts as broken or shorted. That is reported
+     * as SENSOR_RANGE, and gives undefined. The defaults therefore measure from -42 to 148 °C.
+     */
+    measure(): Promise<{
+      celsius: number;
+      ohms: number;
+    } | undefined>;
+    /** Returns a share of the supply. Each sample is checked, because a loose contact has a plausible mean. */
+  }
+
+  export interface Pmsx003Options {
+    /** A PMS3003 sends 24 and a PMS5003ST 40. The default is 32, as for the PMS1003, 5003, 7003 and A003. */
+    readonly frameBytes?: 24 | 32 | 40;
+    /** How long the fan needs to make the air flow steady. The default is 30,000. */
+    readonly warmUpMs?: number;
+  }
+
+  /** A sensor of particulate matter at 9,600 baud. A failure is reported, and gives undefined or false. */
+  export class Pmsx003 {
+    constructor(uart: sdk.Uart, options?: Pmsx003Options);
+    /**
+     * Takes up to 5 s, and gives PM1.0, PM2.5 and PM10 in µg/m³. The first call starts the fan, also after
+     * `sleep()` or a missing sensor. For `warmUpMs` from then, the result is undefined without a report.
+     */
+    measure(): Promise<{
+      pm1: number;
+      pm25: number;
+      pm10: number;
+    } | undefined>;
+    /** Starts the fan, and waits until `measure()` gives values. */
+    wake(): Promise<boolean>;
+    /** Stops the fan and the laser, which wear out. */
+    sleep(): Promise<void>;
+  }
+
+  /** An SHT30, SHT31 or SHT35 thermometer and hygrometer on I2C, at 0x44 (the default) or 0x45. */
+  export class Sht3x {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Takes 18 ms. A failure is reported, and gives undefined. */
+    measure(): Promise<{
+      celsius: number;
+      humidity: number;
+    } | undefined>;
+  }
+  export interface Bl0942Options {
+    /** The default is 0.001. Change it to calibrate the current. */
+    readonly shuntOhms?: number;
+    /** The mains voltage divided by that at the pin VP. The default is 3,824.5, for 5 × 390 kΩ and 510 Ω. */
+    readonly dividerRatio?: number;
+    /** What the pins A2 and A1 select. The default is 0. */
+    readonly address?: 0 | 1 | 2 | 3;
+  }
+
+  /**
+   * The meter in many smart plugs, usually at 4,800 baud. Its pins carry mains voltage unless it is isolated.
+   */
+  export class Bl0942 {
+    constructor(uart: sdk.Uart, options?: Bl0942Options);
+    /**
+     * Takes 70 ms. `watts` is negative while power flows back, and `kwh` grows in both directions. `kwh` starts
+     * from 0 at power-on, and at 3,135 with the defaults. A failure is reported, and gives undefined.
+     */
+    measure(): Promise<Record<"volts" | "amperes" | "watts" | "kwh" | "hertz", number> | undefined>;
+  }
+
+  /**
+   * A PZEM-004T V3 at 9,600 baud. The mains supply it, so it is missing while they are off. A failure is
+   * reported, and gives undefined or false.
+   */
+  export class Pzem004t {
+    /** A meter needs an `address`, from 1 to 247, only if it shares its line. */
+    constructor(uart: sdk.Uart, address?: number);
+    /** Takes about 0.1 s. The meter keeps `kwh` through a power cut, and starts from 0 again at 10,000. */
+    measure(): Promise<Record<"volts" | "amperes" | "watts" | "kwh" | "hertz" | "powerFactor", number> | undefined>;
+    resetEnergy(): Promise<boolean>;
+    /** Stores an address from 1 to 247 in the meter. New meters all have 1, so connect one at a time. */
+    setAddress(address: number): Promise<boolean>;
+  }
   export interface OledOptions {
     /** The default is "ssd1306". Modules of 1.3 inches usually have an SH1106, whatever their label says. */
     readonly controller?: "ssd1306" | "sh1106";
@@ -455,10 +639,36 @@ declare module "tardigrade/app" {
     /** Takes 0.4 ms, and 30 µs a pixel. */
     show(): void;
   }
+
+  export interface Hd44780Options {
+    /** The default is 0x27. A module with a PCF8574A has 0x3f. */
+    readonly address?: number;
+    /** The default is 16. */
+    readonly columns?: 8 | 16 | 20 | 24 | 40;
+    /** The default is 2. */
+    readonly rows?: 1 | 2 | 4;
+  }
+
+  /**
+   * A character LCD with the usual I2C adapter. It shows °äöüßµΩ, and ASCII without the backslash and the
+   * tilde. Changes are sent in the background. A failure is reported, and the next call then restores all rows.
+   */
+  export class Hd44780 {
+    /** The rows that have to be sent, with one bit each. */
+    constructor(bus: sdk.I2c, options?: Hd44780Options);
+    /** Replaces a row, counted from 0. Text that is too long is cut, and an unknown character shows as ?. */
+    print(row: number, text: string): void;
+    setBacklight(on: boolean): void;
+    /** Follows "Initializing by Instruction", which works from any state of the interface. */
+    /** Reads RW, which this driver never raises. The PCF8574 starts with all pins high. */
+    /** Sends half a byte. Even at 400 kHz, that takes longer than the 37 µs of an instruction. */
+  }
   /** A clock with a battery on I2C, which keeps UTC. A failure is reported, and gives undefined or false. */
   export class Ds3231 {
     constructor(bus: sdk.I2c);
-    /** Returns the milliseconds since 1970, for `setClock()`. It fails if the clock was never set, or stopped. */
+    /**
+     * Returns the milliseconds since 1970, for `setClock()`. It fails if the clock was never set, or stopped.
+     */
     read(): number | undefined;
     /** Sets the clock to a time in the years 2000 to 2099, and cancels its alarm. */
     write(ms: number): boolean;
@@ -507,7 +717,9 @@ declare module "tardigrade/app" {
   /** An accelerometer and gyroscope on I2C. It samples by its own clock, so a busy board misses nothing. */
   export class Mpu6050 {
     constructor(bus: sdk.I2c, options?: Mpu6050Options);
-    /** Calls `callback` for each sample. A failure is reported, gives undefined, and restarts the part. */
+    /**
+     * Calls `callback` for each sample. A failure is reported, gives undefined, and restarts the part.
+     */
     onSample(callback: (motion: Motion | undefined) => void): void;
     /** Begins to sample after 100 ms. More than 250 samples a second need a bus of 400 kHz. */
     start(hz: 4 | 5 | 8 | 10 | 20 | 25 | 40 | 50 | 100 | 125 | 200 | 250 | 500 | 1000): void;
@@ -527,6 +739,20 @@ declare module "tardigrade/app" {
     release(pin: number, hasPullUp?: boolean): boolean;
     read(pin: number): "low" | "high" | undefined;
     /** Returns the levels of all pins, with pin 0 in the lowest bit. */
+    readAll(): number | undefined;
+  }
+
+  /**
+   * Eight pins on I2C, at 0x20 (the default) to 0x27, or 0x38 to 0x3f for a PCF8574A. A high pin is only pulled
+   * up, and serves as an input. All begin high. Pins keep their level when the app stops, until its first call
+   * after the restart. A failure is reported, and gives undefined or false.
+   */
+  export class Pcf8574 {
+    constructor(bus: sdk.I2c, address?: number);
+    /** Sets a pin from 0 to 7. If that fails, the next call that reaches the part sets it. */
+    write(pin: number, level: "low" | "high"): boolean;
+    read(pin: number): "low" | "high" | undefined;
+    /** Returns the levels of all pins, with P0 in the lowest bit. */
     readAll(): number | undefined;
   }
   export interface ModbusOptions {
@@ -564,7 +790,9 @@ declare module "tardigrade/app" {
     writeCoil(address: number, on: boolean): Promise<boolean>;
   }
 
-  /** The registers of one answer, by their addresses in the device. One that was not read throws a RangeError. */
+  /**
+   * The registers of one answer, by their addresses in the device. One that was not read throws a RangeError.
+   */
   export class Registers {
     uint16(address: number): number;
     int16(address: number): number;
@@ -660,8 +888,8 @@ declare module "tardigrade/app" {
     /** Works like `I2cPart.attempt()`. */
     attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
     /**
-     * Pulls the pin low for `lowUs` (up to 25,000), and returns the microseconds (up to 255) of the next `count`
-     * high levels (up to 256). It throws PART_MISSING if none comes, and PART_DATA if too few come.
+     * Pulls the pin low for `lowUs` (up to 25,000), and returns the microseconds (up to 255) of the next
+     * `count` high levels (up to 256). It throws PART_MISSING if none comes, and PART_DATA if too few come.
      */
     read(lowUs: number, count: number): Uint8Array;
   }

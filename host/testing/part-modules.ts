@@ -72,7 +72,8 @@ export function partFrom(file: string, options: object): Part {
     const part = new Class(options as never);
     const leads = Object.values(part.leads ?? {});
     demand(
-      leads.length > 0 && leads.every((lead) => Number.isInteger(lead?.pin)),
+      (leads.length > 0 || (part.leads !== undefined && part.analog !== undefined)) &&
+        leads.every((lead) => Number.isInteger(lead?.pin)),
       "a part needs `leads`, each with a pin",
     );
     for (const name of Object.keys(controls))

@@ -1,26 +1,38 @@
 /** The types of parts that a wiring.yaml may name: their keys, and what scenarios and keys can turn. */
 import { Ads1115 } from "../../boards/parts/ads1115.ts";
+import { Aht20 } from "../../boards/parts/aht20.ts";
 import { Bh1750 } from "../../boards/parts/bh1750.ts";
+import { Bl0942 } from "../../boards/parts/bl0942.ts";
 import { Bme280 } from "../../boards/parts/bme280.ts";
 import { Button } from "../../boards/parts/button.ts";
 import type { Part } from "../../boards/parts/circuit.ts";
+import { Dht11 } from "../../boards/parts/dht11.ts";
 import { Dht22 } from "../../boards/parts/dht22.ts";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
 import { Ds3231 } from "../../boards/parts/ds3231.ts";
 import { Gps } from "../../boards/parts/gps.ts";
 import { HcSr04 } from "../../boards/parts/hc-sr04.ts";
+import { Hd44780 } from "../../boards/parts/hd44780.ts";
 import { Hx711 } from "../../boards/parts/hx711.ts";
 import { Ina219 } from "../../boards/parts/ina219.ts";
+import { Max31855 } from "../../boards/parts/max31855.ts";
+import { Max31865 } from "../../boards/parts/max31865.ts";
 import { Mcp23017 } from "../../boards/parts/mcp23017.ts";
+import { MhZ19 } from "../../boards/parts/mh-z19.ts";
 import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
 import { Mpu6050 } from "../../boards/parts/mpu6050.ts";
+import { Ntc } from "../../boards/parts/ntc.ts";
+import { Pcf8574 } from "../../boards/parts/pcf8574.ts";
+import { Pmsx003 } from "../../boards/parts/pmsx003.ts";
 import { PulseMeter } from "../../boards/parts/pulse-meter.ts";
+import { Pzem004t } from "../../boards/parts/pzem004t.ts";
 import { Rc522 } from "../../boards/parts/rc522.ts";
 import { Relay } from "../../boards/parts/relay.ts";
 import { RotaryEncoder } from "../../boards/parts/rotary-encoder.ts";
 import { Scd4x } from "../../boards/parts/scd4x.ts";
 import { SerialDevice } from "../../boards/parts/serial-device.ts";
 import { Servo } from "../../boards/parts/servo.ts";
+import { Sht3x } from "../../boards/parts/sht3x.ts";
 import { Sht4x } from "../../boards/parts/sht4x.ts";
 import { Ssd1306 } from "../../boards/parts/ssd1306.ts";
 import { Stepper, Uln2003 } from "../../boards/parts/stepper.ts";
@@ -90,10 +102,21 @@ export function floatControl(address: number): Control {
 
 const PIN = { pin: "pin" } as const;
 const I2C = { sda: "pin", scl: "pin" } as const;
-const UART = { tx: "pin", rx: "pin", baud: whole(300, 1_000_000) } as const;
+const SPI = { sck: "pin", mosi: "pin", miso: "pin", cs: "pin" } as const;
+const SERIAL = { tx: "pin", rx: "pin" } as const;
+const UART = { ...SERIAL, baud: whole(300, 1_000_000) } as const;
 const FORMAT = { parity: { choices: ["none", "even", "odd"] }, stopBits: { choices: [1, 2] } };
 const address = whole(0x08, 0x77);
 const bounceMs = { low: 0, high: 1000 };
+const ohms = { low: 1, high: 10_000_000 };
+const warmUpMs = whole(0, 600_000);
+const dust = (property: string) => dial(property, { low: 0, high: 1000, unit: "µg/m³", step: 5 });
+const mains = (wattsMin: number, wattsMax: number) => ({
+  voltage: dial("volts", { low: 0, high: 260, unit: "V", step: 1 }),
+  power: dial("watts", { low: wattsMin, high: wattsMax, unit: "W", step: 50 }),
+  powerFactor: dial("powerFactor", { low: 0.1, high: 1, step: 0.05 }),
+  frequency: dial("hertz", { low: 45, high: 65, unit: "Hz", step: 0.1 }),
+});
 
 const TYPES = {
   ads1115: {
@@ -102,11 +125,23 @@ const TYPES = {
     takes: { address },
     controls: Object.fromEntries(["a0", "a1", "a2", "a3"].map((input) => [input, volts(input, 5)])),
   },
+  aht20: { Class: Aht20, needs: I2C, controls: { temperature: temperature(-40, 85), humidity } },
   bh1750: {
     Class: Bh1750,
     needs: I2C,
     takes: { address },
     controls: { lux: dial("lux", { low: 0, high: 100_000, unit: "lx", step: 50 }) },
+  },
+  bl0942: {
+    Class: Bl0942,
+    needs: SERIAL,
+    takes: {
+      baud: { choices: [4800, 9600] },
+      address: whole(0, 3),
+      shuntOhms: { low: 0.0001, high: 1 },
+      dividerRatio: { low: 1, high: 100_000 },
+    },
+    controls: mains(-7000, 7000),
   },
   bme280: {
     Class: Bme280,
@@ -115,6 +150,7 @@ const TYPES = {
     controls: { temperature: temperature(-40, 85), humidity, pressure },
   },
   button: { Class: Button, needs: PIN, takes: { bounceMs }, controls: { pressed } },
+  dht11: { Class: Dht11, needs: PIN, controls: { temperature: temperature(-20, 60), humidity } },
   dht22: { Class: Dht22, needs: PIN, controls: { temperature: temperature(-40, 80), humidity } },
   ds18b20: {
     Class: Ds18b20,
@@ -140,6 +176,11 @@ const TYPES = {
     needs: { trig: "pin", echo: "pin" },
     controls: { distance: dial("centimeters", { low: 2, high: 1000, unit: "cm", step: 5 }) },
   },
+  hd44780: {
+    Class: Hd44780,
+    needs: I2C,
+    takes: { address, columns: { choices: [8, 16, 20, 24, 40] }, rows: { choices: [1, 2, 4] } },
+  },
   hx711: {
     Class: Hx711,
     needs: { dout: "pin", sck: "pin" },
@@ -154,11 +195,28 @@ const TYPES = {
       current: dial("amperes", { low: -1000, high: 1000, unit: "A", step: 0.1 }),
     },
   },
+  max31855: {
+    Class: Max31855,
+    needs: { sck: "pin", miso: "pin", cs: "pin" },
+    controls: { temperature: temperature(-200, 1350) },
+  },
+  max31865: {
+    Class: Max31865,
+    needs: SPI,
+    takes: { nominalOhms: ohms, referenceOhms: ohms },
+    controls: { temperature: temperature(-200, 850) },
+  },
   mcp23017: {
     Class: Mcp23017,
     needs: I2C,
     takes: { address },
     controls: { grounded: counter("grounded", 0, 0xffff) },
+  },
+  "mh-z19": {
+    Class: MhZ19,
+    needs: SERIAL,
+    takes: { preheatMs: warmUpMs },
+    controls: { co2: dial("ppm", { low: 0, high: 5000, unit: "ppm", step: 50 }) },
   },
   modbus: { Class: ModbusDevice, needs: UART, takes: { ...FORMAT, unit: whole(1, 247), enable: "pin" } },
   mpu6050: {
@@ -174,15 +232,44 @@ const TYPES = {
       rotationZ: rotation("gyroZ"),
     },
   },
+  ntc: {
+    Class: Ntc,
+    needs: { channel: whole(0, 9) },
+    takes: {
+      nominalOhms: ohms,
+      beta: { low: 1000, high: 10_000 },
+      seriesOhms: ohms,
+      wiredTo: { choices: ["ground", "supply"] },
+    },
+    controls: { temperature: temperature(-55, 300) },
+  },
+  pcf8574: {
+    Class: Pcf8574,
+    needs: I2C,
+    takes: { address, int: "pin" },
+    controls: { grounded: counter("grounded", 0, 0xff) },
+  },
+  pmsx003: {
+    Class: Pmsx003,
+    needs: SERIAL,
+    takes: { frameBytes: { choices: [24, 32, 40] }, warmUpMs },
+    controls: { pm1: dust("pm1"), pm25: dust("pm25"), pm10: dust("pm10") },
+  },
   "pulse-meter": {
     Class: PulseMeter,
     needs: PIN,
     takes: { pulseMs: { low: 0.001, high: 10_000 }, bounceMs },
     controls: { frequency },
   },
+  pzem004t: {
+    Class: Pzem004t,
+    needs: SERIAL,
+    takes: { address: whole(1, 247) },
+    controls: { ...mains(0, 23_000), energy: dial("kwh", { low: 0, high: 9999, unit: "kWh", step: 1 }) },
+  },
   rc522: {
     Class: Rc522,
-    needs: { sck: "pin", mosi: "pin", miso: "pin", cs: "pin" },
+    needs: SPI,
     controls: { card: counter("card", 0, 0xffff_ffff) },
   },
   relay: { Class: Relay, needs: PIN, takes: { on: { choices: ["low", "high"] } } },
@@ -202,6 +289,12 @@ const TYPES = {
   },
   serial: { Class: SerialDevice, needs: UART, takes: FORMAT },
   servo: { Class: Servo, needs: PIN },
+  sht3x: {
+    Class: Sht3x,
+    needs: I2C,
+    takes: { address },
+    controls: { temperature: temperature(-40, 125), humidity },
+  },
   sht4x: {
     Class: Sht4x,
     needs: I2C,

@@ -8,7 +8,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const DRIVERS = "firmware/drivers";
 const EXAMPLE = `${DRIVERS}/sht4x.ts`;
 const INTRO =
-  'This page shows the drivers of the SDK. [The app API](app.md#sensors) has the sensors in a form that returns their values. Import each driver by its name, as in `import { Bme280 } from "tardigrade/firmware/drivers/bme280"`, and create it at the top level of your app. `measure()` returns 0, or -PART_BUSY while the previous measurement is still running. The drivers were tested only against simulated parts, and they have [known limits](../guides/write-a-driver.md#known-limits-of-the-included-drivers). See also [the guide](../guides/firmware-sdk.md), [the buses](firmware.md#i2c) and [the error codes](errors.md).';
+  'This page shows the drivers of the SDK. [The app API](app.md#sensors) has them in a form without status codes, and has [more parts](parts.md). Import each driver by its name, as in `import { Bme280 } from "tardigrade/firmware/drivers/bme280"`, and create it at the top level of your app. `measure()` returns 0, or -PART_BUSY while the previous measurement is still running. The drivers were tested only against simulated parts, and they have [known limits](parts.md#known-limits). See also [the guide](../guides/firmware-sdk.md), [the buses](firmware.md#i2c) and [the error codes](errors.md).';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 

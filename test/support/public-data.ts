@@ -13,6 +13,7 @@ const SOURCES = {
   nab: "https://github.com/numenta/NAB",
   "jepsen-etcd": "https://github.com/anishathalye/porcupine",
   "raft-quorum": "https://github.com/etcd-io/raft",
+  sigrok: "https://github.com/sigrokproject/sigrok-dumps",
   "wasm-core": "https://github.com/WebAssembly/testsuite",
 } as const;
 

@@ -10,6 +10,10 @@ export interface SpiTargetOptions {
   readonly cs: number;
   /** The SPI mode, 0 to 3. The default is 0. */
   readonly mode?: number;
+  /** Whether the part takes the clock's idle level from the line, so that mode 1 also serves mode 3. */
+  readonly detectsPolarity?: boolean;
+  /** Called when `cs` falls, and when it rises. */
+  readonly onSelect?: (isSelected: boolean) => void;
   /** Returns the next byte to send, given the bytes received since the part was selected. */
   readonly answer: (received: readonly number[]) => number;
 }
@@ -34,10 +38,12 @@ export class SpiTarget implements Part {
       miso: "any",
       cs: "any",
       mode: "number",
+      detectsPolarity: "boolean",
+      onSelect: "function",
       answer: "function",
     });
     const { sck, mosi, miso, cs, mode = 0, answer } = options;
-    const samplesAt: Level = mode === 0 || mode === 3 ? 1 : 0;
+    let samplesAt: Level = mode === 0 || mode === 3 ? 1 : 0;
     const clocked = (level: Level): void => {
       if (this.leads.cs.level === 1) return;
       if (level === samplesAt) this.#sample();
@@ -45,7 +51,9 @@ export class SpiTarget implements Part {
     };
     const selected = (level: Level): void => {
       this.leads.miso.drive(undefined);
+      options.onSelect?.(level === 0);
       if (level === 1) return;
+      if (options.detectsPolarity) samplesAt = this.leads.sck.level === (mode & 1) ? 1 : 0;
       this.received = [];
       this.#bits = 0;
       if ((mode & 1) === 0) this.#shift();

@@ -11,7 +11,7 @@ export function wordRegisters(registers: WordRegisters): I2cDevice {
   let bytes: number[] = [];
   return {
     begin: (isRead) => {
-      const word = registers.read(pointer);
+      const word = isRead ? registers.read(pointer) : 0;
       bytes = isRead ? [(word >> 8) & 0xff, word & 0xff] : [];
       return true;
     },

@@ -280,7 +280,8 @@ export class PicoBoard {
       chipReset: this.#chipReset,
       seed: this.#seed + this.#boots,
       violations: this.#violations,
-      analog: this.#options.analog ?? (() => Number.NaN),
+      analog: (channel, uptimeUs) =>
+        this.circuit.analogAt(channel) ?? this.#options.analog?.(channel, uptimeUs) ?? Number.NaN,
       harsh: this.#options.harsh ?? false,
       onFlashOperation: (operation) => this.#options.onFlashOperation?.(operation),
       onUartByte: (uart, byte) => void this.#sent[uart].push(byte),

@@ -130,7 +130,7 @@ export class VirtualPins {
     // A pin that drives something cannot be measured.
     const mode = firstAdcPin === undefined ? "off" : this.mode(firstAdcPin + channel);
     if (channel >= adcChannels || mode === "output" || mode === "pwm") return -ERRORS.PIN_INVALID.number;
-    const share = this.#analog(channel, uptimeUs);
+    const share = this.#circuit.analogAt(channel) ?? this.#analog(channel, uptimeUs);
     if (Number.isNaN(share)) return -ERRORS.PIN_INVALID.number;
     return Math.round(Math.min(1, Math.max(0, share)) * 65535);
   }

@@ -25,6 +25,7 @@ export {
 export { Button } from "tardigrade/firmware/drivers/button";
 export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
 export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
+export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
 export { AnalogPart } from "./buses/analog-part.ts";
 export { PartError } from "./buses/attempts.ts";
 export { I2cPart } from "./buses/i2c-part.ts";
@@ -47,14 +48,26 @@ export {
 } from "./control.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
-export { Oled, type OledOptions, Ssd1306, Ws2812 } from "./parts/displays.ts";
+export { Aht20 } from "./parts/aht20.ts";
+export { Bl0942, type Bl0942Options } from "./parts/bl0942.ts";
+export { Dht11 } from "./parts/dht11.ts";
+export { Oled, type OledOptions, Ws2812 } from "./parts/displays.ts";
 export { Ds3231 } from "./parts/ds3231.ts";
 export { type Fix, Gps } from "./parts/gps.ts";
+export { Hd44780, type Hd44780Options } from "./parts/hd44780.ts";
+export { Max31855 } from "./parts/max31855.ts";
+export { Max31865, type Max31865Options } from "./parts/max31865.ts";
 export { Mcp23017 } from "./parts/mcp23017.ts";
+export { MhZ19, type MhZ19Options } from "./parts/mh-z19.ts";
 export { Modbus, type ModbusOptions, type Registers } from "./parts/modbus.ts";
 export { type MoveOptions, Servo, Stepper } from "./parts/motors.ts";
 export { type Motion, Mpu6050, type Mpu6050Options } from "./parts/mpu6050.ts";
+export { Ntc, type NtcOptions } from "./parts/ntc.ts";
+export { Pcf8574 } from "./parts/pcf8574.ts";
+export { Pmsx003, type Pmsx003Options } from "./parts/pmsx003.ts";
+export { Pzem004t } from "./parts/pzem004t.ts";
 export { Rc522 } from "./parts/rc522.ts";
+export { Sht3x } from "./parts/sht3x.ts";
 export { Analog, Output, type OutputOptions, Pwm, Relay } from "./pins.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
 export {

@@ -25,6 +25,11 @@ function partsOf(entry: string, source = "") {
 const definition = (rest: string) => `export default ({ Lead }) => ({ needs: { pin: "pin" },
   Class: class { level = 0; constructor({ pin }) { this.leads = { out: new Lead(pin) }; } }, ${rest} });`;
 
+test("an analog part needs no lead", () => {
+  const source = definition("Class: class { leads = {}; analog = { channel: 1, share: () => 0.5 }; }");
+  expect(partsOf("type: ./part.mjs, pin: 7", source).one?.analog?.channel).toBe(1);
+});
+
 test("a part of one's own has keys and controls like the included ones", () => {
   const source = definition("controls: { level: { low: 0, high: 9 } }");
   expect(partsOf("type: ./part.mjs, pin: GP7, level: 3", source).one).toMatchObject({

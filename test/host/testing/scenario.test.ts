@@ -61,7 +61,9 @@ test.each([
 });
 
 test.each(Object.entries(PART_TYPES))("a %s has the properties that its controls turn", (type, { needs }) => {
-  const keys = Object.entries(needs).map(([key, of], at) => `${key}: ${of === "pin" ? `GP${at}` : 600}`);
+  const keys = Object.entries(needs).map(
+    ([key, of], at) => `${key}: ${of === "pin" ? `GP${at}` : "low" in of && of.low}`,
+  );
   const wiring = wiringBeside(saved("wiring.yaml", `parts: { one: { type: ${type}, ${keys.join(", ")} } }`));
   const parts = Object.values(assemble(wiring).parts);
   expect(parts).toHaveLength(1);

@@ -18,8 +18,8 @@ export class PulsePart {
     return this.attempts.run(steps);
   }
   /**
-   * Pulls the pin low for `lowUs` (up to 25,000), and returns the microseconds (up to 255) of the next `count`
-   * high levels (up to 256). It throws PART_MISSING if none comes, and PART_DATA if too few come.
+   * Pulls the pin low for `lowUs` (up to 25,000), and returns the microseconds (up to 255) of the next
+   * `count` high levels (up to 256). It throws PART_MISSING if none comes, and PART_DATA if too few come.
    */
   read(lowUs: number, count: number): Uint8Array {
     const widthsUs = new Uint8Array(count);

@@ -1,24 +1,9 @@
 /** Displays and lights. Each class hides the buffers and status codes of one of the SDK's drivers. */
 import type * as sdk from "tardigrade/firmware";
 import { Oled as OledDriver, SH1106, SSD1306 } from "tardigrade/firmware/drivers/oled";
-import { Ssd1306 as Ssd1306Driver } from "tardigrade/firmware/drivers/ssd1306";
 import { Ws2812 as Ws2812Driver } from "tardigrade/firmware/drivers/ws2812";
 import { bufferOf } from "../buses/attempts.ts";
 import { succeeded } from "./status.ts";
-
-/** An OLED on I2C, at 0x3c (the default) or 0x3d, as 8 or 4 rows of 21 characters. It shows ASCII and °. */
-export class Ssd1306 {
-  private readonly driver: Ssd1306Driver;
-
-  /** @setup */
-  constructor(bus: sdk.I2c, address = 0x3c, height: 32 | 64 = 64) {
-    this.driver = new Ssd1306Driver(bus, address, height);
-  }
-  /** Replaces a row, counted from 0, and sends it in the background. A failure is reported. */
-  print(row: number, text: string): void {
-    succeeded(this.driver.print(row, text), "ssd1306");
-  }
-}
 
 export interface OledOptions {
   /** The default is "ssd1306". Modules of 1.3 inches usually have an SH1106, whatever their label says. */

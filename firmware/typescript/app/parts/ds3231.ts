@@ -12,7 +12,9 @@ export class Ds3231 {
   constructor(bus: sdk.I2c) {
     this.driver = new Ds3231Driver(bus);
   }
-  /** Returns the milliseconds since 1970, for `setClock()`. It fails if the clock was never set, or stopped. */
+  /**
+   * Returns the milliseconds since 1970, for `setClock()`. It fails if the clock was never set, or stopped.
+   */
   read(): number | undefined {
     const ms = this.driver.read();
     return Number.isNaN(ms) ? undefined : ms;

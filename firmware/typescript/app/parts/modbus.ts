@@ -102,7 +102,9 @@ export class Modbus {
   }
 }
 
-/** The registers of one answer, by their addresses in the device. One that was not read throws a RangeError. */
+/**
+ * The registers of one answer, by their addresses in the device. One that was not read throws a RangeError.
+ */
 export class Registers {
   /** @internal */
   constructor(

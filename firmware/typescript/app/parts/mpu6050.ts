@@ -23,7 +23,10 @@ export class Mpu6050 {
     const address = options?.address ?? 0x68;
     this.driver = new Mpu6050Driver(bus, address, options?.rangeG ?? 4, options?.rangeDegrees ?? 500);
   }
-  /** Calls `callback` for each sample. A failure is reported, gives undefined, and restarts the part. @setup */
+  /**
+   * Calls `callback` for each sample. A failure is reported, gives undefined, and restarts the part.
+   * @setup
+   */
   onSample(callback: (motion: Motion | undefined) => void): void {
     this.driver.onSample((status) => callback(status < 0 ? undefined : motionOf(this.driver)));
   }

@@ -16,7 +16,7 @@ const CALLS = {
   clock: "return [rtc.write(0), rtc.write(1800000000000), rtc.wakeAfter(5), rtc.read()];",
   pins: 'return [pins.write(9, "high"), pins.release(2, false), pins.read(0), pins.read(1), pins.readAll()];',
   card: "return reader.read();",
-  place: "return [gps.fix?.latitude, fixes > 0];",
+  place: "return [String(gps.fix?.latitude), fixes > 0];",
   motion: "imu.start(10); await sleep(500); imu.stop(); return z;",
   move: `servo.write(999);
     return Promise.all([motor.moveTo(NaN), motor.moveTo(20, { speed: 500 }), motor.moveTo(5)]);`,
@@ -118,7 +118,7 @@ test("inputs give their values, and undefined once they are unplugged", async ()
   expect(await call("card")).toEqual({});
   parts.reader.card = 0x1234_5678;
   expect(await call("card")).toEqual({ uid: "12345678" });
-  expect(await call("place")).toEqual([-33.5, true]);
+  expect(await call("place")).toEqual(["-33.5", true]);
   expect(await call("motion")).toBe(1);
   expect(await call("probes")).toEqual([2, { celsius: 20 }]);
   for (const name of ["rtc", "pins", "reader", "gps", "imu"] as const) board.unplug(name);
@@ -126,7 +126,7 @@ test("inputs give their values, and undefined once they are unplugged", async ()
   expect(await call("clock")).toEqual([false, false, false, null]);
   expect(await call("pins")).toEqual([false, false, null, null, null]);
   expect(await call("card")).toBeNull();
-  expect(await call("place")).toEqual([null, true]);
+  expect(await call("place")).toEqual(["undefined", true]);
   expect(await call("motion")).toBeNull();
 });
 
