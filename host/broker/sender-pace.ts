@@ -6,7 +6,10 @@
  * lost by it. A client earns such a trial with 2 % of the time that it has been connected. Each trial
  * that holds it up costs twice as much as the last, so a client that waits is tried ever more rarely. The
  * first trial is free for a client that spends most of its first seconds with nothing in flight.
+ * A client that plainly keeps sending needs no trial (stream-watch.ts).
  */
+import { StreamWatch } from "./stream-watch.ts";
+
 /** The longest that the gateway delays a sync (store.syncDelayMs). */
 const DELAY_MS_MAX = 1000;
 const CREDIT_SHARE = 0.02;
@@ -34,6 +37,7 @@ const FORGIVEN = 0.9;
 const WEIGHT = 1 / 16;
 
 export class SenderPace {
+  readonly #stream = new StreamWatch();
   #arrivedMs: number | undefined;
   /** The mean time between its messages, without the time that it has lost. */
   #intervalMs: number | undefined;
@@ -52,8 +56,10 @@ export class SenderPace {
 
   /** Returns whether a message may wait. `inFlight` counts the unacknowledged messages, with this one. */
   arrived(nowMs: number, inFlight: number): boolean {
+    const gapMs = nowMs - (this.#arrivedMs ?? nowMs);
+    if (this.#waitedMs > 0) this.#stream.waited(inFlight === 1 && this.#wasWaiting(gapMs));
     if (this.#arrivedMs !== undefined) {
-      this.#account(nowMs - this.#arrivedMs);
+      this.#account(gapMs);
       if (this.#ageMs < FIRST_TRIAL_MS) this.#watchStart(nowMs, this.#arrivedMs, inFlight);
     }
     this.#arrivedMs = nowMs;
@@ -61,7 +67,8 @@ export class SenderPace {
     this.#inFlight = inFlight;
     this.#inFlightMax = Math.max(this.#inFlightMax, inFlight);
     const waitsForEach = this.#inFlightMax === 1 && (this.#intervalMs ?? 0) < QUICK_MS;
-    this.#mayWait = this.#creditMs >= DELAY_MS_MAX && !waitsForEach;
+    const isStream = this.#stream.arrived(gapMs, inFlight, this.#inFlightMax);
+    this.#mayWait = isStream || (this.#creditMs >= DELAY_MS_MAX && !waitsForEach);
     return this.#mayWait;
   }
 
@@ -77,12 +84,17 @@ export class SenderPace {
   }
 
   #account(gapMs: number): void {
+    const wasTrial = this.#creditMs >= DELAY_MS_MAX;
     const usualMs = this.#intervalMs ?? gapMs;
     const lostMs = this.#lostMs(gapMs, usualMs);
     this.#intervalMs = usualMs + WEIGHT * (gapMs - lostMs - usualMs);
     this.#creditMs = Math.min(CREDIT_MS_MAX, this.#creditMs + CREDIT_SHARE * gapMs) - lostMs * this.#penalty;
     if (lostMs > JITTER_MS) this.#penalty *= 2;
-    else if (lostMs < this.#waitedMs / 2) this.#penalty = Math.max(1, this.#penalty * FORGIVEN);
+    else if (wasTrial && lostMs < this.#waitedMs / 2) this.#penalty = Math.max(1, this.#penalty * FORGIVEN);
+  }
+
+  #wasWaiting(gapMs: number): boolean {
+    return this.#waitedMs > SILENT_MS && gapMs - this.#waitedMs < PROMPT_SHARE * this.#waitedMs;
   }
 
   /** Returns how much sooner a message would have come if the one before it had not waited. */
@@ -90,7 +102,7 @@ export class SenderPace {
     const waitedMs = this.#waitedMs;
     // A client that has had more in flight before was not stopped by its window.
     const hadRoom = this.#inFlight < this.#inFlightMax;
-    if (!hadRoom && waitedMs > SILENT_MS && gapMs - waitedMs < PROMPT_SHARE * waitedMs) return waitedMs;
+    if (!hadRoom && this.#wasWaiting(gapMs)) return waitedMs;
     const lostMs = Math.min(waitedMs, Math.max(0, gapMs - (hadRoom ? RANDOM_GAP : 1) * usualMs));
     return hadRoom ? Math.min(lostMs, DOUBTFUL_MS_MAX) : lostMs;
   }

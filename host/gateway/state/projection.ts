@@ -27,6 +27,8 @@ export const FULL_RETRY_MS = 1000;
 /** A checkpoint is made early when this many records or bytes are unsaved. */
 const UNSAVED_RECORDS_MAX = 150_000;
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
+/** Beyond this many devices both limits grow, or the writes would grow with the square of the fleet. */
+const LARGE_FLEET = 10_000;
 /**
  * Hellos take long to apply again after a crash, so many of them also bring the checkpoint forward. It waits
  * for the rest of their wave, because each checkpoint in between would save all devices so far once more.
@@ -285,8 +287,9 @@ export class Projection {
 
   get #needsCheckpoint(): boolean {
     const { unsavedRecords, state, recent } = this.#derived;
-    if (this.#isCheckpointDue || unsavedRecords >= UNSAVED_RECORDS_MAX) return true;
-    return state.unsavedBytes + recent.unsavedBytes >= UNSAVED_BYTES_MAX;
+    const factor = Math.max(1, this.rows.size / LARGE_FLEET);
+    if (this.#isCheckpointDue || unsavedRecords >= factor * UNSAVED_RECORDS_MAX) return true;
+    return state.unsavedBytes + recent.unsavedBytes >= factor * UNSAVED_BYTES_MAX;
   }
 
   /**

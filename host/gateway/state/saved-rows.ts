@@ -1,11 +1,20 @@
 /**
  * Saves and loads the devices' rows. Most of a row describes the device's metrics, which seldom change. While
- * they stay the same, a checkpoint saves only the rest of the row, under a key of its own.
+ * they stay the same, a checkpoint saves only an update (row-update.ts), under a key of its own.
  */
+
+import { usesFiles } from "../../store/history/format.ts";
 import { handOver, type StateReader, type StateTransaction } from "../../store/state-store.ts";
-import type { BootClock } from "./boot-clocks.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX, decodeJson, encodeJson } from "./checkpoint.ts";
 import { type DeviceRow, decodeRow, encodeRow } from "./device-row.ts";
+import {
+  type Fingerprint,
+  fingerprintOf,
+  longUpdate,
+  type RowUpdate,
+  shortUpdate,
+  withUpdate,
+} from "./row-update.ts";
 
 const UPDATE_PREFIX = "gateway/device-update/";
 const UPDATE_END = "gateway/device-update0";
@@ -14,11 +23,6 @@ const UPDATE_END = "gateway/device-update0";
  * the folder since, the state is at another place, and the updates are older than the rows.
  */
 const UPDATED_KEY = "gateway/devices-updated";
-
-interface RowUpdate extends Omit<DeviceRow, "model" | "boots" | "values"> {
-  readonly boots: readonly Omit<BootClock, "metrics">[];
-  readonly values: readonly (readonly [metric: string, value: number, ageMs: number, unit: string])[];
-}
 
 /**
  * Returns the keys without which a saved row may be out of date, its own update first. Other keys have none.
@@ -30,6 +34,8 @@ export function updateKeysOf(key: string): readonly string[] {
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();
+  /** The rows that this process has saved in full, as they were then. */
+  readonly #fingerprints = new Map<DeviceRow, Fingerprint>();
   /** The rows that have an update. */
   readonly #updated = new Set<DeviceRow>();
   readonly #outdated: DeviceRow[] = [];
@@ -53,12 +59,20 @@ export class SavedRows {
   /** The transaction must already have the checkpoint's place in the log. */
   save(transaction: StateTransaction, rows: Iterable<DeviceRow>): void {
     for (const row of this.#outdated.splice(0)) this.#saveInFull(transaction, row);
+    // Version 0.4.0 never opens a store that uses files.
+    const isShort = usesFiles(transaction);
     for (const row of rows) {
       const [saved, now] = [this.#descriptions.get(row), descriptionsOf(row)];
-      if (saved?.length === now.length && saved.every((one, at) => one === now[at])) {
-        handOver(transaction, UPDATE_PREFIX + row.id, encodeJson(updateOf(row)));
+      const isDescribed = saved?.length === now.length && saved.every((one, at) => one === now[at]);
+      const update =
+        isDescribed && (isShort ? shortUpdate(row, this.#fingerprints.get(row)) : longUpdate(row));
+      if (update) {
+        handOver(transaction, UPDATE_PREFIX + row.id, encodeJson(update));
         this.#updated.add(row);
-      } else this.#saveInFull(transaction, row);
+      } else {
+        this.#saveInFull(transaction, row);
+        if (isShort) this.#fingerprints.set(row, fingerprintOf(row));
+      }
     }
     handOver(transaction, UPDATED_KEY, encodeJson(appliedEnd(transaction)));
   }
@@ -72,32 +86,11 @@ export class SavedRows {
   #saveInFull(transaction: StateTransaction, row: DeviceRow): void {
     handOver(transaction, DEVICE_PREFIX + row.id, encodeRow(row));
     this.#descriptions.set(row, descriptionsOf(row));
+    this.#fingerprints.delete(row);
     if (this.#updated.delete(row)) transaction.delete(UPDATE_PREFIX + row.id);
   }
 }
 
 function descriptionsOf({ model, boots }: DeviceRow): readonly unknown[] {
   return [model, ...boots.map(({ metrics }) => metrics)];
-}
-
-function updateOf({ model: _, boots, values, ...rest }: DeviceRow): RowUpdate {
-  const seenMs = Math.floor(rest.lastSeenMs);
-  return Object.assign(rest, {
-    boots: boots.map(({ metrics: _, ...clock }) => clock),
-    values: Object.entries(values).map(
-      ([metric, { value, timeMs, unit }]) => [metric, value, seenMs - timeMs, unit] as const,
-    ),
-  });
-}
-
-function withUpdate({ model, boots }: DeviceRow, update: RowUpdate): DeviceRow {
-  const seenMs = Math.floor(update.lastSeenMs);
-  return {
-    ...update,
-    ...(model && { model }),
-    boots: update.boots.map((clock, at) => ({ ...clock, metrics: boots[at]?.metrics ?? [] })),
-    values: Object.fromEntries(
-      update.values.map(([metric, value, ageMs, unit]) => [metric, { value, timeMs: seenMs - ageMs, unit }]),
-    ),
-  };
 }

@@ -1,4 +1,5 @@
 /** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
+
 import { expect, test } from "vitest";
 import {
   APPLIED_KEY,
@@ -6,13 +7,15 @@ import {
   DEVICE_PREFIX,
   encodeJson,
 } from "../../../host/gateway/state/checkpoint.ts";
-import { decodeRow } from "../../../host/gateway/state/device-row.ts";
+import { decodeRow, newRow } from "../../../host/gateway/state/device-row.ts";
 import { SavedRows } from "../../../host/gateway/state/saved-rows.ts";
 import { readBatches } from "../../../host/store/history/batches.ts";
+import { beginFiles } from "../../../host/store/history/format.ts";
 import { History, TIME_MS_MAX } from "../../../host/store/history/history.ts";
 import { allSeries } from "../../../host/store/history/series.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
+import { seededRandom } from "../../../host/world/random.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
@@ -168,4 +171,34 @@ test("a damaged block is reported when it is merged", async () => {
   });
   await world.clock.advance(620_000);
   expect(JSON.stringify(gateway.errors())).toContain("history of d0 are damaged");
+});
+
+test("a checkpoint saves only what has changed in a row, and the row comes back whole", async () => {
+  const state = memoryState();
+  const random = seededRandom(1);
+  const rows = new SavedRows();
+  const row = newRow("d");
+  const measure = (metric: number, unit = "°C") => {
+    row.values[`metric${metric}`] = { value: random.below(300) / 10, timeMs: row.lastSeenMs, unit };
+    row.counts.readings += 1;
+  };
+  const measureAll = () => Array.from({ length: 10 }, (_, metric) => measure(metric));
+  const save = async (change: () => unknown) => {
+    row.lastSeenMs += 10_000;
+    change();
+    await state.transaction((transaction) => rows.save(transaction, [row]));
+    expect(new SavedRows().load(state).get("d")).toEqual(row);
+  };
+  await state.transaction((transaction) => void beginFiles(transaction, 0));
+  await save(measureAll);
+  await save(measureAll);
+  expect(state.get("gateway/device-update/d")?.length).toBeLessThan(100);
+  const changes = [
+    measureAll,
+    () => measure(random.below(12), random.chance(0.1) ? "K" : "°C"),
+    () => row.recentSessions.splice(0, 1, random.below(2)),
+    () => Object.assign(row, { heardBy: ["a", "b", undefined][random.below(3)] }),
+    () => delete row.heardBy,
+  ];
+  for (let step = 0; step < 500; step += 1) await save(changes[random.below(changes.length)] ?? measureAll);
 });

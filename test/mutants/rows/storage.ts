@@ -210,4 +210,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "looked === 0 ? 1 : look.keysMax",
     test: "test/host/store/history/history.test.ts",
   },
+  {
+    name: "rare writes: a bridge on a busy machine gets a sync for each message",
+    file: "host/broker/sender-pace.ts",
+    find: "isStream || ",
+    replace: "",
+    test: "test/host/broker/sender-pace.test.ts",
+  },
+  {
+    name: "rare writes: a checkpoint misses a change inside a row's field",
+    file: "host/gateway/state/row-update.ts",
+    find: "const text = JSON.stringify(value);",
+    replace: "const text = String(JSON.stringify(value).length);",
+    test: "test/host/gateway/checkpoints.test.ts",
+  },
 ];
