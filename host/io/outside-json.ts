@@ -9,6 +9,8 @@ const CURLY_BIT = 0x20;
 
 /** Throws a SyntaxError, also for JSON that is nested too deeply. The caller limits the size. */
 export function parseOutsideJson(text: string, reviver?: Parameters<typeof JSON.parse>[1]): unknown {
+  // Most payloads are one flat object.
+  if (text.indexOf("{", 1) < 0 && text.indexOf("[", 1) < 0) return JSON.parse(text, reviver);
   for (let at = 0, depth = 0, isInText = false; at < text.length; at += 1) {
     const unit = text.charCodeAt(at);
     if (unit === BACKSLASH) at += 1;

@@ -105,7 +105,6 @@ async function load<T>(loader: () => Promise<T>): Promise<T> {
 class LmdbState implements StateStore {
   readonly #database: Database;
   readonly #freeBytes: LmdbStateOptions["freeBytes"];
-  readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
   #last: Promise<void> = Promise.resolve();
   /** Resolves when the last successful commit is durable. */
@@ -130,8 +129,9 @@ class LmdbState implements StateStore {
 
   range(options: Parameters<StateReader["range"]>[0]): Iterable<readonly [string, Uint8Array]> {
     this.#mustBeOpen();
-    const from = this.#encoder.encode(options.from);
-    const to = this.#encoder.encode(options.to);
+    // A TextEncoder allocates memory for each key, which took half of a short search.
+    const from = Buffer.from(options.from);
+    const to = Buffer.from(options.to);
     if (compareBytes(from, to) >= 0) return [];
     // LMDB's reversed range excludes its end and includes its start: it begins below `to` and is cut at
     // `from` here.
@@ -262,7 +262,7 @@ class LmdbState implements StateStore {
   }
 
   #keyOf(key: string): Uint8Array {
-    const bytes = this.#encoder.encode(key);
+    const bytes = Buffer.from(key);
     if (bytes.length === 0 || bytes.length > LMDB_KEY_BYTES_MAX) {
       throw new RangeError(`a key must have 1 to ${LMDB_KEY_BYTES_MAX} bytes, this one has ${bytes.length}`);
     }

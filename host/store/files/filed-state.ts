@@ -10,7 +10,7 @@
  * history-files.ts later writes the period's file again, and removes those entries from the database.
  */
 import { isDamage } from "../history/damage.ts";
-import { endOf, OPEN_PREFIX, ROOT } from "../history/streams.ts";
+import { endOf, fullPrefix, ROOT, STREAMS } from "../history/streams.ts";
 import { compareKeys } from "../ordered-map.ts";
 import {
   entriesIn,
@@ -26,6 +26,7 @@ import { allFiles, decodeFile, FILE_PREFIX, fileOf, PERIOD_LENGTH, periodOf, siz
 
 const DELETED = new Uint8Array(0);
 const END = endOf(ROOT);
+const FULL_CHUNKS = STREAMS.map(fullPrefix).map((from) => ({ from, to: endOf(from) }));
 
 export class FiledState implements StateStore {
   readonly database: StateStore;
@@ -112,8 +113,7 @@ export class FiledState implements StateStore {
 
   #range(database: StateReader, options: RangeOptions): Iterable<Entry> {
     const { from, to, limit = Number.POSITIVE_INFINITY } = options;
-    if (to <= ROOT || from >= END || (from >= OPEN_PREFIX && to <= endOf(OPEN_PREFIX)))
-      return database.range(options);
+    if (!FULL_CHUNKS.some((some) => from < some.to && to > some.from)) return database.range(options);
     const filed = options.withoutFiles ? [].values() : this.#filed(database, options);
     const wanted = options.reverse ? Number.POSITIVE_INFINITY : Math.max(1, limit);
     const found: Entry[] = [];

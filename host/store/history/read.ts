@@ -64,6 +64,8 @@ export class SeriesReader {
   readonly #series: string;
   readonly #corrections: Corrections;
   readonly #growing = new Map<Stream, Found[]>();
+  /** The last search for each stream's spans. It also answers for the parts of its range. */
+  readonly #searched = new Map<Stream, Span & { readonly numbers: readonly number[] }>();
   readonly #recent: readonly Points[];
   readonly #onlyClock: number | undefined;
 
@@ -196,11 +198,24 @@ export class SeriesReader {
     return found;
   }
 
-  /**
-   * Spans of the stream, by any of its clocks, that some series has in the range. Gaps of years cost nothing,
-   * clocks that were off alike little.
-   */
-  #numbers(stream: Stream, { fromMs, toMs }: Span): number[] {
+  /** Returns the spans of the stream that some series has in the range, by any of the clocks. */
+  #numbers(stream: Stream, { fromMs, toMs }: Span): readonly number[] {
+    const known = this.#searched.get(stream);
+    if (known !== undefined && known.fromMs <= fromMs && known.toMs >= toMs) {
+      const { spanMs } = stream;
+      return known.numbers.filter((span) =>
+        this.#corrections.values.some(
+          (offMs) => span * spanMs + offMs < toMs && (span + 1) * spanMs + offMs > fromMs,
+        ),
+      );
+    }
+    const numbers = this.#search(stream, { fromMs, toMs });
+    this.#searched.set(stream, { fromMs, toMs, numbers });
+    return numbers;
+  }
+
+  /** Gaps of years cost nothing, and clocks with similar corrections cost little. */
+  #search(stream: Stream, { fromMs, toMs }: Span): number[] {
     const prefix = fullPrefix(stream);
     const files = `${FILE_PREFIX}${stream.letter}/`;
     const numbers = new Set<number>();
