@@ -51,6 +51,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./reaction.ts")).reactionSuite,
   },
+  reports: {
+    about: "the longest stall of a gateway while it reads a year of history (npm run build first)",
+    rounds: 3,
+    load: async () => (await import("./reports.ts")).reportsSuite,
+  },
   virtual: {
     about:
       "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",

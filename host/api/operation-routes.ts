@@ -1,4 +1,5 @@
 /** Makes an HTTP route from each row of the gateway's operations. */
+
 import { PassThrough } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema } from "fastify";
 import { type TProperties, Type } from "typebox";
@@ -11,6 +12,7 @@ import { OPERATIONS } from "../gateway/operations/table.ts";
 import type { GatewayService } from "../gateway/service.ts";
 import type { Clock } from "../io/seams.ts";
 import { endings } from "./audit-hook.ts";
+import { callerSignalOf } from "./caller-signal.ts";
 import type { Identity } from "./identity.ts";
 import { doc } from "./route-docs.ts";
 
@@ -92,6 +94,7 @@ async function answer(
   const caller = {
     by: identity.nameOf(request),
     from: request.ip,
+    signal: callerSignalOf(reply),
     check: () => service && route.check?.(input, service),
   };
   if (operation.isForGroup)

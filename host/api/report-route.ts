@@ -1,30 +1,56 @@
-/** A whole report as CSV, at a gateway and at a fleet server. */
+/** A whole report as CSV or as a workbook, at a gateway and at a fleet server. */
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { ReportInput } from "../gateway/features/reports/index.ts";
 import { allSeries, type ReportPage, type ReportQuery } from "../gateway/features/reports/types.ts";
 import { reportCsv } from "../observe/report-csv.ts";
+import { callerSignalOf } from "./caller-signal.ts";
 import { failures } from "./route-docs.ts";
+
+type ReadPage = (after?: string) => Promise<ReportPage>;
+
+/** Each format reads the first page before it sends anything, so that a refusal has its status. */
+const FORMATS = [
+  {
+    ending: "csv",
+    operationId: "exportReport",
+    name: "CSV",
+    type: "text/csv; charset=utf-8",
+    schema: { type: "string" },
+    write: async (read: ReadPage) => reportCsv(allSeries(read, await read())),
+  },
+  {
+    ending: "xlsx",
+    operationId: "exportReportWorkbook",
+    name: "an Excel workbook",
+    type: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+    schema: { type: "string", format: "binary" },
+    write: async (read: ReadPage, query: ReportQuery) =>
+      (await import("../observe/report-workbook.ts")).reportWorkbook(read, query),
+  },
+];
 
 export function addReportRoute(
   app: FastifyInstance,
-  read: (query: ReportQuery, request: FastifyRequest) => Promise<ReportPage>,
+  read: (
+    query: ReportQuery,
+    caller: { readonly request: FastifyRequest; readonly signal: AbortSignal },
+  ) => Promise<ReportPage>,
 ): void {
-  const schema = {
-    operationId: "exportReport",
-    summary: "Exports all pages of a report as CSV",
-    querystring: ReportInput,
-    response: {
-      200: { description: "The report as CSV", content: { "text/csv": { schema: { type: "string" } } } },
-      ...failures,
-    },
-  };
-  app.get<{ Querystring: ReportQuery }>("/api/report.csv", { schema }, async (request, reply) => {
-    const first = await read(request.query, request);
-    const series = allSeries(async (after) =>
-      after === undefined ? first : read({ ...request.query, after }, request),
-    );
-    reply.type("text/csv; charset=utf-8").header("content-disposition", 'attachment; filename="report.csv"');
-    return Readable.from(reportCsv(series));
-  });
+  for (const { ending, operationId, name, type, schema: body, write } of FORMATS) {
+    const content = { [type.replace(/;.*/, "")]: { schema: body } };
+    const schema = {
+      operationId,
+      summary: `Exports all pages of a report as ${name}`,
+      querystring: ReportInput,
+      response: { 200: { description: `The report as ${name}`, content }, ...failures },
+    };
+    app.get<{ Querystring: ReportQuery }>(`/api/report.${ending}`, { schema }, async (request, reply) => {
+      const { query } = request;
+      const caller = { request, signal: callerSignalOf(reply) };
+      const file = await write((after = query.after) => read({ ...query, after }, caller), query);
+      reply.type(type).header("content-disposition", `attachment; filename="report.${ending}"`);
+      return Readable.from(file);
+    });
+  }
 }

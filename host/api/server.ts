@@ -89,7 +89,7 @@ export async function buildApp(
     addRoutes(scope, { ...options, streams, identity });
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addSessionRoutes(scope, { ...options, identity });
-    addReportRoute(scope, (query) => options.service.report(query));
+    addReportRoute(scope, (query, { signal }) => options.service.report(query, { signal }));
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
     addAdminRoutes(scope, options, identity);

@@ -2,6 +2,7 @@
  * A gateway's operations at the fleet server. Below /sites/NAME, they go down that site's uplink unless the
  * database has the answer. Without a site, some work across all sites, and call alerts and devices SITE/ID.
  */
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type TObject, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
@@ -13,6 +14,8 @@ import { testReceiver } from "../gateway/features/alerts/test-receiver.ts";
 import type { SilenceRequest } from "../gateway/features/alerts/types.ts";
 import { Dashboards } from "../gateway/features/dashboards/dashboards.ts";
 import { Dashboard, Tile } from "../gateway/features/dashboards/schemas.ts";
+import type { ReportPage, ReportQuery } from "../gateway/features/reports/types.ts";
+import { LongReads } from "../gateway/long-reads.ts";
 import type { ListedOperation } from "../gateway/operations/operation.ts";
 import { fields } from "../gateway/operations/schema-parts.ts";
 import { type InputOf, OPERATIONS, type Verb } from "../gateway/operations/table.ts";
@@ -56,6 +59,8 @@ export interface OperationParts {
 interface Call extends OperationParts {
   readonly query: Query;
   readonly history: Query;
+  readonly longReads: LongReads;
+  readonly signal: AbortSignal | undefined;
   readonly site: string;
   readonly sites: Sites;
   readonly by: string;
@@ -66,8 +71,21 @@ interface Call extends OperationParts {
 }
 type Handlers = { readonly [V in Verb]?: (input: InputOf<V>, call: Call) => Promise<unknown> };
 
+function report(
+  input: ReportQuery,
+  {
+    history,
+    sites,
+    clock,
+    longReads,
+    signal,
+  }: Pick<Call, "history" | "sites" | "clock" | "longReads" | "signal">,
+): Promise<ReportPage> {
+  return longReads.run(fleetReport(history, sites, input, clock), { signal });
+}
+
 const ACROSS_SITES: Handlers = {
-  report: (input, { history, sites, clock }) => fleetReport(history, sites, input, clock.wallMs()),
+  report,
   alerts: async (_input, { query, sites }) => (await listAlerts(query, sites, ENDED_MAX.fleet)).map(withSite),
   "alert/acknowledge": async ({ id, comment = "" }, { query, sites, by, passOn }) => {
     const alert = await acknowledge(query, sites, id, { by, comment });
@@ -111,7 +129,7 @@ const ACROSS_SITES: Handlers = {
 
 /** A site does not know the alerts that the server has raised about it, nor their silences. */
 const AT_SITE: Handlers = {
-  report: (input, { history, sites, clock }) => fleetReport(history, sites, input, clock.wallMs()),
+  report,
   history: (input, { history, site }) => readHistory(history, site, input),
   alerts: async (_input, { query, sites }) =>
     (await listAlerts(query, sites, ENDED_MAX.site)).filter(({ site }) => site !== ""),
@@ -134,8 +152,19 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
     forRequests(database.pool("pages")),
     forRequests(database.pool("history")),
   ];
-  const shared = { ...parts, query: pages.query, history, dashboards: dashboardsIn(pages) };
-  const run = (request: FastifyRequest, operation: ListedOperation, given: object): Promise<unknown> => {
+  const shared = {
+    ...parts,
+    query: pages.query,
+    history,
+    longReads: new LongReads(clock),
+    dashboards: dashboardsIn(pages),
+  };
+  const run = (
+    request: FastifyRequest,
+    operation: ListedOperation,
+    given: object,
+    signal: AbortSignal | undefined,
+  ): Promise<unknown> => {
     const [site = "", sites, by] = [
       callers.siteOf(request),
       callers.sitesOf(request),
@@ -154,6 +183,7 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
         sites,
         by,
         passOn,
+        signal,
         silences: new FleetSilences(shared, sites),
       });
     if (site !== "") return passOn(site, input);
@@ -164,7 +194,9 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
     {
       clock,
       identity: callers,
-      operationsFor: (request) => ({ run: (operation, input) => run(request, operation, input) }),
+      operationsFor: (request) => ({
+        run: (operation, input, { signal }) => run(request, operation, input, signal),
+      }),
     },
     // A group's response is a stream. For many devices there are jobs.
     OPERATIONS.filter(({ isForGroup }) => !isForGroup).map((one) => ({
@@ -172,8 +204,8 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
       input: WIDER_INPUTS[one.mqtt.verb] ?? one.input,
     })),
   );
-  addReportRoute(app, (input, request) =>
-    fleetReport(history, callers.sitesOf(request), input, clock.wallMs()),
+  addReportRoute(app, (input, { request, signal }) =>
+    report(input, { ...shared, sites: callers.sitesOf(request), signal }),
   );
 }
 

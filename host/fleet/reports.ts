@@ -1,25 +1,31 @@
 /** The gateway's reports, from the fleet's tables. They also cover removed devices and retired sites. */
 
+import { mapInSteps, type Steps, waitFor } from "../core/steps.ts";
 import { isTimeZone } from "../core/time-zone.ts";
 import { LAST_RESET_PART } from "../gateway/device-model.ts";
 import { consumptionIn } from "../gateway/features/consumption/calculation.ts";
-import { periodsOf } from "../gateway/features/consumption/periods.ts";
-import type { Correction, Period } from "../gateway/features/consumption/types.ts";
+import { eachPeriod } from "../gateway/features/consumption/periods.ts";
+import type { Correction } from "../gateway/features/consumption/types.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
-import { MARGIN_MS } from "../gateway/features/reports/figures.ts";
-import { type ReportSubject, reportPage } from "../gateway/features/reports/page.ts";
+import { HOURS_MARGIN, MARGIN_MS } from "../gateway/features/reports/figures.ts";
+import { type ReportClock, type ReportSubject, reportPage } from "../gateway/features/reports/page.ts";
 import { PAGE_MAX, type ReportPage, type ReportQuery } from "../gateway/features/reports/types.ts";
 import { isGroup, tagOf } from "../gateway/tags.ts";
-import type { Summaries, Summary } from "../store/history/summaries.ts";
+import type { RawPoint } from "../store/history/history.ts";
+import type { Span } from "../store/history/streams.ts";
+import { type Summaries, type Summary, summaryOfReading } from "../store/history/summaries.ts";
 import type { Query } from "./database.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
 
 const HOUR_MS = 3_600_000;
-/** Of one series. Further hours are estimated from their roll-ups. */
-export const OPENED_READINGS_MAX = 100_000;
+/** One query fetches neighbouring hours with up to this many readings, or one larger hour. */
+const BATCH_READINGS = 2000;
 
 interface Found extends Readonly<Record<"series" | "site" | "device" | "metric" | "unit", string>> {
+  readonly endedMs: number | null;
+  /** The number of all series. Only the first page counts them, and later ones have 0. */
+  readonly count: number;
   readonly zone: string | null;
   readonly status: Pick<DeviceSummary, "label" | "place" | "states"> & {
     readonly meanings?: readonly ReportSubject["metric"][];
@@ -27,16 +33,18 @@ interface Found extends Readonly<Record<"series" | "site" | "device" | "metric" 
   };
 }
 
-export async function fleetReport(
+export function* fleetReport(
   query: Query,
   sites: Sites,
   request: ReportQuery,
-  nowMs: number,
-): Promise<ReportPage> {
+  clock: ReportClock,
+): Steps<ReportPage> {
+  const nowMs = clock.wallMs();
   const { target = "", metric = null, after = "" } = request;
   const [site, device = "", ...words] = after.split(" ");
-  const found = await query<Found>(
-    `select series::text, site, device, metric, unit, coalesce(status, '{}') as status, health->>'timeZone' as zone
+  const finding = query<Found>(
+    `select series::text, site, device, metric, unit, coalesce(status, '{}') as status, health->>'timeZone' as zone,
+       case when presence = 'removed' then ${msOf("time")} end as "endedMs", ${after === "" ? "count(*) over ()" : 0}::int as count
      from fleet.latest left join fleet.devices using (site, device) left join fleet.sites using (site)
      where ${IS_ALLOWED} and ($2 in ('', device, site || '/' || device) or status->'tags' ? $3) and metric = coalesce($4, metric)
        and (site, device, metric) > ($5, $6, $7) and (presence is distinct from 'removed' or time >= to_timestamp($8))
@@ -52,50 +60,56 @@ export async function fleetReport(
       earliestMsOf(request, nowMs) / 1000,
     ],
   );
-  return reportPage(
-    found.map((one) => subjectOf(query, one, request, nowMs)),
-    request,
-    nowMs,
-  );
+  const found = yield* waitFor(finding);
+  const subjects = found.slice(0, PAGE_MAX.series).map((one) => subjectOf(query, one, request, nowMs));
+  return yield* reportPage({ subjects, count: found[0]?.count || found.length }, request, clock);
 }
 
 /** No zone's day begins earlier than that of Kiritimati. */
 function earliestMsOf(request: ReportQuery, nowMs: number): number {
-  return periodsOf("Pacific/Kiritimati", request, nowMs)[0]?.fromMs ?? 0;
+  const [first] = eachPeriod("Pacific/Kiritimati", request, nowMs);
+  return first?.fromMs ?? 0;
 }
 
 function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: number): ReportSubject {
   const { series, site, device, metric: name, unit, zone, status } = found;
   const timeZone = zone !== null && isTimeZone(zone) ? zone : "UTC";
   const metric = { ...status.meanings?.find((one) => one.name === name), name, unit };
-  const read = async <T>(
-    span: Omit<Period, "name">,
-    isWhole: boolean,
-    calculate: (reader: Summaries) => T,
-  ): Promise<T> => {
-    const times = [span.fromMs - MARGIN_MS, span.toMs + MARGIN_MS].map((ms) => ms / 1000);
-    return withReadings(query, series, await query<Hour>(HOURS, [series, ...times, isWhole]), calculate);
-  };
+  function* read({ fromMs, toMs }: Span, isWhole = false): Steps<Summaries> {
+    const times = [fromMs - MARGIN_MS, toMs + MARGIN_MS].map((ms) => ms / 1000);
+    const wider = [fromMs - HOURS_MARGIN.beforeMs, toMs + HOURS_MARGIN.afterMs].map((ms) => ms / 1000);
+    return yield* readerOf(
+      query,
+      series,
+      yield* waitFor(query<Hour>(HOURS, [series, ...times, isWhole, ...wider])),
+    );
+  }
   return {
     key: `${site} ${device} ${name}`,
     site,
     timeZone,
     metric,
     device: { ...status, id: device },
-    read: (periods, calculate) =>
-      read({ fromMs: periods[0]?.fromMs ?? 0, toMs: periods.at(-1)?.toMs ?? 0 }, false, calculate),
-    consumption: async () => {
+    endedMs: found.endedMs ?? undefined,
+    read,
+    *consumption() {
       const state = status.states?.find(
         ({ field }) => field === `${metric.field ?? name} ${LAST_RESET_PART}`,
       )?.name;
       const changes =
-        state === undefined ? [{ ms: 0 }] : await query<{ ms: number }>(CHANGES, [site, device, state]);
+        state === undefined
+          ? [{ ms: 0 }]
+          : yield* waitFor(query<{ ms: number }>(CHANGES, [site, device, state]));
       const facts = {
         corrections: status.corrections?.filter((one) => one.metric === name) ?? [],
         resetsMs: changes.slice(1).map(({ ms }) => ms),
       };
-      const { periods } = await read({ fromMs: earliestMsOf(request, nowMs), toMs: nowMs }, true, (reader) =>
-        consumptionIn({ reader, timeZone, nowMs }, { ...request, device, metric: name }, metric, facts),
+      const reader = yield* read({ fromMs: earliestMsOf(request, nowMs), toMs: nowMs }, true);
+      const { periods } = yield* consumptionIn(
+        { reader, timeZone, nowMs },
+        { ...request, device, metric: name },
+        metric,
+        facts,
       );
       // Before the oldest stored state, nobody knows when such a meter began again.
       return periods.filter(({ fromMs }) => fromMs >= (changes[0]?.ms ?? nowMs));
@@ -103,56 +117,48 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
   };
 }
 
-interface Hour extends Omit<Summary, "resolution" | "toMs" | "firstMs" | "pauseMs"> {
+interface Hour extends Omit<Summary, "resolution" | "toMs" | "firstMs" | "pauseMs" | "area"> {
   /** What the raw readings say, if all of them are still there. */
-  readonly raw: Pick<Summary, "firstMs" | "pauseMs" | "last" | "lastMs"> | null;
+  readonly raw: Pick<Summary, "firstMs" | "pauseMs" | "area" | "last" | "lastMs"> | null;
 }
 
-/** The calculation cannot wait for a query. So it runs again with the readings that it has asked for. */
-async function withReadings<T>(
-  query: Query,
-  series: string,
-  rows: readonly Hour[],
-  calculate: (reader: Summaries) => T,
-): Promise<T> {
-  const hours = rows.map(
+/** Returns a reader that fetches readings when they are needed, and holds one batch of them. */
+function* readerOf(query: Query, series: string, rows: readonly Hour[]): Steps<Summaries> {
+  const hours = yield* mapInSteps(
+    rows,
     ({ raw, ...hour }): Summary => ({ ...hour, ...raw, resolution: "hour", toMs: hour.fromMs + HOUR_MS }),
   );
-  const opened = new Map<number, Summary[]>();
-  const wanted: number[] = [];
-  let room = OPENED_READINGS_MAX;
-  const partsOf: Summaries["partsOf"] = ({ resolution, fromMs, count }) => {
-    if (resolution !== "hour") return undefined;
-    const parts = opened.get(fromMs);
-    if (parts === undefined && count <= room && fromMs >= keptMs) {
-      room -= count;
-      opened.set(fromMs, []);
-      wanted.push(fromMs);
-    }
-    return parts?.length === count ? parts : undefined;
-  };
   const keptMs = rows.find(({ raw }) => raw !== null)?.fromMs ?? Number.POSITIVE_INFINITY;
-  for (;;) {
-    const result = calculate({ hoursFrom: () => hours, partsOf });
-    if (wanted.length === 0) return result;
-    for (const { hour, ms, value } of await query<Record<"hour" | "ms" | "value", number>>(READINGS, [
-      series,
-      wanted.splice(0),
-    ]))
-      opened.get(hour)?.push({
-        resolution: "raw",
-        fromMs: ms,
-        toMs: ms,
-        count: 1,
-        min: value,
-        max: value,
-        sum: value,
-        last: value,
-        lastMs: ms,
-      });
-  }
+  const batches = batchesOf(hours.filter(({ fromMs }) => fromMs >= keptMs));
+  let held: { readonly batch: Span; readonly points: Promise<readonly RawPoint[]> } | undefined;
+  const partsOf: Summaries["partsOf"] = ({ resolution, fromMs, toMs, count }) => {
+    const batch = resolution === "hour" ? batches.get(fromMs) : undefined;
+    if (batch === undefined) return undefined;
+    if (held?.batch !== batch)
+      held = { batch, points: query<RawPoint>(READINGS, [series, batch.fromMs / 1000, batch.toMs / 1000]) };
+    return held.points.then((points) => {
+      const own = points.filter(({ timeMs }) => timeMs >= fromMs && timeMs < toMs);
+      // Further readings may have arrived since the roll-up was read.
+      return own.length >= count ? own.map(summaryOfReading) : undefined;
+    });
+  };
+  return { hoursFrom: () => hours, partsOf };
 }
 
+/** Returns the batch of each hour, by the hour's start. */
+function batchesOf(hours: readonly Summary[]): ReadonlyMap<number, Span> {
+  const batches = new Map<number, Span>();
+  let batch: { fromMs: number; toMs: number; count: number } | undefined;
+  for (const { fromMs, toMs, count } of hours) {
+    if (batch === undefined || batch.count + count > BATCH_READINGS) batch = { fromMs, toMs, count: 0 };
+    batch.toMs = toMs;
+    batch.count += count;
+    batches.set(fromMs, batch);
+  }
+  return batches;
+}
+
+const IN_HOUR = `filter (where floor(before / ${HOUR_MS}) = floor(ms / ${HOUR_MS}))`;
 const OF_SERIES = `from fleet.readings where series = $1 and abs(value) < ${VALUE_MAX}`;
 /** A roll-up of version 0.3.0, or one that a clock correction has moved, lacks its last reading. */
 const HOURS = `select ${msOf("hour")} as "fromMs", count, sum, min, max, raw,
@@ -162,14 +168,14 @@ const HOURS = `select ${msOf("hour")} as "fromMs", count, sum, min, max, raw,
     select series, open_hour, open_count, open_sum, open_min, open_max, open_last, open_last_ms from fleet.latest) h
   left join (
     select to_timestamp(floor(ms / ${HOUR_MS}) * 3600) as hour, count(*)::int, json_build_object('firstMs', min(ms), 'lastMs', max(ms),
-      'last', (array_agg(value order by ms desc))[1],
-      'pauseMs', coalesce(max(ms - before) filter (where floor(before / ${HOUR_MS}) = floor(ms / ${HOUR_MS})), 0)) as raw
-    from (select ms, value, lag(ms) over (order by ms) as before from (
+      'last', (array_agg(value order by ms desc, value desc))[1],
+      'pauseMs', coalesce(max(ms - before) ${IN_HOUR}, 0), 'area', coalesce(sum(held * (ms - before)) ${IN_HOUR}, 0)) as raw
+    from (select ms, value, lag(ms) over (order by ms, value) as before, lag(value) over (order by ms, value) as held from (
       select round(date_part('epoch', time) * 1000) as ms, value ${OF_SERIES} and time between to_timestamp($2) and to_timestamp($3)) r) paused
     group by 1) r using (hour, count)
-  where series = $1 and count > 0 and hour is not null and ($4 or hour between to_timestamp($2) and to_timestamp($3)) order by hour`;
-const READINGS = `select hour, ${msOf("time")} as ms, value from unnest($2::float8[]) hour, lateral (
-  select time, value ${OF_SERIES} and time >= to_timestamp(hour / 1000) and time < to_timestamp(hour / 1000 + 3600) offset 0) r order by time`;
+  where series = $1 and count > 0 and hour is not null and ($4 or hour between to_timestamp($5) and to_timestamp($6)) order by hour`;
+const READINGS = `select ${msOf("time")} as "timeMs", value ${OF_SERIES}
+  and time >= to_timestamp($2) and time < to_timestamp($3) order by time, value`;
 const CHANGES = `select ${msOf("time")} as ms from (
     select time, message->'reported'->$3::text as value, lag(message->'reported'->$3::text) over (order by time) as before
     from fleet.events where site = $1 and device = $2 and type = 'state' and message->'reported' ? $3) states

@@ -68,6 +68,7 @@ const REJECTING: Methods = {
       "name",
     ),
   ],
+  readHistory: [0, HISTORY],
   revertDevice: [2, named("onProgress", "signal", "force")],
   setDesired: [2, named("ifVersion", "enforce", "yieldToAutomations", "by")],
   silence: [0, named("kind", "match", "fromMs", "forMs", "by", "comment")],

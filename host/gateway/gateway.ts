@@ -152,6 +152,7 @@ async function start(
     ...options,
     ...layers,
     queries: queries.answers,
+    longReads: queries.longReads,
     operations,
     serviceOf: (feature) => features.all.find(({ name }) => name === feature)?.service,
     addDevice: (id, onReleased) => proxies.addVirtual(id, onReleased),
@@ -173,6 +174,7 @@ async function start(
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
     log.onFatal(layers.ended),
+    () => queries.longReads.close(),
     every(TICK_MS, clock, () => features.tick()),
   );
   storageAlerts.full("log", log.state === "full");

@@ -5,6 +5,7 @@
 
 import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
+import { finish, mapInSteps, STEP_ITEMS, type Steps } from "../core/steps.ts";
 import type { Clock } from "../io/seams.ts";
 import { circularMean } from "../store/history/angles.ts";
 import { TIME_MS_MAX } from "../store/history/history.ts";
@@ -25,6 +26,7 @@ import { clusterHealthOf, healthSummary, stateOf } from "./features/health/check
 import type { Health } from "./features/health/types.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
+import { LongReads } from "./long-reads.ts";
 import type { MachineResources } from "./machine.ts";
 import type { SitePresence } from "./runtime/site-presence.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "./service.ts";
@@ -59,17 +61,20 @@ export class Queries {
   readonly own: Pick<GatewayService, OwnMethod>;
   /** The whole service. Features add their answers when they open, and gateway.ts checks that none lacks. */
   readonly answers: GatewayService;
+  readonly longReads: LongReads;
 
   constructor(parts: QueriesParts) {
     this.#parts = parts;
     this.#startedMs = parts.clock.wallMs();
+    this.longReads = new LongReads(parts.clock);
     this.own = {
       info: () => this.#info(),
       health: () => this.#health(),
       devices: ({ withoutMetrics = false } = {}) => this.#devices(withoutMetrics),
       device: (id) => this.#device(id),
-      history: (query) => this.#historyPage(query).points,
-      historyPage: (query) => this.#historyPage(query),
+      history: (query) => finish(this.#historyPage(query)).points,
+      historyPage: (query) => finish(this.#historyPage(query)),
+      readHistory: (query, options) => this.longReads.run(this.#historyPage(query), options),
       stateHistory: (query) => this.#stateHistory(query),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
@@ -247,7 +252,7 @@ export class Queries {
     return timelineOf(this.#parts, row, { ...query, toMs, limit: Math.min(query.limit, HISTORY_POINTS_MAX) });
   }
 
-  #historyPage(query: Parameters<GatewayService["history"]>[0]): HistoryPage {
+  *#historyPage(query: Parameters<GatewayService["history"]>[0]): Steps<HistoryPage> {
     const { history, state, retentionMs, clock, meanings } = this.#parts;
     const row = this.#rowFor(query);
     const { fromMs, toMs, limit } = query;
@@ -260,7 +265,7 @@ export class Queries {
     const { resolution, metric } = query;
     const { kind } = meanings.ofMetric(row, metric);
     const reader = new SummaryReader(history, state, { ...query, nowMs: clock.wallMs() });
-    const shown = points.map((point): HistoryPoint => {
+    const show = (point: (typeof points)[number]): HistoryPoint => {
       const { timeMs, count, min, max, sum, last } = point;
       if (resolution === "raw")
         return isTimeEstimated(row.estimated, timeMs)
@@ -270,7 +275,9 @@ export class Queries {
         return { timeMs, value: sum / count, ...(kind === "measurement" ? {} : { last }), count, min, max };
       const angles = { ...point, resolution, fromMs: timeMs, toMs: timeMs + STREAM_OF[resolution].unitMs };
       return { timeMs, ...circularMean(reader, angles), count, min, max };
-    });
+    };
+    // The mean of angles may read finer history for each point.
+    const shown = yield* mapInSteps(points, show, kind === "angle" ? 1 : STEP_ITEMS);
     return { points: shown, ...(olderMs === undefined ? {} : { olderMs }) };
   }
 

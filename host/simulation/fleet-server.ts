@@ -18,6 +18,7 @@ import { fleetReport } from "../fleet/reports.ts";
 import { deleteExpired, keepPartitions, keptSinceMs, type Retention } from "../fleet/retention.ts";
 import { judgeSites, noteListening, SILENT_MS } from "../fleet/site-watch.ts";
 import type { ReportPage, ReportQuery } from "../gateway/features/reports/types.ts";
+import { LongReads } from "../gateway/long-reads.ts";
 import { payloadDigest } from "../io/mqtt/payload-digest.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { FleetServer } from "./types.ts";
@@ -96,11 +97,9 @@ class SimulatedFleetServer implements FleetServer {
   report(site: string, query: ReportQuery): Promise<ReportPage> {
     return this.#work(async () => {
       while (await applyCorrections(this.#database));
-      return fleetReport(
-        this.#database.query,
-        [site],
-        { ...query, target: `${site}/${query.target}` },
-        this.#world.nowMs,
+      const clock = { wallMs: () => this.#world.nowMs, monotonicMs: () => 0 };
+      return new LongReads(this.#world.clock).run(
+        fleetReport(this.#database.query, [site], { ...query, target: `${site}/${query.target}` }, clock),
       );
     });
   }

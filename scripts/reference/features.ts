@@ -36,7 +36,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Reports by day or month, at a gateway and across sites",
       limits: "Where single readings have expired, some figures are estimates.",
       ran: "simulated",
-      tests: ["peers/fleet-reports.test.ts", "page/fleet-leak.test.ts"],
+      tests: [
+        "host/gateway/reports/figures.test.ts",
+        "peers/fleet-reports.test.ts",
+        "page/fleet-leak.test.ts",
+      ],
     },
     {
       name: "States with a history, and consumption with corrections",

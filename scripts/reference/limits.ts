@@ -29,10 +29,11 @@ import { NOTIFIED_MAX } from "../../host/fleet/alerts/conditions.ts";
 import { AUDIT_WAITING_MAX } from "../../host/fleet/audit-table.ts";
 import { POOLS } from "../../host/fleet/database.ts";
 import { DESIRED_MAX } from "../../host/fleet/desired/wanted.ts";
-import { OPENED_READINGS_MAX } from "../../host/fleet/reports.ts";
 import { WAITING_MAX } from "../../host/gateway/enrolment/registry.ts";
 import { RELEASES_MAX, ROLLOUTS_MAX } from "../../host/gateway/features/rollouts/rollout-requests.ts";
+import { DEADLINE_MS, READS_MAX } from "../../host/gateway/long-reads.ts";
 import { PAST_DAYS } from "../../host/gateway/state/device-past.ts";
+import { WORKBOOK_ROWS_MAX } from "../../host/observe/workbook.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { page, table } from "./markdown.ts";
@@ -148,6 +149,12 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       "the oldest unused release is deleted; a larger one is refused",
     ],
     [
+      "reports, previews and charts at once, and the time of each",
+      `${READS_MAX}, ${seconds(DEADLINE_MS)}`,
+      "refused",
+    ],
+    ["rows of a workbook", count(WORKBOOK_ROWS_MAX), "refused"],
+    [
       "the history of a device's settings, firmware and notes; of its reported values",
       `${PAST_DAYS} days; \`store.history.rawDays\``,
       "older entries are deleted, except the one that was still in effect",
@@ -194,11 +201,6 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       "the sites with the most lose their least severe ones",
     ],
     ["tags with a desired state, and the rules of each", `${DESIRED_MAX}, 50`, "refused"],
-    [
-      "single readings that a report opens for one metric",
-      count(OPENED_READINGS_MAX),
-      "the other hours are estimated",
-    ],
     ["log-ins with one token", "256", "the oldest ends"],
     [
       "queries for lists at once, and the time of each",

@@ -2,6 +2,7 @@
 /** Short forms of the faults that the simulated years have found. */
 
 import { expect, onTestFinished, test } from "vitest";
+import { finish } from "../../host/core/steps.ts";
 import type { Button, Ds18b20, PulseMeter, Relay } from "../../host/exports/testing.ts";
 import { conditionsOf } from "../../host/fleet/alerts/conditions.ts";
 import { counterIncreases } from "../../host/gateway/features/consumption/counter.ts";
@@ -404,11 +405,13 @@ test.each([
     timeMs: hour * HOUR,
     value: (hour < 30 ? 100 + hour : hour - 29) + extraAt(hour),
   }));
-  const increases = counterIncreases(samples, {
-    pace: new Pace(samples, false),
-    wrapsAt: undefined,
-    dayStartOf: () => 0,
-  });
+  const increases = finish(
+    counterIncreases(samples, {
+      pace: finish(Pace.of(samples, false)),
+      wrapsAt: undefined,
+      dayStartOf: () => 0,
+    }),
+  );
   expect(increases.reduce((sum, { amount }) => sum + amount, 0)).toBe(total);
 });
 
@@ -421,8 +424,8 @@ test("a new meter's misread values are left out, whatever the old meter showed",
         value:
           0.4 * (hour < oldHours ? hour : hour - oldHours + 1) + (hour === oldHours + afterHours ? 1000 : 0),
       }));
-      const facts = { pace: new Pace(samples, false), wrapsAt: undefined, dayStartOf: () => 0 };
-      const total = counterIncreases(samples, facts).reduce((sum, { amount }) => sum + amount, 0);
+      const facts = { pace: finish(Pace.of(samples, false)), wrapsAt: undefined, dayStartOf: () => 0 };
+      const total = finish(counterIncreases(samples, facts)).reduce((sum, { amount }) => sum + amount, 0);
       if (Math.abs(total - 0.4 * (samples.length - 1)) > 1e-6) wrong.push([oldHours, afterHours].join());
     }
   expect(wrong).toEqual([]);
@@ -431,8 +434,8 @@ test("a new meter's misread values are left out, whatever the old meter showed",
 test("a second new meter that overtakes the first within an hour loses nothing, and is marked", () => {
   const valueAt = (hour: number) => (hour < 18 ? hour : hour < 20 ? hour - 18 : hour + 5);
   const samples = Array.from({ length: 40 }, (_, hour) => ({ timeMs: hour * HOUR, value: valueAt(hour) }));
-  const facts = { pace: new Pace(samples, false), wrapsAt: undefined, dayStartOf: () => 0 };
-  const increases = counterIncreases(samples, facts);
+  const facts = { pace: finish(Pace.of(samples, false)), wrapsAt: undefined, dayStartOf: () => 0 };
+  const increases = finish(counterIncreases(samples, facts));
   expect(increases.reduce((sum, { amount }) => sum + amount, 0)).toBe(17 + 44);
   expect(increases.find(({ amount }) => amount === 24)?.isUncertain).toBe(true);
 });

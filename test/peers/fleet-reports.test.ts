@@ -1,8 +1,10 @@
 // @needs postgresql
 /** A month with a change of summer time and an outage, at a real gateway and at its fleet server. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import papaparse from "papaparse";
+import { readSheet } from "read-excel-file/node";
 import { expect, test } from "vitest";
 import type { ReportPage } from "../../host/gateway/features/reports/types.ts";
 import { seededRandom } from "../../host/world/random.ts";
@@ -51,33 +53,45 @@ function expectedOf(
   const format = new Intl.DateTimeFormat("sv-SE", { timeZone });
   const periods = new Map<
     string,
-    { values: number[]; gaps: Set<number>; gapMs: number; beyondMs: number; amount: number }
+    { values: number[]; gaps: Set<number>; gapMs: number; beyondMs: number; amount: number; held: number[] }
   >();
   let name = "";
   for (const [at, next] of ledger.slice(1).entries()) {
     const { ms: fromMs, t, e } = ledger[at] as typeof next;
     for (let ms = fromMs; ms < next.ms; ms += MINUTE_MS) {
       if (ms % (15 * MINUTE_MS) === 0) name = format.format(ms).slice(0, nameLength);
-      const period = periods.get(name) ?? { values: [], gaps: new Set(), gapMs: 0, beyondMs: 0, amount: 0 };
+      const period = periods.get(name) ?? {
+        values: [],
+        gaps: new Set(),
+        gapMs: 0,
+        beyondMs: 0,
+        amount: 0,
+        held: [],
+      };
       if (name.startsWith(month)) periods.set(name, period);
       if (ms === fromMs) period.values.push(t);
       period.amount += ((next.e - e) * MINUTE_MS) / (next.ms - fromMs);
       if (next.ms - fromMs > GAP_MINUTES * MINUTE_MS) {
         period.gaps.add(at);
         period.gapMs += MINUTE_MS;
-      } else if (t > ABOVE || t < BELOW) period.beyondMs += MINUTE_MS;
+      } else {
+        period.held.push(t);
+        if (t > ABOVE || t < BELOW) period.beyondMs += MINUTE_MS;
+      }
     }
   }
-  const rows = [...periods].map(([name, { values, gaps, gapMs, beyondMs }]) => ({
+  const rows = [...periods].map(([name, { values, gaps, gapMs, beyondMs, held }]) => ({
     name,
     count: values.length,
     gaps: gaps.size,
     gapMs,
+    coveredMs: held.length * MINUTE_MS,
     beyondMs,
     ...(values.length > 0 && {
       min: Math.min(...values),
       max: Math.max(...values),
-      mean: expect.closeTo(values.reduce((a, b) => a + b) / values.length, 4),
+      mean: expect.closeTo(held.reduce((a, b) => a + b) / held.length, 4),
+      meanOfReadings: expect.closeTo(values.reduce((a, b) => a + b) / values.length, 4),
     }),
   }));
   return [
@@ -144,6 +158,12 @@ test.each(byTier({ short: ["Australia/Adelaide"], deep: ["Australia/Adelaide", "
     );
     expect(parse(await tardi(`${command} --csv`))).toEqual(csv);
     expect(await tardi(command)).toContain("Ice cream: Air, °C, at least -22, at most -15");
+    const workbook = join(folder, "report.xlsx");
+    await tardi(`${command} --xlsx ${workbook}`);
+    const download = await fetch(`${fleet.httpUrl}/api/report.xlsx?${query}`);
+    const sheet = await readSheet(workbook);
+    expect(sheet).toHaveLength(csv.length + 1);
+    expect(await readSheet(Buffer.from(await download.arrayBuffer()))).toEqual(sheet);
     const [config, file] = [join(folder, "site.yaml"), join(folder, "days.csv")];
     writeFileSync(config, JSON.stringify({ data, timeZone }));
     expect(
@@ -152,10 +172,21 @@ test.each(byTier({ short: ["Australia/Adelaide"], deep: ["Australia/Adelaide", "
       ),
     ).toMatch(/Wrote/);
     expect(parse(readFileSync(file, "utf8"))).toMatchObject(
-      days[1].rows.flatMap(({ name, count, min, max, mean }) =>
+      days[1].rows.flatMap(({ name, count, min, max, meanOfReadings: mean }) =>
         count > 0 ? { time: name, count, min, max, mean } : [],
       ),
     );
+
+    // Both learn the same usual interval, and both keep a removed device.
+    await site.gateway.remove("f-chest");
+    const removed = await site.gateway.report({ target: "tag:cold", from: month, to: month });
+    expect(removed.series[1]).toMatchObject({ deviceLabel: "Ice cream", isRemoved: true });
+    await expect
+      .poll(() => fleet.ask(`/api/report?target=tag:cold&from=${month}&to=${month}`), {
+        timeout: 60_000,
+        interval: 500,
+      })
+      .toEqual(removed);
 
     // Once the raw readings have expired, the figures are close, and say that they are estimates.
     await fleet.column("delete from fleet.readings");

@@ -1,22 +1,37 @@
 /** `tardi report`. */
 import { unitText } from "../../../protocols/unit-text.ts";
 import { allSeries, type ReportQuery, type ReportSeries } from "../../gateway/features/reports/types.ts";
-import { minutesOf, reportCsv } from "../../observe/report-csv.ts";
+import { reportCsv } from "../../observe/report-csv.ts";
+import { minutesOf } from "../../observe/report-table.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 
 const PATIENCE = { timeoutMs: 120_000 };
-const HEADS = ["min", "max", "mean", "minutes beyond", "gaps", "gap minutes", "consumption", ""];
+const HEADS = [
+  "min",
+  "max",
+  "mean",
+  "minutes beyond",
+  "gaps",
+  "gap minutes",
+  "consumption",
+  "coverage %",
+  "",
+];
 
 export function reportCommand(
-  options: SiteOptions & ReportQuery & { readonly on?: string; readonly csv?: boolean },
+  options: SiteOptions &
+    ReportQuery & { readonly on?: string; readonly csv?: boolean; readonly xlsx?: string },
 ): Promise<void> {
   const { target, metric, by, on, from = on, to = on, above, below, gapMinutes } = options;
   return withBridge(options, async (bridge) => {
-    const series = allSeries((after) =>
-      bridge.request("report", { target, metric, by, from, to, above, below, gapMinutes, after }, PATIENCE),
-    );
-    if (options.json) {
+    const read = (after: string | undefined) =>
+      bridge.request("report", { target, metric, by, from, to, above, below, gapMinutes, after }, PATIENCE);
+    const series = allSeries(read);
+    if (options.xlsx !== undefined) {
+      await (await import("../../client/report-file.ts")).saveReport(options.xlsx, read, options);
+      print(`Wrote the report to ${options.xlsx}.`);
+    } else if (options.json) {
       const all: ReportSeries[] = [];
       for await (const one of series) all.push(one);
       printJson({ series: all });
@@ -26,17 +41,28 @@ export function reportCommand(
   });
 }
 
-function printSeries({ deviceLabel, metricLabel, unit, timeZone, above, below, rows }: ReportSeries): void {
+function printSeries({
+  deviceLabel,
+  metricLabel,
+  unit,
+  timeZone,
+  above,
+  below,
+  isRemoved,
+  rows,
+}: ReportSeries): void {
   const facts = [
     unitText(unit),
     below !== undefined && `at least ${below}`,
     above !== undefined && `at most ${above}`,
+    isRemoved && "removed since",
   ];
   print([`${deviceLabel}: ${metricLabel}`, ...facts].filter(Boolean).join(", "));
-  const cells = rows.map(({ name, min, max, mean, beyondMs, gaps, gapMs, consumption, remarks = "" }) =>
-    [name, min, max, mean, minutesOf(beyondMs), gaps, minutesOf(gapMs), consumption, remarks].map((cell) =>
-      String(cell ?? "-"),
-    ),
+  const cells = rows.map(
+    ({ name, min, max, mean, beyondMs, gaps, gapMs, consumption, coverage, remarks = "" }) =>
+      [name, min, max, mean, minutesOf(beyondMs), gaps, minutesOf(gapMs), consumption, coverage, remarks].map(
+        (cell) => String(cell ?? "-"),
+      ),
   );
   print(`${table([timeZone, ...HEADS], cells)}\n`);
 }

@@ -24,6 +24,9 @@ export function addReport(
       decimal,
     )
     .addOption(new Option("--csv", "print the report as CSV").conflicts("json"))
+    .addOption(
+      new Option("--xlsx <file>", "write the report to an Excel workbook").conflicts(["csv", "json"]),
+    )
     .action(async (target, metric, options) =>
       (await import("./report-command.ts")).reportCommand(withPassword({ ...options, target, metric })),
     );

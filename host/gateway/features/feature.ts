@@ -16,6 +16,7 @@ import type { Copies } from "../copies/copies.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import type { MessageOf, NewestKind } from "../ingest/message-kinds.ts";
 import type { Session } from "../ingest/session.ts";
+import type { LongReads } from "../long-reads.ts";
 import type { Dispatcher } from "../operations/dispatcher.ts";
 import type { VirtualPort } from "../ports.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
@@ -53,6 +54,8 @@ export interface GatewayHost {
   readonly appender: LogAppender;
   readonly state: StateStore;
   readonly history: History;
+  /** Runs whatever reads much history for a caller. */
+  readonly longReads: LongReads;
   readonly projection: Projection;
   /** What the metrics and states of devices mean. */
   readonly meanings: Meanings;

@@ -12,6 +12,8 @@ export interface Call<Service> {
   readonly clock: Clock;
   /** The name of the user, token or client that asks. */
   readonly by: string;
+  /** It is aborted when the caller has left. Only HTTP can tell that. */
+  readonly signal?: AbortSignal | undefined;
   /** An operation on a group calls this with each device's outcome. */
   readonly tell: (outcome: GroupOutcome) => void;
 }

@@ -18,6 +18,7 @@ export interface Caller {
   readonly from?: string | undefined;
   /** Runs before the handler, if this node carries out the operation. */
   readonly check?: () => void;
+  readonly signal?: AbortSignal;
   readonly tell?: (outcome: GroupOutcome) => void;
 }
 
@@ -55,7 +56,7 @@ export class Dispatcher {
   }
 
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */
-  runHere(operation: Callable, input: Input, { by, check, tell = () => undefined }: Caller): unknown {
+  runHere(operation: Callable, input: Input, { by, check, signal, tell = () => undefined }: Caller): unknown {
     check?.();
     const { feature } = operation;
     const service = feature === undefined ? this.#parts.service : this.#parts.serviceOf?.(feature);
@@ -64,7 +65,7 @@ export class Dispatcher {
         "NOT_FOUND",
         `The feature "${feature}" is not turned on in this gateway's configuration.`,
       );
-    return operation.handle(input, { service, clock: this.#parts.clock, by, tell });
+    return operation.handle(input, { service, clock: this.#parts.clock, by, signal, tell });
   }
 
   /** Works like runHere(), but on the node that owns the device, if the operation needs that. */

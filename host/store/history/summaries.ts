@@ -1,8 +1,8 @@
 /** Reads a series from the top down: its hours, the minutes of an hour, and the readings of a minute. */
 import type { StateReader } from "../state-store.ts";
-import { type History, type Resolution, TIME_MS_MAX } from "./history.ts";
+import { type History, type RawPoint, type Resolution, TIME_MS_MAX } from "./history.ts";
 import { SeriesReader } from "./read.ts";
-import { STREAM_OF, seriesKey } from "./streams.ts";
+import { type Span, STREAM_OF, seriesKey } from "./streams.ts";
 
 /** The finite readings of an hour or a minute, or one reading. */
 export interface Summary {
@@ -19,77 +19,154 @@ export interface Summary {
   /** Some stores also know the time of the first reading, and the longest pause between two. */
   readonly firstMs?: number;
   readonly pauseMs?: number;
+  /** They also know the sum of each reading but the last, times the milliseconds until the next one. */
+  readonly area?: number;
 }
+
+/** Finer summaries, oldest first. They are undefined if some are not kept. */
+export type Parts = readonly Summary[] | undefined;
 
 export interface Summaries {
   hoursFrom(fromMs: number): Iterable<Summary>;
-  partsOf(whole: Summary): readonly Summary[] | undefined;
+  partsOf(whole: Summary): Parts | Promise<Parts>;
 }
 
-/** A reader for one query. It does not see later changes. */
+type Whole = Pick<Summary, "resolution" | "fromMs" | "toMs" | "count">;
+type Finer = "raw" | "minute";
+
+/** An hour with more readings than this is read minute by minute. */
+const HOUR_READINGS_MAX = 4000;
+/** How far a reader that goes forwards reads ahead. */
+const AHEAD = { readings: 1000, ms: 12 * 3_600_000 };
+
+/** Each call reads little and holds nothing of the store, so the history may change between two calls. */
 export class SummaryReader {
-  readonly #series: SeriesReader;
   readonly #history: History;
+  readonly #state: StateReader;
+  readonly #series: { readonly device: string; readonly metric: string };
   readonly #nowMs: number;
 
   constructor(
     history: History,
-    reader: StateReader,
+    state: StateReader,
     { device, metric, nowMs }: { readonly device: string; readonly metric: string; readonly nowMs: number },
   ) {
-    this.#series = new SeriesReader(reader, seriesKey(device, metric));
     this.#history = history;
+    this.#state = state;
+    this.#series = { device, metric };
     this.#nowMs = nowMs;
   }
 
   /** Yields the hours that have readings, oldest first. */
   *hoursFrom(fromMs: number): Generator<Summary> {
-    for (const span of this.#series.spans("hour", { fromMs, toMs: TIME_MS_MAX }))
-      yield* this.#rollups("hour", span.fromMs, span.toMs);
+    for (const span of [...this.#open().spans("hour", { fromMs, toMs: TIME_MS_MAX })])
+      yield* this.#rollups("hour", span);
   }
 
-  /** Returns the minutes of an hour or the readings of a minute, or undefined if some are not kept. */
-  partsOf(whole: Pick<Summary, "resolution" | "fromMs" | "toMs" | "count">): readonly Summary[] | undefined {
-    const { resolution, fromMs, toMs, count } = whole;
-    const finer = resolution === "hour" ? "minute" : "raw";
+  /** Returns the minutes of an hour or the readings of a minute. */
+  partsOf(whole: Whole): Parts {
+    return this.#completeParts(whole, whole.resolution === "hour" ? "minute" : "raw", (finer) =>
+      this.#read(finer, whole),
+    );
+  }
+
+  /** Returns a reader for opening roll-ups in order. It reads ahead, and skips minutes if it can. */
+  forwards(): Summaries {
+    const pages: Partial<Record<Finer, Page>> = {};
+    const partsOf = (whole: Summary): Parts => {
+      const { resolution, fromMs, toMs, count } = whole;
+      const read = (finer: Finer): Summary[] => {
+        const held = pages[finer];
+        const page =
+          held && held.fromMs <= fromMs && held.toMs >= toMs ? held : this.#readAhead(finer, whole);
+        pages[finer] = page;
+        return page.parts.filter((part) => part.fromMs >= fromMs && part.fromMs < toMs);
+      };
+      if (resolution !== "hour") return this.#completeParts(whole, "raw", read);
+      const readings = count <= HOUR_READINGS_MAX ? this.#completeParts(whole, "raw", read) : undefined;
+      return readings ?? this.#completeParts(whole, "minute", read);
+    };
+    return { hoursFrom: (fromMs) => this.hoursFrom(fromMs), partsOf };
+  }
+
+  #completeParts(whole: Whole, finer: Finer, read: (finer: Finer) => Summary[]): Parts {
+    const { resolution, toMs, count } = whole;
     if (resolution === "raw" || toMs < this.#nowMs - this.#history.retentionMs[finer]) return undefined;
-    const parts = finer === "minute" ? this.#rollups(finer, fromMs, toMs) : this.#readings(fromMs, toMs);
-    return parts.reduce((sum, part) => sum + part.count, 0) === count ? parts : undefined;
+    const parts = read(finer);
+    const found = countOf(parts);
+    if (found <= count) return found === count ? parts : undefined;
+    // Further readings may have arrived since the roll-up was read.
+    const present = this.#read(finer, whole);
+    return countOf(present) === countOf(this.#rollups(resolution, whole)) ? present : undefined;
   }
 
-  #rollups(resolution: "minute" | "hour", fromMs: number, toMs: number): Summary[] {
+  #readAhead(finer: Finer, whole: Whole): Page {
+    const span = { fromMs: whole.fromMs, toMs: whole.fromMs + AHEAD.ms };
+    if (finer === "minute") return { ...span, parts: this.#rollups(finer, span) };
+    const limit = Math.max(whole.count, AHEAD.readings);
+    const { points, nextMs = span.toMs } = this.#history.raw(this.#state, {
+      ...this.#series,
+      ...span,
+      limit,
+    });
+    // A roll-up does not count failed readings, so the page may have ended too early.
+    if (nextMs < whole.toMs) return { ...whole, parts: this.#read(finer, whole) };
+    return { ...span, toMs: nextMs, parts: finiteOf(points) };
+  }
+
+  #read(finer: Finer, { fromMs, toMs }: Span): Summary[] {
+    if (finer === "minute") return this.#rollups(finer, { fromMs, toMs });
+    const query = { ...this.#series, fromMs, toMs, limit: Number.POSITIVE_INFINITY };
+    return finiteOf(this.#history.raw(this.#state, query).points);
+  }
+
+  #rollups(resolution: "minute" | "hour", span: Span): Summary[] {
     const { unitMs } = STREAM_OF[resolution];
-    return this.#series
-      .units(resolution, { fromMs, toMs })
+    return this.#open()
+      .units(resolution, span)
       .map(({ at, count, min, max, sum, last, lastMs }) => {
-        const startMs = at * unitMs;
+        const fromMs = at * unitMs;
         return {
           resolution,
-          fromMs: startMs,
-          toMs: startMs + unitMs,
+          fromMs,
+          toMs: fromMs + unitMs,
           count,
           min,
           max,
           sum,
           last,
-          lastMs: startMs + lastMs,
+          lastMs: fromMs + lastMs,
         };
       });
   }
 
-  #readings(fromMs: number, toMs: number): Summary[] {
-    return [...this.#series.raw({ fromMs, toMs })]
-      .filter(({ value }) => Number.isFinite(value))
-      .map(({ timeMs, value }) => ({
-        resolution: "raw",
-        fromMs: timeMs,
-        toMs: timeMs,
-        count: 1,
-        min: value,
-        max: value,
-        sum: value,
-        last: value,
-        lastMs: timeMs,
-      }));
+  #open(): SeriesReader {
+    return new SeriesReader(this.#state, seriesKey(this.#series.device, this.#series.metric));
   }
+}
+
+interface Page extends Span {
+  readonly parts: readonly Summary[];
+}
+
+export function summaryOfReading({ timeMs, value }: RawPoint): Summary {
+  return {
+    resolution: "raw",
+    fromMs: timeMs,
+    toMs: timeMs,
+    count: 1,
+    min: value,
+    max: value,
+    sum: value,
+    last: value,
+    lastMs: timeMs,
+  };
+}
+
+function finiteOf(points: readonly RawPoint[]): Summary[] {
+  return points.filter(({ value }) => Number.isFinite(value)).map(summaryOfReading);
+}
+
+function countOf(parts: readonly Summary[]): number {
+  return parts.reduce((sum, part) => sum + part.count, 0);
 }

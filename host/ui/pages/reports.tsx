@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import {
   allSeries,
+  coverageOf,
   type ReportPage,
   type ReportRow,
   type ReportSeries,
@@ -80,6 +81,11 @@ export function Reports() {
           Show
         </button>
         {series.length > 0 && (
+          <a class="button" href={`api/report.xlsx?${query}`} download="report.xlsx">
+            Excel
+          </a>
+        )}
+        {series.length > 0 && (
           <a class="button" href={`api/report.csv?${query}`} download="report.csv">
             CSV
           </a>
@@ -120,7 +126,7 @@ function useReport(query: string) {
     const load = async (): Promise<void> => {
       for await (const one of allSeries(read)) {
         if (series.length === SHOWN_MAX)
-          throw new Error(`This page has only the first ${SHOWN_MAX} metrics. The CSV has all.`);
+          throw new Error(`This page has only the first ${SHOWN_MAX} metrics. The downloads have all.`);
         series.push(one);
         show(true);
       }
@@ -146,6 +152,7 @@ const COLUMNS = [
     (row: ReportRow) => (row.count === 0 && !row.beyondMs ? "unknown" : marked(row.beyondMs)),
   ],
   ["gapMs", "Gaps", (row: ReportRow) => marked(row.gapMs, row.gaps > 1 ? ` in ${row.gaps}` : "")],
+  ["coverage", "Coverage", (row: ReportRow) => `${figure(row.coverage)} %`],
   ["count", "Readings", (row: ReportRow) => countText(row.count)],
   ["remarks", "Remarks", (row: ReportRow) => row.remarks],
 ] as const;
@@ -154,12 +161,14 @@ function Series({ series }: { readonly series: ReportSeries }) {
   const { site, device, deviceLabel, place, metricLabel, unit, timeZone, above, below, gapMinutes, rows } =
     series;
   const columns = COLUMNS.filter(([key]) => rows.some((row) => row[key] !== undefined));
+  const gapRange = new Set([Math.min(...rows.map((row) => row.gapMinutes)), gapMinutes]);
   const facts = [
     device,
+    series.isRemoved && "removed since",
     place,
     below !== undefined && `lower limit ${valueText(below, unit)}`,
     above !== undefined && `upper limit ${valueText(above, unit)}`,
-    `a gap is a pause of more than ${gapMinutes} min`,
+    `a gap is a pause of more than ${[...gapRange].join(" to ")} min`,
   ];
   const line = (row: ReportRow) => (
     <tr key={row.name}>
@@ -202,6 +211,9 @@ function totalOf(rows: readonly ReportRow[]): ReportRow {
   const sum = (figureOf: (row: ReportRow) => number | undefined): number =>
     rows.reduce((all, row) => all + (figureOf(row) ?? 0), 0);
   const count = sum((row) => row.count);
+  const coveredMs = sum((row) => row.coveredMs);
+  const gapMs = sum((row) => row.gapMs);
+  const weightOf = (row: ReportRow): number => row.count && (coveredMs > 0 ? row.coveredMs : row.count);
   return {
     name: "In all",
     fromMs: 0,
@@ -210,9 +222,12 @@ function totalOf(rows: readonly ReportRow[]): ReportRow {
     count,
     min: Math.min(...rows.flatMap((row) => row.min ?? [])),
     max: Math.max(...rows.flatMap((row) => row.max ?? [])),
-    mean: sum((row) => row.count * (row.mean ?? 0)) / count,
+    mean: sum((row) => weightOf(row) * (row.mean ?? 0)) / sum(weightOf),
     beyondMs: sum((row) => row.beyondMs),
-    gapMs: sum((row) => row.gapMs),
+    gapMs,
+    gapMinutes: 0,
+    coveredMs,
+    coverage: coverageOf(coveredMs, gapMs),
     consumption: sum((row) => row.consumption),
   };
 }

@@ -82,6 +82,7 @@ const ROUTES = [
   "GET /openapi.json openapi",
   "GET /api/report getReport",
   "GET /api/report.csv exportReport",
+  "GET /api/report.xlsx exportReportWorkbook",
   "GET /api/rules listRules",
   "GET /readyz ready",
   "GET /startupz started",

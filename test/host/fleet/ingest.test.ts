@@ -8,6 +8,8 @@ import { migrate } from "../../../host/fleet/migrations.ts";
 import { fleetReport } from "../../../host/fleet/reports.ts";
 import { keepPartitions, LARGE_SERIES } from "../../../host/fleet/retention.ts";
 import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { LongReads } from "../../../host/gateway/long-reads.ts";
+import { systemClock } from "../../../host/io/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { status, telemetry } from "../../support/fleet/fleet.ts";
@@ -98,11 +100,9 @@ test.runIf(IS_DEEP)(
       await writeMessages(database.query, [
         sortMessages("north", [telemetry(`pump/1/${n}/a`, n, START_MS + (n * HOUR_MS) / 2)]),
       ]);
-    const { series } = await fleetReport(
-      database.query,
-      null,
-      { from: "2025-03-01", above: 2 },
-      START_MS + 2 * HOUR_MS,
+    const clock = { ...systemClock(), wallMs: () => START_MS + 2 * HOUR_MS };
+    const { series } = await new LongReads(clock).run(
+      fleetReport(database.query, null, { from: "2025-03-01", above: 2 }, clock),
     );
     expect(series[0]?.rows).toMatchObject([{ count: 4, mean: 1.5, beyondMs: HOUR_MS / 2 }]);
   },

@@ -3,8 +3,10 @@
  * Generated meters with faults, against a ledger of what was really used. Each period agrees with the ledger
  * or is marked, has the same amount in every range, and is the sum of its parts.
  */
+
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
+import { finish } from "../../../host/core/steps.ts";
 import { consumptionOf } from "../../../host/gateway/features/consumption/calculation.ts";
 import type { ConsumptionQuery } from "../../../host/gateway/features/consumption/types.ts";
 import type { Clock } from "../../../host/io/seams.ts";
@@ -107,8 +109,11 @@ async function check(seed: number, style: Style): Promise<readonly [days: number
   const meaning = { name: "m", unit: "", kind, ...(style === "wrapping" && { wrapsAt: WRAPS_AT }) } as const;
   const host = { history, state, timeZone, clock: { wallMs: () => nowMs } as Clock };
   const ask = (query: Partial<ConsumptionQuery>) =>
-    consumptionOf(host, { ...series, from: "2026-01-24", to: "2026-02-07", ...query }, meaning, { resetsMs })
-      .periods;
+    finish(
+      consumptionOf(host, { ...series, from: "2026-01-24", to: "2026-02-07", ...query }, meaning, {
+        resetsMs,
+      }),
+    ).periods;
   const [hours, days, months] = [ask({ by: "hour" }), ask({}), ask({ by: "month" })];
   const isMarked = (one: (typeof days)[number]) =>
     one.amount === undefined || one.isEstimated || one.isIncomplete || one.isUncertain;

@@ -1,7 +1,9 @@
 // @module-tag slow
 /** Consumption by hour, day and month, and roll-ups that suit a metric's kind. */
+
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
+import { finish } from "../../../host/core/steps.ts";
 import type { MetricMeaning } from "../../../host/gateway/device-model.ts";
 import { consumptionOf } from "../../../host/gateway/features/consumption/calculation.ts";
 import { periodsOf } from "../../../host/gateway/features/consumption/periods.ts";
@@ -35,7 +37,9 @@ async function meter(readings: Readings, meaning: MetricMeaning = {}, timeZone =
   });
   const host = { history, state, timeZone, clock: { wallMs: () => nowMs } as Clock };
   return (query: Partial<ConsumptionQuery>) =>
-    consumptionOf(host, { ...series, ...query }, { name: "m", unit: "", kind: "counter", ...meaning });
+    finish(
+      consumptionOf(host, { ...series, ...query }, { name: "m", unit: "", kind: "counter", ...meaning }),
+    );
 }
 
 const spaced = (stepMs: number, values: readonly number[]): Readings =>

@@ -89,7 +89,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a report does not divide the hour around midnight",
     file: "host/gateway/features/reports/figures.ts",
-    find: "own !== this.#periodAt(fromMs)",
+    find: "day !== this.#dayAt(fromMs)",
     replace: "false",
     test: "test/peers/fleet-reports.test.ts",
   },

@@ -30,8 +30,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a report ignores the site's time zone",
     file: "host/gateway/features/reports/page.ts",
-    find: "periodsOf(timeZone,",
-    replace: 'periodsOf("UTC",',
+    find: "calendarOf(timeZone,",
+    replace: 'calendarOf("UTC",',
     test: DAYS,
   },
   {

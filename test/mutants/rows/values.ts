@@ -46,14 +46,14 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a new last_reset begins no cycle",
-    file: "host/gateway/features/consumption/consumption.ts",
+    file: "host/gateway/features/consumption/stored-consumption.ts",
     find: "value !== last) resetsMs",
     replace: "value === last) resetsMs",
     test: "test/host/gateway/time/corrections.test.ts",
   },
   {
     name: "a correction that was undone still applies",
-    file: "host/gateway/features/consumption/consumption.ts",
+    file: "host/gateway/features/consumption/stored-consumption.ts",
     find: " && !one.undone",
     replace: "",
     test: "test/host/gateway/time/corrections.test.ts",

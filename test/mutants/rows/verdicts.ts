@@ -5,8 +5,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "a replay does not look for the start of a breach",
     file: "host/gateway/features/alerts/rules/replay.ts",
-    find: "of earlier) {",
-    replace: "of earlier.slice(-1)) {",
+    find: "of earlier.entries()) {",
+    replace: "of earlier.slice(-1).entries()) {",
     test: "test/host/gateway/alerts/rules.test.ts",
   },
   {

@@ -172,6 +172,7 @@ export function fakeService(): FakeService {
     },
     devices: () => [...devices.values()],
     device: (id) => devices.get(id),
+    readHistory: async (query) => service.historyPage(query),
     historyPage: (query) => ({ points: service.history(query) }),
     history: (query) => {
       take();

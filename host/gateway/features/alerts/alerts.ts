@@ -134,7 +134,7 @@ export function alerts(
         silences: () => silences.list(),
         silence: (request) => silences.add(request),
         unsilence: (id, remark) => silences.end(id, remark),
-        previewRule: (rule) => previewRule(rule, sources),
+        previewRule: (rule, options) => host.longReads.run(previewRule(rule, sources.forPreview()), options),
         undelivered: () => alerting.undelivered(),
         testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
       },

@@ -1,6 +1,7 @@
 /** What a gateway answers about the alerts of its site. Every box of a site answers the same. */
 
 import type { Severity } from "../../../../protocols/table.ts";
+import type { ReadOptions } from "../../long-reads.ts";
 import type { RulePreview } from "../rule-preview/types.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
@@ -211,7 +212,7 @@ export interface AlertService {
   /** Rejects with NOT_FOUND. */
   unsilence(id: string, remark: Remark): Promise<void>;
   /** Returns when a rule would have fired in the last seven days. Rejects with REQUEST_INVALID. */
-  previewRule(rule: Omit<Rule, "name">): Promise<RulePreview>;
+  previewRule(rule: Omit<Rule, "name">, options?: ReadOptions): Promise<RulePreview>;
   /** Returns up to 500 notifications that wait or were given up, the newest first. */
   undelivered(): readonly Undelivered[];
   /** Sends each receiver a test from this box, once. */

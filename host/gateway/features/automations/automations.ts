@@ -174,7 +174,8 @@ function serviceOf(
       mustExist(name);
       await coordinator.pause(name, isPaused);
     },
-    preview: (trigger) => previewTrigger(trigger, sources),
+    preview: (trigger, options) =>
+      sources.host.longReads.run(previewTrigger(trigger, sources.forPreview()), options),
     ticket: (device) => ticketFor(host, device),
     act: (action, by) => act(host.serviceOf("outputs") as Reconciler, action, by),
   };

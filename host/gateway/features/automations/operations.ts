@@ -151,7 +151,7 @@ export const OPERATIONS = [
     output: Preview,
     mqtt: { verb: "automation/preview" },
     http: { method: "POST", path: "/api/automation-preview", id: "previewAutomation" },
-    handle: (trigger, { service }) => service.preview(trigger),
+    handle: (trigger, { service, signal }) => service.preview(trigger, { signal }),
   }),
   TICKET,
   ACT,

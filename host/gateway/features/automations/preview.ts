@@ -2,6 +2,8 @@
 
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { mapInSteps, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { ENOUGH_MS } from "../../long-reads.ts";
 import type { Worded } from "../../value-words.ts";
 import { shownInputs } from "../alerts/rules/checks.ts";
 import { DEVICES_MAX, LISTED_MAX, SPAN_MS } from "../alerts/rules/preview.ts";
@@ -11,7 +13,7 @@ import { compile } from "../expressions/expression.ts";
 import { Formula, type FormulaOptions } from "../expressions/formula.ts";
 import type { Sample } from "../expressions/sample.ts";
 import type { Sources } from "../expressions/sources.ts";
-import { storedSamples } from "../expressions/stored-samples.ts";
+import { readStoredSamples } from "../expressions/stored-samples.ts";
 import type { ValueType } from "../expressions/translation.ts";
 import type { Firing, RulePreview } from "../rule-preview/types.ts";
 import { checkTriggers } from "./automation-checks.ts";
@@ -40,7 +42,7 @@ type Found = Change | { readonly dueMs: number; readonly value?: Value | undefin
 
 const TRUTH: Signal = { judge: ({ value }) => (value ? { excess: 0 } : "good") };
 
-export async function previewTrigger(written: WrittenTriggers, sources: Sources): Promise<RulePreview> {
+export function* previewTrigger(written: WrittenTriggers, sources: Sources): Steps<RulePreview> {
   const settings = withSingleTriggers(written);
   checkTriggers(written, (path, problem) => {
     if (problem) throw new TardigradeError("REQUEST_INVALID", `${["body", ...path].join("/")} ${problem}`);
@@ -53,10 +55,11 @@ export async function previewTrigger(written: WrittenTriggers, sources: Sources)
   if (triggersOf(settings).some(({ gateway }) => gateway))
     throw new TardigradeError("REQUEST_INVALID", "A trigger on the gateway's start has no preview.");
   const [{ clock }, all] = [sources.host, sources.devicesOf(settings)];
-  const checked = all.toSorted().slice(0, DEVICES_MAX);
+  const enoughMs = clock.monotonicMs() + ENOUGH_MS;
+  let checked = 0;
   const firings: Firing[] = [];
   let [count, fromMs] = [0, Math.floor(clock.wallMs()) - SPAN_MS];
-  for (const device of checked) {
+  for (const device of all.toSorted().slice(0, DEVICES_MAX)) {
     for (const start of triggersOf(settings)) {
       const options = { device, maxAgeSeconds: settings.maxAgeSeconds };
       const watched = { ...options, device: start.device ?? device };
@@ -67,9 +70,10 @@ export async function previewTrigger(written: WrittenTriggers, sources: Sources)
       const trigger = { ...scope.trigger };
       using formula = open(when ?? change, when ? "truth" : "any", watched);
       using guard = open(settings.onlyIf, "truth", { ...options, ...scope, trigger });
+      sources.dropUnused();
       // A formula with very many sources covers less time.
-      fromMs = guard?.samples(fromMs, clock.wallMs()).samples[0]?.timeMs ?? fromMs;
-      const samples = formula?.samples(fromMs, clock.wallMs()).samples ?? [];
+      if (guard) fromMs = (yield* guard.samples(fromMs, clock.wallMs())).samples[0]?.timeMs ?? fromMs;
+      const samples = formula ? (yield* formula.samples(fromMs, clock.wallMs())).samples : [];
       fromMs = samples[0]?.timeMs ?? fromMs;
       const past = {
         start,
@@ -81,10 +85,12 @@ export async function previewTrigger(written: WrittenTriggers, sources: Sources)
         words: formula?.words(0) ?? {},
       };
       const find = when ? findRises : change ? findChanges : start.event ? findEvents : findTimes;
-      const started = [...find(past)].filter((one) => {
+      const started: Found[] = [];
+      for (const one of yield* find(past)) {
         Object.assign(trigger, one);
-        return guard === undefined || guard.at(one.dueMs) === true;
-      });
+        if (guard === undefined || guard.at(one.dueMs) === true) started.push(one);
+        yield;
+      }
       count += started.length;
       for (const { dueMs: sinceMs, ...details } of started.slice(-LISTED_MAX)) {
         Object.assign(trigger, details);
@@ -96,12 +102,13 @@ export async function previewTrigger(written: WrittenTriggers, sources: Sources)
         });
       }
     }
-    // Devices are served in between.
-    await new Promise<void>((resolve) => clock.alarm(0, resolve));
+    checked += 1;
+    if (clock.monotonicMs() >= enoughMs) break;
+    yield;
   }
   return {
     devices: all.length,
-    checked: checked.length,
+    checked,
     fromMs,
     count,
     newest: firings.sort((a, b) => b.sinceMs - a.sinceMs).slice(0, LISTED_MAX),
@@ -112,40 +119,49 @@ function forMsOf({ start, sources, watched }: Past): number {
   return 1000 * (presentSeconds(start.forSeconds, sources, watched) ?? DAY_SECONDS);
 }
 
-function findRises(past: Past): Iterable<Found> {
+function* findRises(past: Past): Steps<Found[]> {
   const track = new ConditionTrack(TRUTH, { forMs: forMsOf(past), calmMs: 0 });
-  const breaches = past.samples
-    .flatMap((sample) => track.add(sample) ?? [])
-    .concat(track.at(past.toMs) ?? []);
-  return breaches.map(({ firedMs }) => ({ dueMs: firedMs }));
+  const closed = yield* mapInSteps(past.samples, (sample) => track.add(sample));
+  return [...closed, track.at(past.toMs)]
+    .filter((one) => one !== undefined)
+    .map(({ firedMs }) => ({ dueMs: firedMs }));
 }
 
-function* findChanges(past: Past): Iterable<Found> {
+function* findChanges(past: Past): Steps<Found[]> {
+  const found: Found[] = [];
   const forMs = forMsOf(past);
   let memory: Memory = { armedMs: 0, markMs: 0 };
-  for (const { timeMs, value } of [...past.samples, { timeMs: past.toMs }]) {
+  for (const [at, { timeMs, value }] of past.samples.concat({ timeMs: past.toMs }).entries()) {
+    if (at % STEP_ITEMS === 0) yield;
     const change = pendingChange(memory);
     if (change !== undefined && change.dueMs <= timeMs) {
       memory = { ...memory, pending: undefined };
-      yield change;
+      found.push(change);
     }
     if (value !== undefined && value !== memory.value)
       memory = withValue(memory, { timeMs, value }, past.start, past.words, () => forMs);
   }
+  return found;
 }
 
-function* findEvents({ start, sources: { host }, watched, fromMs, toMs }: Past): Iterable<Found> {
+function* findEvents({ start, sources: { host }, watched, fromMs, toMs }: Past): Steps<Found[]> {
+  const found: Found[] = [];
   const row = host.row(watched.device);
   const given = start.event?.toLowerCase() ?? "";
-  if (row === undefined) return;
+  if (row === undefined) return found;
   for (const name of new Set([given, given.replaceAll("_", "-"), given.replaceAll("-", "_")]))
-    for (const { timeMs, value } of storedSamples(host, { row, subject: "event", name }, { fromMs, toMs })
-      .samples)
-      if (isWanted(start, { name, value })) yield { dueMs: timeMs, value };
+    for (const { timeMs, value } of (yield* readStoredSamples(
+      host,
+      { row, subject: "event", name },
+      { fromMs, toMs },
+    )).samples)
+      if (isWanted(start, { name, value })) found.push({ dueMs: timeMs, value });
+  return found;
 }
 
 /** A time from a variable counts with its present value. */
-function* findTimes({ start, sources, watched, fromMs, toMs }: Past): Iterable<Found> {
+function* findTimes({ start, sources, watched, fromMs, toMs }: Past): Steps<Found[]> {
+  const found: Found[] = [];
   const { timeZone, location } = sources.host;
   const values = new Map<string, Value | undefined>();
   for (const text of start.at?.flatMap((one) => readTime(one).expression ?? []) ?? []) {
@@ -153,7 +169,9 @@ function* findTimes({ start, sources, watched, fromMs, toMs }: Past): Iterable<F
     values.set(text, formula.live());
   }
   for (const dueMs of timesAfter(start, timeZone, fromMs, { location, values })) {
-    if (dueMs > toMs) return;
-    yield { dueMs };
+    if (dueMs > toMs) break;
+    found.push({ dueMs });
+    yield;
   }
+  return found;
 }

@@ -4,6 +4,7 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Severity } from "../../../../protocols/table.ts";
 import type { WEEKDAYS } from "../../../core/time-zone.ts";
 import type { Accepted } from "../../device-model.ts";
+import type { ReadOptions } from "../../long-reads.ts";
 import type { VariableStep } from "../../variable-values.ts";
 import type { DeviceMatch } from "../alerts/types.ts";
 import type { CommandTicket } from "../commands/types.ts";
@@ -250,7 +251,7 @@ export interface AutomationService {
   /** Returns the running runs, and then the others, the newest first. */
   runs(name: string): Promise<readonly RunView[]>;
   pause(name: string, isPaused: boolean): Promise<void>;
-  preview(trigger: WrittenTriggers): Promise<RulePreview>;
+  preview(trigger: WrittenTriggers, options?: ReadOptions): Promise<RulePreview>;
   ticket(device: string): CommandTicket;
   act(action: Action, by: string): Promise<ActionResult>;
 }

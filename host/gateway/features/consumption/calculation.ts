@@ -2,6 +2,7 @@
  * Calculates a meter's consumption. The increases come from its whole history, and each point in time divides
  * them in one way. So a period has the same amount in every query, and periods add up.
  */
+import { listInSteps, mapInSteps, type Steps } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import { type Summaries, SummaryReader } from "../../../store/history/summaries.ts";
 import type { MetricSummary } from "../devices/types.ts";
@@ -9,7 +10,7 @@ import type { GatewayHost } from "../feature.ts";
 import { increasesOf } from "./increases.ts";
 import { type MeterFacts, MeterHistory } from "./meter-history.ts";
 import { firstIndex, type Increase } from "./pace.ts";
-import { periodsOf, startOf } from "./periods.ts";
+import { eachPeriod, startOf } from "./periods.ts";
 import { samplesOf } from "./samples.ts";
 import {
   type Consumption,
@@ -40,14 +41,14 @@ export function consumptionOf(
   query: ConsumptionQuery,
   described: MetricSummary,
   facts: Partial<MeterFacts> = {},
-): Consumption {
+): Steps<Consumption> {
   const nowMs = clock.wallMs();
   const reader = new SummaryReader(history, state, { ...query, nowMs });
   return consumptionIn({ reader, timeZone, nowMs }, query, described, facts);
 }
 
 /** Works on any store of roll-ups, such as a fleet server's. */
-export function consumptionIn(
+export function* consumptionIn(
   {
     reader,
     timeZone,
@@ -56,21 +57,25 @@ export function consumptionIn(
   query: ConsumptionQuery,
   described: MetricSummary,
   { resetsMs = [], corrections = [] }: Partial<MeterFacts>,
-): Consumption {
+): Steps<Consumption> {
   const { device, metric, by = "day" } = query;
-  const spans = periodsOf(timeZone, query, nowMs);
+  const spans = yield* listInSteps(eachPeriod(timeZone, query, nowMs));
   const dayStartOf = (timeMs: number): number => startOf(timeZone, "day", timeMs);
   const { kind, wrapsAt } = described;
   const facts = { isCounter: kind === "counter", wrapsAt, resetsMs, corrections, dayStartOf };
   const meter = new MeterHistory(reader, facts);
-  const increases = increasesOf(samplesOf(meter.parts, facts), described, dayStartOf);
+  yield* meter.read();
+  const increases = yield* increasesOf(yield* samplesOf(meter.parts, facts), described, dayStartOf);
   const [fromMs, toMs] = [spans[0]?.fromMs ?? 0, spans.at(-1)?.toMs ?? 0];
-  const edges = [fromMs, ...spans.map((span) => span.toMs)].map((ms) => edgeAt(ms, increases, meter));
-  const periods = spans.map((span, at): ConsumptionPeriod => {
+  const edges: Edge[] = [];
+  for (const ms of [fromMs, ...spans.map((span) => span.toMs)])
+    edges.push(yield* edgeAt(ms, increases, meter));
+  const periods = yield* mapInSteps(spans.entries(), ([at, span]): ConsumptionPeriod => {
     const period = periodOf(span, increases, edges[at] as Edge, edges[at + 1] as Edge);
     const isCorrected = corrections.some((one) => one.fromMs < span.toMs && one.toMs >= span.fromMs);
     return isCorrected ? { ...period, isCorrected } : period;
   });
+  yield;
   const total = rounded(periods.reduce((sum, { amount = 0 }) => sum + amount, 0));
   const doubts = within(increases, fromMs, toMs).flatMap(doubtsOf).slice(-DOUBTS_MAX);
   const zone = nameOfZone(timeZone);
@@ -109,11 +114,11 @@ function periodOf(span: Period, increases: readonly Increase[], start: Edge, end
   };
 }
 
-function edgeAt(timeMs: number, increases: readonly Increase[], meter: MeterHistory): Edge {
+function* edgeAt(timeMs: number, increases: readonly Increase[], meter: MeterHistory): Steps<Edge> {
   const gapOf = (one: Pick<Increase, "fromMs" | "toMs" | "amount">): number =>
     one.fromMs < timeMs && one.toMs > timeMs && one.toMs - one.fromMs > GAP_MS ? Math.abs(one.amount) : 0;
   const spanning = within(increases, timeMs, timeMs).at(-1);
-  const around = spanning && meter.readingsAround(timeMs);
+  const around = spanning && (yield* meter.readingsAround(timeMs));
   const coarse = { shift: 0, inGap: spanning ? gapOf(spanning) : 0 };
   if (around === undefined) return coarse;
   const { start, before, after, end } = around;

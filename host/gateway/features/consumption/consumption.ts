@@ -1,9 +1,6 @@
 /** Answers for meters' consumption and corrections. The calculation is loaded when it is first needed. */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { TIME_MS_MAX } from "../../../store/history/history.ts";
-import { LAST_RESET_PART } from "../../device-model.ts";
-import { stateChanges } from "../../state/state-history.ts";
 import { knownDevice } from "../devices/known-device.ts";
 import type { MetricSummary } from "../devices/types.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
@@ -29,12 +26,10 @@ export const consumption: Feature<keyof ConsumptionService> = (host) => {
   return {
     name: "consumption",
     answers: {
-      consumption: async (query) => {
+      consumption: async (query, options) => {
         const metric = meterOf(host, query);
-        return (await import("./calculation.ts")).consumptionOf(host, query, metric, {
-          corrections: correctionsOf(query.device).filter((one) => one.metric === metric.name && !one.undone),
-          resetsMs: resetsOf(host, query.device, metric),
-        });
+        const { storedConsumption } = await import("./stored-consumption.ts");
+        return host.longReads.run(storedConsumption(host, query, metric), options);
       },
       corrections: correctionsOf,
       correct: async (request) => {
@@ -70,22 +65,4 @@ function meterOf(host: GatewayHost, query: Pick<ConsumptionQuery, "device" | "me
       : `${metric.name} of ${id} is not a counter, so it has no consumption. If it is one, add ` +
           `{ device: ${id}, metric: ${metric.name}, kind: counter } to the setting \`meanings\`.`,
   );
-}
-
-/** Returns when the state with a total's last reset has changed. Its first value is no change. */
-function resetsOf(host: GatewayHost, device: string, { name, field = name }: MetricSummary): number[] {
-  const row = host.row(device);
-  const state = row?.model?.states?.find((one) => one.field === `${field} ${LAST_RESET_PART}`)?.name;
-  if (row === undefined || state === undefined) return [];
-  const resetsMs: number[] = [];
-  let last: unknown = null;
-  for (let fromMs: number | undefined = 0; fromMs !== undefined; ) {
-    const { changes, nextMs } = stateChanges(host, row, { state, fromMs, toMs: TIME_MS_MAX });
-    for (const { timeMs, value } of changes) {
-      if (value !== null && last !== null && value !== last) resetsMs.push(timeMs);
-      last = value ?? last;
-    }
-    fromMs = nextMs;
-  }
-  return resetsMs;
 }

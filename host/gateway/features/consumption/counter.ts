@@ -8,6 +8,7 @@
  * The true readings between two spikes look like a dip, and those between two dips like a spike. So where
  * both fit, the shorter one is taken. If that was wrong, the next fall leaves out the whole stretch.
  */
+import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import {
   DAY_MS,
   FAR_OFF,
@@ -45,7 +46,10 @@ interface Fault {
   readonly isUncertain: boolean;
 }
 
-export function counterIncreases(samples: readonly Sample[], facts: CounterFacts): readonly Increase[] {
+export function counterIncreases(
+  samples: readonly Sample[],
+  facts: CounterFacts,
+): Steps<readonly Increase[]> {
   return new Counter(samples, facts).run();
 }
 
@@ -66,9 +70,10 @@ class Counter {
     this.#marks = samples.slice(0, 1);
   }
 
-  run(): readonly Increase[] {
+  *run(): Steps<readonly Increase[]> {
     for (let at = 1; at < this.#samples.length; ) {
       const sample = this.#samples[at] as Sample;
+      if (at % STEP_ITEMS === 0 || sample.value < this.#mark.value) yield;
       if (sample.value < this.#mark.value) at = this.#explainFall(at);
       else {
         this.#accept(increaseBetween(this.#mark, sample));

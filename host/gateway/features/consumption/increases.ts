@@ -1,4 +1,5 @@
 /** Turns all readings of a meter into the amounts that it counted between them. */
+import { mapInSteps, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import type { MetricMeaning } from "../../device-model.ts";
 import { counterIncreases, FAULT_CHANGES_MAX } from "./counter.ts";
 import {
@@ -26,34 +27,38 @@ const FEW_STEPS = 10;
  * Returns the increases, oldest first. Together they span the time from the first reading to the last.
  * `dayStartOf` returns the local midnight at or before a time.
  */
-export function increasesOf(
+export function* increasesOf(
   samples: readonly Sample[],
   { kind, wrapsAt }: MetricMeaning,
   dayStartOf: (timeMs: number) => number,
-): readonly Increase[] {
-  const pace = new Pace(samples, kind === "total");
+): Steps<readonly Increase[]> {
+  const pace = yield* Pace.of(samples, kind === "total");
   const parts: (readonly Increase[])[] = [];
   for (let [from, at] = [0, 1]; at <= samples.length; at += 1) {
     const next = samples[at];
     if (next !== undefined && next.restart === undefined) continue;
     const cycle = samples.slice(from, at);
     parts.push(
-      kind === "total" ? totalIncreases(cycle, pace) : counterIncreases(cycle, { pace, wrapsAt, dayStartOf }),
+      kind === "total"
+        ? yield* totalIncreases(cycle, pace)
+        : yield* counterIncreases(cycle, { pace, wrapsAt, dayStartOf }),
     );
     if (next !== undefined)
       parts.push([{ ...increaseBetween(cycle.at(-1) as Sample, next), ...next.restart, isReset: true }]);
     from = at;
+    yield;
   }
   const increases = parts.flat();
-  markJumps(increases, pace);
+  yield* markJumps(increases, pace);
   markLastZeros(increases, pace);
   return increases;
 }
 
 /** A total may fall, so every difference counts, unless the total leaves its course and returns to it. */
-function totalIncreases(samples: readonly Sample[], pace: Pace): readonly Increase[] {
+function* totalIncreases(samples: readonly Sample[], pace: Pace): Steps<readonly Increase[]> {
   const all: Increase[] = [];
   for (let at = 1; at < samples.length; at += 1) {
+    if (at % STEP_ITEMS === 0) yield;
     const [last, sample] = [samples[at - 1] as Sample, samples[at] as Sample];
     const back = returnOf(samples, at, pace);
     at = back ?? at;
@@ -92,12 +97,15 @@ function returnOf(samples: readonly Sample[], from: number, pace: Pace): number 
  * Marks lasting increases that are far larger than the meter's usual ones. The cause may be a burst pipe or a
  * replaced meter, so such an increase is counted unless it is impossible.
  */
-function markJumps(increases: Increase[], pace: Pace): void {
-  const sizes = increases.map(({ amount, fromMs, toMs }) => pace.factorOf(amount, toMs - fromMs));
+function* markJumps(increases: Increase[], pace: Pace): Steps<void> {
+  const sizes = yield* mapInSteps(increases, ({ amount, fromMs, toMs }) =>
+    pace.factorOf(amount, toMs - fromMs),
+  );
   const steps = sizes.filter((size) => size > 0).length;
-  const [peak, firstAt] = [ordinaryPeakOf(sizes), sizes.findIndex((size) => size > 0)];
+  const [peak, firstAt] = [yield* ordinaryPeakOf(sizes), sizes.findIndex((size) => size > 0)];
   let [lastAt, markedTo] = [-1, -1];
   for (const [at, size] of sizes.entries()) {
+    if (at % STEP_ITEMS === 0) yield;
     const jump = increases[at] as Increase;
     const isFromZero = jump.amount === jump.end.value;
     const least =
@@ -141,8 +149,8 @@ function markUncertain(increases: Increase[], from: number, end: number): void {
  * Returns the size that a meter's steps reach in ordinary use, such as a washing machine's beside its
  * standby. Such steps have come several times with a like one just after them, or very often.
  */
-function ordinaryPeakOf(sizes: readonly number[]): number {
-  const possible = sizes.map((size) => (size < ORDINARY_MAX ? size : 0));
+function* ordinaryPeakOf(sizes: readonly number[]): Steps<number> {
+  const possible = yield* mapInSteps(sizes, (size) => (size < ORDINARY_MAX ? size : 0));
   const lasting = possible.map((size, at) =>
     Math.min(size, Math.max(possible[at + 1] ?? 0, possible[at + 2] ?? 0)),
   );
@@ -151,7 +159,10 @@ function ordinaryPeakOf(sizes: readonly number[]): number {
       .sort()
       .at(-1 - skipped) ?? 0;
   const rare = Math.floor(sizes.length / 2000);
-  return Math.max(1, largest(lasting, 3 + rare), largest(possible, 2 * FEW_STEPS + 10 * rare));
+  yield;
+  const lastingPeak = largest(lasting, 3 + rare);
+  yield;
+  return Math.max(1, lastingPeak, largest(possible, 2 * FEW_STEPS + 10 * rare));
 }
 
 /** A meter that has fallen to 0 from far above, and has not counted since, may only be asleep. */

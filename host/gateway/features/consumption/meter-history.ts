@@ -3,7 +3,8 @@
  * runs smoothly. Otherwise the hour's minutes are read, and in the same way a minute's readings. No query has
  * a say in that, so every query sees the same readings.
  */
-import type { Summaries, Summary } from "../../../store/history/summaries.ts";
+import { listInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
+import type { Parts, Summaries, Summary } from "../../../store/history/summaries.ts";
 import { firstIndex, medianOf, type Sample } from "./pace.ts";
 import type { Correction } from "./types.ts";
 
@@ -26,15 +27,19 @@ export class MeterHistory {
   readonly parts: Summary[] = [];
   readonly #reader: Summaries;
   readonly #facts: MeterFacts;
-  readonly #usualWidth: number;
+  #usualWidth = 0;
   readonly #opened = { jitter: 0, fault: 0 };
 
   constructor(reader: Summaries, facts: MeterFacts) {
     this.#reader = reader;
     this.#facts = facts;
-    const hours = [...reader.hoursFrom(0)];
+  }
+
+  /** Fills `parts`. */
+  *read(): Steps<void> {
+    const hours = yield* listInSteps(this.#reader.hoursFrom(0));
     this.#usualWidth = medianOf(hours.map((hour, at) => widthOf(hour, hours[at - 1])).filter(Boolean));
-    this.#read(hours, undefined);
+    yield* this.#read(hours, undefined);
     this.parts.reverse();
   }
 
@@ -42,12 +47,12 @@ export class MeterHistory {
    * Returns the two readings around a time, and the last readings of their part and of the one before.
    * Returns undefined unless the meter ran smoothly there, and something finer than the part is kept.
    */
-  readingsAround(timeMs: number): Record<"start" | "before" | "after" | "end", Sample> | undefined {
+  *readingsAround(timeMs: number): Steps<Record<"start" | "before" | "after" | "end", Sample> | undefined> {
     const at = firstIndex(this.parts, ({ lastMs }) => lastMs >= timeMs);
     const [previous, whole] = [this.parts[at - 1], this.parts[at]];
     if (previous === undefined || whole === undefined || this.#troubleIn(whole, previous)) return undefined;
     let [before, part] = [previous, whole];
-    for (let finer = this.#partsOf(part); finer !== undefined; finer = this.#partsOf(part)) {
+    for (let finer = yield* this.#partsOf(part); finer !== undefined; finer = yield* this.#partsOf(part)) {
       const index = Math.min(
         firstIndex(finer, ({ lastMs }) => lastMs >= timeMs),
         finer.length - 1,
@@ -60,18 +65,20 @@ export class MeterHistory {
     return { start: lastOf(previous), before: lastOf(before), after, end: lastOf(whole) };
   }
 
-  #read(summaries: readonly Summary[], before: Summary | undefined): void {
+  *#read(summaries: readonly Summary[], before: Summary | undefined): Steps<void> {
     for (let at = summaries.length - 1; at >= 0; at -= 1) {
       const [summary, previous = before] = [summaries[at] as Summary, summaries[at - 1]];
       const trouble = summary.count > 1 && this.#troubleIn(summary, previous);
-      const finer = trouble && this.#opened[trouble]++ < OPENED_MAX[trouble] && this.#partsOf(summary);
-      if (finer) this.#read(finer, previous);
+      const finer =
+        trouble && this.#opened[trouble]++ < OPENED_MAX[trouble] && (yield* this.#partsOf(summary));
+      if (finer) yield* this.#read(finer, previous);
       else this.parts.push(summary);
+      if (at % STEP_ITEMS === 0) yield;
     }
   }
 
-  #partsOf(summary: Summary): readonly Summary[] | undefined {
-    return summary.count > 1 ? this.#reader.partsOf(summary) : undefined;
+  *#partsOf(summary: Summary): Steps<Parts> {
+    return summary.count > 1 ? yield* waitFor(this.#reader.partsOf(summary)) : undefined;
   }
 
   #troubleIn(summary: Summary, previous: Summary | undefined): keyof typeof OPENED_MAX | undefined {

@@ -81,7 +81,7 @@ export const OPERATIONS = [
     output: Consumption,
     mqtt: { verb: "consumption" },
     http: { method: "GET", path: "/api/devices/:id/consumption", id: "getConsumption" },
-    handle: (query, { service }) => service.consumption(query),
+    handle: (query, { service, signal }) => service.consumption(query, { signal }),
   }),
   operation({
     summary: "Lists the corrections of a device's meters, oldest first",

@@ -1,4 +1,5 @@
 /** How fast a meter usually counts. A step is judged against that, and never against the meter's value. */
+import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
@@ -36,18 +37,25 @@ export class Pace {
   readonly #step: number;
   readonly #perMs: number;
 
+  constructor(step: number, perMs: number) {
+    this.#step = step;
+    this.#perMs = perMs;
+  }
+
   /** Medians are used, so that faults do not count. Steps from and to 0 are too often faults. */
-  constructor(samples: readonly Sample[], mayFall: boolean) {
+  static *of(samples: readonly Sample[], mayFall: boolean): Steps<Pace> {
     const [steps, rates]: [number[], number[]] = [[], []];
     for (let at = 1; at < samples.length; at += 1) {
+      if (at % STEP_ITEMS === 0) yield;
       const [from, to] = [samples[at - 1] as Sample, samples[at] as Sample];
       const step = mayFall ? Math.abs(to.value - from.value) : to.value - from.value;
       if (step <= 0 || from.value === 0 || to.value === 0) continue;
       steps.push(step);
       rates.push(step / Math.max(to.timeMs - from.timeMs, 1000));
     }
-    this.#step = medianOf(steps);
-    this.#perMs = medianOf(rates);
+    const usualStep = medianOf(steps);
+    yield;
+    return new Pace(usualStep, medianOf(rates));
   }
 
   /**

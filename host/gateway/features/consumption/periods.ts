@@ -10,28 +10,40 @@ const USUAL_COUNT: Readonly<Record<PeriodUnit, number>> = { hour: 24, day: 31, m
 type Zone = string | undefined;
 
 /** Returns the periods that a query names, without those in the future. Throws REQUEST_INVALID. */
-export function periodsOf(
+export function periodsOf(...query: Parameters<typeof eachPeriod>): readonly Period[] {
+  return [...eachPeriod(...query)];
+}
+
+/** Works like periodsOf(), one period at a time. */
+export function* eachPeriod(
   zone: Zone,
   { by = "day", from, to }: Pick<ConsumptionQuery, "by" | "from" | "to">,
   nowMs: number,
-): readonly Period[] {
+): Generator<Period> {
   const lastMs = Math.min(to === undefined ? nowMs : spanOf(zone, to).toMs - 1, nowMs);
   let fromMs = startOf(zone, by, from === undefined ? lastMs : spanOf(zone, from).fromMs);
   if (from === undefined)
     for (let count = 1; count < USUAL_COUNT[by]; count += 1) fromMs = startOf(zone, by, fromMs - 1);
   else if (spanOf(zone, from).fromMs > lastMs)
     throw new TardigradeError("REQUEST_INVALID", `The start, ${from}, is after the end or in the future.`);
-  const periods: Period[] = [];
-  while (fromMs <= lastMs) {
-    if (periods.length === PERIODS_MAX) {
+  let count = 0;
+  for (const period of periodsIn(zone, by, fromMs, lastMs)) {
+    if (count === PERIODS_MAX) {
       const message = `The range has more than ${PERIODS_MAX} ${by}s. Ask for a shorter range or for longer periods.`;
       throw new TardigradeError("REQUEST_INVALID", message);
     }
+    count += 1;
+    yield period;
+  }
+}
+
+/** Yields the periods from the one that begins at `firstMs` to the one that contains `lastMs`. */
+export function* periodsIn(zone: Zone, by: PeriodUnit, firstMs: number, lastMs: number): Generator<Period> {
+  for (let fromMs = firstMs; fromMs <= lastMs; ) {
     const toMs = endOf(zone, by, fromMs);
-    periods.push({ name: nameOf(zone, by, fromMs), fromMs, toMs });
+    yield { name: nameOf(zone, by, fromMs), fromMs, toMs };
     fromMs = toMs;
   }
-  return periods;
 }
 
 /** Returns the period that contains the time. */

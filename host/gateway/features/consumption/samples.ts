@@ -2,6 +2,7 @@
  * Turns the parts of a meter's history into readings, with the device's resets and the operators'
  * corrections. A roll-up's lowest, highest and last values stand in for its readings.
  */
+import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import type { Summary } from "../../../store/history/summaries.ts";
 import { firstMsOf, lastOf, type MeterFacts, RESET_SLACK_MS } from "./meter-history.ts";
 import { firstIndex, HOUR_MS, type Sample } from "./pace.ts";
@@ -14,7 +15,7 @@ interface Facts extends MeterFacts {
   readonly dayStartOf: (timeMs: number) => number;
 }
 
-export function samplesOf(parts: readonly Summary[], facts: Facts): readonly Sample[] {
+export function* samplesOf(parts: readonly Summary[], facts: Facts): Steps<readonly Sample[]> {
   const { isCounter, resetsMs, corrections } = facts;
   const spans = corrections.filter(({ kind }) => kind !== "replaced");
   const excluding = (fromMs: number, toMs: number) =>
@@ -22,6 +23,7 @@ export function samplesOf(parts: readonly Summary[], facts: Facts): readonly Sam
   const samples: Sample[] = [];
   let nextReset = 0;
   for (const [at, whole] of parts.entries()) {
+    if (at % STEP_ITEMS === 0) yield;
     const { fromMs, lastMs, last } = whole;
     const wrong = excluding(fromMs, lastMs).map(({ original }) => original);
     // Without the excluded values, nobody knows whether the lowest and the highest are among them.

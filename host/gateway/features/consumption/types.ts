@@ -1,4 +1,5 @@
 /** What a gateway answers about the consumption that a meter has counted. */
+import type { ReadOptions } from "../../long-reads.ts";
 
 export const PERIOD_UNITS = ["hour", "day", "month"] as const;
 export type PeriodUnit = (typeof PERIOD_UNITS)[number];
@@ -99,7 +100,7 @@ export interface CorrectionRequest extends Pick<Correction, "metric" | "kind" | 
 
 export interface ConsumptionService {
   /** Rejects with DEVICE_UNKNOWN, or with REQUEST_INVALID if the metric is neither a counter nor a total. */
-  consumption(query: ConsumptionQuery): Promise<Consumption>;
+  consumption(query: ConsumptionQuery, options?: ReadOptions): Promise<Consumption>;
   /** Returns the corrections of a device's meters, oldest first. Throws DEVICE_UNKNOWN. */
   corrections(device: string): readonly Correction[];
   /** Resolves when the correction is on disk. Rejects like consumption(). */

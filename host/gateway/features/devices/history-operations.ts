@@ -89,15 +89,18 @@ export const HISTORY_OPERATIONS = [
         ...page,
       }),
     },
-    handle: ({ device, metric, fromMs, toMs, resolution = "raw", limit }, { service }) =>
-      service.historyPage({
-        device,
-        metric,
-        fromMs: fromMs ?? 0,
-        toMs: toMs ?? Number.MAX_SAFE_INTEGER,
-        resolution,
-        limit: Math.min(limit ?? POINTS_DEFAULT, POINTS_MAX),
-      }),
+    handle: ({ device, metric, fromMs, toMs, resolution = "raw", limit }, { service, signal }) =>
+      service.readHistory(
+        {
+          device,
+          metric,
+          fromMs: fromMs ?? 0,
+          toMs: toMs ?? Number.MAX_SAFE_INTEGER,
+          resolution,
+          limit: Math.min(limit ?? POINTS_DEFAULT, POINTS_MAX),
+        },
+        { signal },
+      ),
   }),
   operation({
     summary: "Returns the changes of a state, oldest first",

@@ -3,6 +3,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../../device-model.ts";
 import type { LogQuery, LogResults } from "../../log-search.ts";
+import type { ReadOptions } from "../../long-reads.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../raw-messages.ts";
 import type { DeviceResources } from "../health/types.ts";
 import type { DeviceFirmware } from "../updates/types.ts";
@@ -188,6 +189,8 @@ export interface DeviceService {
   }): readonly HistoryPoint[];
   /** Works like history(), and also says whether the limit cut off older points. */
   historyPage(query: Parameters<DeviceService["history"]>[0]): HistoryPage;
+  /** Works like historyPage(), but lets the gateway serve its devices meanwhile. */
+  readHistory(query: Parameters<DeviceService["history"]>[0], options?: ReadOptions): Promise<HistoryPage>;
   /** Returns the newest `limit` changes of a state (at most 10,000). Throws like history(). */
   stateHistory(query: StateQuery): StateTimeline;
   /** Returns the histograms that a device has reported. */

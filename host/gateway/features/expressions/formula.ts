@@ -2,7 +2,9 @@
  * A formula is an expression that is bound to devices. Its value at any time follows from the stored samples,
  * so live decisions, replays and previews all use it.
  */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { mapInSteps, type Steps } from "../../../core/steps.ts";
 import { AHEAD_MS_MAX } from "../../state/device-row.ts";
 import type { Worded } from "../../value-words.ts";
 import { BoundInput, labelOfDevice } from "./bound-input.ts";
@@ -39,6 +41,10 @@ const EXACT_SOURCES_MAX = 64;
 const SOURCES_PER_SECOND = 500;
 /** One call of samples() reads its sources at most this often in all. It leaves the oldest samples out. */
 const READS_MAX = 500_000;
+/** One step looks for times among about this many samples, or reads its sources this often. */
+const STEP_READS = 1000;
+/** Many sources soon reach READS_MAX, so these newest shares of a long span are tried before all of it. */
+const TRIED = { shares: [1 / 256, 1 / 32, 1 / 6, 1], sourcesMin: 4, spanMsMin: 86_400_000 };
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class Formula implements Scope, SourceReader {
@@ -197,14 +203,43 @@ export class Formula implements Scope, SourceReader {
   }
 
   /** Returns the value at the start of a span, and at each time in it at which the value can change. */
-  samples(fromMs: number, toMs: number): Stored {
+  *samples(fromMs: number, toMs: number): Steps<Stored> {
     const most = Math.floor(READS_MAX / Math.max(this.sources.length, 10));
     const startMs = this.stepMs > 1 ? Math.max(fromMs, toMs - most * this.stepMs) : fromMs;
-    const times = [startMs, ...this.times(startMs, toMs)].slice(-most);
+    const isLarge = this.sources.length >= TRIED.sourcesMin && toMs - startMs >= TRIED.spanMsMin;
+    let times: number[] = [];
+    for (const share of isLarge ? TRIED.shares : [1])
+      if (times.length < most)
+        times = yield* this.#newestTimes(startMs + (1 - share) * (toMs - startMs), toMs, most);
+    if (times.length < most) times.unshift(startMs);
     return {
-      samples: times.map((timeMs) => ({ timeMs, value: this.at(timeMs) })),
+      samples: yield* mapInSteps(times, (timeMs) => ({ timeMs, value: this.at(timeMs) }), this.stepItems),
       isCut: times[0] !== fromMs,
     };
+  }
+
+  /** This many evaluations make one step of a long read. */
+  get stepItems(): number {
+    return Math.ceil(STEP_READS / Math.max(this.sources.length, 10));
+  }
+
+  /** Works like times(), but piece by piece, and keeps only the newest. */
+  *#newestTimes(afterMs: number, toMs: number, most: number): Steps<number[]> {
+    const { sources, stepMs } = this;
+    let count = 0;
+    for (const source of sources) {
+      yield* source.load(Math.floor(afterMs / stepMs) * stepMs);
+      count += source.indexAt(toMs) - source.indexAt(afterMs);
+      yield;
+    }
+    const pieceMs = Math.ceil((toMs - afterMs) / Math.max(1, count / STEP_READS));
+    let times: number[] = [];
+    for (let fromMs = afterMs; fromMs < toMs; fromMs += pieceMs) {
+      for (const timeMs of this.times(fromMs, Math.min(fromMs + pieceMs, toMs))) times.push(timeMs);
+      if (times.length > 2 * most) times = times.slice(-most);
+      yield;
+    }
+    return times.slice(-most);
   }
 
   /** Returns the time of the oldest sample that has arrived since the last call, or infinity. */

@@ -3,6 +3,7 @@
  */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { finish, type Steps } from "../../../core/steps.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
 import { declaredStatesOf, type Meanings } from "../../state/meanings.ts";
 import { isInFuture } from "../../time/wall-clock.ts";
@@ -12,7 +13,7 @@ import type { GatewayHost } from "../feature.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
 import type { Sample } from "./sample.ts";
-import { type SeriesName, storedSamples } from "./stored-samples.ts";
+import { readStoredSamples, type SeriesName } from "./stored-samples.ts";
 import { type Input, keyOfName } from "./translation.ts";
 
 export interface SourceReader {
@@ -134,7 +135,7 @@ export class Source {
 
   /** Returns the position of the last sample up to a time, or -1. It reads the history if it must. */
   indexAt(timeMs: number): number {
-    if (timeMs < this.#fromMs) this.#load(timeMs);
+    if (timeMs < this.#fromMs) finish(this.load(timeMs));
     const { samples } = this;
     let [low, high] = [0, samples.length];
     if (high > 0 && (samples[high - 1] as Sample).timeMs <= timeMs) return high - 1;
@@ -207,13 +208,15 @@ export class Source {
     for (const reader of this.readers) reader.reshaped?.();
   }
 
-  #load(timeMs: number): void {
+  /** Fills the cache from a time on. The steps may pause only if no new samples are passed to this source. */
+  *load(timeMs: number): Steps<void> {
+    if (timeMs >= this.#fromMs) return;
     const { clock, projection } = this.#host;
     const [fromMs, toMs] = [timeMs - KEPT_MS - this.#windowMs, clock.wallMs() + AHEAD_MS_MAX];
     // Most series report often, so a short look back finds the samples before the span.
     for (const backMs of [KEPT_MS, Math.max(KEPT_MS, this.#maxAgeMs)]) {
       const span = { fromMs: fromMs - backMs, toMs, keepsUnknown: true };
-      let samples = this.series ? storedSamples(this.#host, this.series, span).samples : [];
+      let samples = this.series ? (yield* readStoredSamples(this.#host, this.series, span)).samples : [];
       // A state also holds while the clock is behind its last report, as after a start in 1970.
       if (this.isState && (samples.at(-1)?.timeMs ?? 0) > toMs)
         samples = samples.with(-1, { ...samples.at(-1), timeMs: samples.at(-2)?.timeMs ?? 0 });
@@ -223,6 +226,7 @@ export class Source {
       const end = this.isAhead ? samples.findIndex((sample) => sample.timeMs > clock.wallMs()) : -1;
       this.samples = samples.slice(Math.max(spare, 0), end < 0 ? undefined : end);
       if (spare >= 0 || this.isState) break;
+      yield;
     }
     this.#fromMs = fromMs;
     this.#offset = projection.applied;

@@ -34,22 +34,42 @@ export class Sources {
   #deviceCount = 0;
   readonly #takeStep: TakeStep;
   #trimmedMs = 0;
+  #keepsUnused = false;
 
   constructor(host: GatewayHost) {
     this.host = host;
     this.#takeStep = host.time.follow();
   }
 
+  /**
+   * Returns sources for one look at the past. New samples do not disturb them, and what they load is no
+   * burden on the live rules. They outlive their formulas until dropUnused(), so the next device shares them.
+   */
+  forPreview(): Sources {
+    const sources = new Sources(this.host);
+    sources.computed = this.computed;
+    sources.#keepsUnused = true;
+    return sources;
+  }
+
+  dropUnused(): void {
+    for (const [device, all] of this.#byDevice)
+      this.#byDevice.set(
+        device,
+        all.filter(({ readers }) => readers.size > 0),
+      );
+  }
+
   open(device: string, key: string, reader: SourceReader): Source {
     const all = this.#byDevice.get(device) ?? [];
     const source = all.find((one) => one.key === key) ?? new Source(this.host, device, key);
-    if (source.readers.size === 0) this.#byDevice.set(device, [...all, source]);
+    if (!all.includes(source)) this.#byDevice.set(device, [...all, source]);
     source.readers.add(reader);
     return source;
   }
 
   release(source: Source, reader: SourceReader): void {
-    if (!source.readers.delete(reader) || source.readers.size > 0) return;
+    if (!source.readers.delete(reader) || source.readers.size > 0 || this.#keepsUnused) return;
     const others = this.#byDevice.get(source.device)?.filter((one) => one !== source) ?? [];
     if (others.length > 0) this.#byDevice.set(source.device, others);
     else this.#byDevice.delete(source.device);

@@ -1,7 +1,13 @@
 /** Reads the stored readings, states or events of one series as samples. */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import type { RollupPoint } from "../../../store/history/history.ts";
+import { finish, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import {
+  type HistoryQuery,
+  type Resolution,
+  type RollupPoint,
+  TIME_MS_MAX,
+} from "../../../store/history/history.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
 import { searchLogs } from "../../state/log-index.ts";
@@ -14,6 +20,8 @@ const SAMPLES_MAX = 20_000;
 /** A search for events reads this many pages of a device's log. */
 const LOG_PAGES_MAX = 10;
 const MINUTE_MS = 60_000;
+/** One step reads this far back. After a step with few points, the next one reads further. */
+const PIECE = { firstMs: 120 * MINUTE_MS, fewPoints: 1000, growth: 8 };
 
 export interface SeriesName {
   readonly row: DeviceRow;
@@ -35,6 +43,14 @@ interface Query extends Span {
 }
 
 export function storedSamples(source: StateHistorySource, series: SeriesName, span: Query): Stored {
+  return finish(readStoredSamples(source, series, span));
+}
+
+export function readStoredSamples(
+  source: StateHistorySource,
+  series: SeriesName,
+  span: Query,
+): Steps<Stored> {
   const read = { metric: readReadings, state: readStates, event: readEvents }[series.subject];
   return read(source, series, { ...span, fromMs: Math.max(span.fromMs, 0) });
 }
@@ -45,17 +61,23 @@ export function sampleOf(timeMs: number, value: Value | undefined): Sample | und
   return Number.isNaN(value) ? undefined : { timeMs, value: Math.sign(value) * Number.MAX_VALUE };
 }
 
-function readReadings(
+function* readReadings(
   { history, state }: StateHistorySource,
   { row, name }: SeriesName,
   span: Query,
-): Stored {
-  const query = { device: row.id, metric: name, ...span, limit: SAMPLES_MAX };
-  const raw = history.newest(state, { ...query, resolution: "raw" });
+): Steps<Stored> {
+  const query = { device: row.id, metric: name, ...span };
+  const raw = yield* readNewest({ history, state }, { ...query, resolution: "raw" });
   const toMs = Math.floor((raw.points[0]?.timeMs ?? span.toMs) / MINUTE_MS) * MINUTE_MS;
-  const lacksRaw = raw.olderMs !== undefined || span.toMs - span.fromMs > history.retentionMs.raw;
-  const minutes = lacksRaw ? history.newest(state, { ...query, toMs, resolution: "minute" }) : undefined;
-  const samples = minutes?.points.flatMap(samplesOfMinute) ?? [];
+  const lacksRaw = raw.isCut || span.toMs - span.fromMs > history.retentionMs.raw;
+  const minutes = lacksRaw
+    ? yield* readNewest({ history, state }, { ...query, toMs, resolution: "minute" })
+    : undefined;
+  const samples: Sample[] = [];
+  for (const [at, minute] of (minutes?.points ?? []).entries()) {
+    if (at % STEP_ITEMS === 0) yield;
+    samples.push(...samplesOfMinute(minute));
+  }
   for (const { timeMs, last } of raw.points) {
     const sample = span.keepsUnknown && !Number.isFinite(last) ? { timeMs } : sampleOf(timeMs, last);
     if (sample !== undefined) samples.push(sample);
@@ -65,18 +87,37 @@ function readReadings(
   const held =
     newest && newest.value !== null && newest.timeMs < span.toMs && sampleOf(newest.timeMs, newest.value);
   if (samples.length === 0 && held) samples.push(held);
-  return { samples, isCut: minutes?.olderMs !== undefined };
+  return { samples, isCut: minutes?.isCut ?? false };
+}
+
+function* readNewest(
+  { history, state }: StateHistorySource,
+  query: HistoryQuery & { readonly resolution: Resolution },
+): Steps<{ readonly points: RollupPoint[]; readonly isCut: boolean }> {
+  let points: RollupPoint[] = [];
+  let pieceMs = PIECE.firstMs;
+  for (let toMs = Math.min(query.toMs, TIME_MS_MAX); toMs > query.fromMs; ) {
+    const fromMs = Math.max(query.fromMs, toMs - pieceMs);
+    const piece = history.newest(state, { ...query, fromMs, toMs, limit: SAMPLES_MAX - points.length });
+    points = piece.points.concat(points);
+    yield;
+    if (piece.olderMs !== undefined || points.length >= SAMPLES_MAX) return { points, isCut: true };
+    if (piece.points.length < PIECE.fewPoints) pieceMs *= PIECE.growth;
+    toMs = fromMs;
+  }
+  return { points, isCut: false };
 }
 
 function samplesOfMinute({ timeMs, min, max, last }: RollupPoint): Sample[] {
   return [...new Set([last, min, max])].reverse().map((value) => ({ timeMs, value }));
 }
 
-function readStates(source: StateHistorySource, { row, name }: SeriesName, span: Query): Stored {
+function* readStates(source: StateHistorySource, { row, name }: SeriesName, span: Query): Steps<Stored> {
   const samples: Sample[] = [];
   for (const { timeMs, value } of changesBefore(source, row, name, span.toMs)) {
     const sample = value !== null ? sampleOf(timeMs, value) : span.keepsUnknown ? { timeMs } : undefined;
     if (sample !== undefined && (samples.push(sample) === SAMPLES_MAX || timeMs < span.fromMs)) break;
+    if (samples.length % STEP_ITEMS === 0) yield;
   }
   // A state that an earlier version has stored has no history.
   const [value, newest] = [row.reported.entries[name], samples[0]];
@@ -92,7 +133,7 @@ function readStates(source: StateHistorySource, { row, name }: SeriesName, span:
   return { samples: samples.reverse(), isCut: samples.length >= SAMPLES_MAX };
 }
 
-function readEvents({ state }: StateHistorySource, { row, name }: SeriesName, span: Span): Stored {
+function* readEvents({ state }: StateHistorySource, { row, name }: SeriesName, span: Span): Steps<Stored> {
   const samples: Sample[] = [];
   let before: string | undefined = "~";
   for (let page = 0; page < LOG_PAGES_MAX && before !== undefined; page += 1) {
@@ -100,6 +141,7 @@ function readEvents({ state }: StateHistorySource, { row, name }: SeriesName, sp
     for (const { name: sent, timeMs, value } of found.entries)
       if (keyOfName(sent) === keyOfName(name)) samples.push({ timeMs, value });
     before = found.next;
+    yield;
   }
   return { samples: samples.reverse(), isCut: before !== undefined };
 }

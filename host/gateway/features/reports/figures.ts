@@ -3,135 +3,219 @@
  * between them is a gap. A roll-up is opened only where its own figures cannot give the answer. If its parts
  * have expired, the period is marked as estimated.
  */
+import { finish, mapInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
+import type { Span } from "../../../store/history/streams.ts";
 import type { Summaries, Summary } from "../../../store/history/summaries.ts";
-import { firstIndex, medianOf } from "../consumption/pace.ts";
+import { DAY_MS, firstIndex } from "../consumption/pace.ts";
 import type { Period } from "../consumption/types.ts";
 import { GAP_MINUTES_MAX, type Limits } from "./types.ts";
+import { gapMinutesOf, LEARNED_MS, usualIntervalMs } from "./usual-interval.ts";
 
 const MINUTE_MS = 60_000;
 /** The readings within this time of the range decide whether it begins or ends in a gap. */
 export const MARGIN_MS = (GAP_MINUTES_MAX + 60) * MINUTE_MS;
-const USUAL_GAP = { intervals: 3, minutesMin: 15 };
+/** The hours within these times of the range decide the usual intervals. */
+export const HOURS_MARGIN = { beforeMs: LEARNED_MS + DAY_MS, afterMs: MARGIN_MS + DAY_MS };
 
 export interface Figures extends Period {
   count: number;
   sum: number;
   min: number;
   max: number;
+  /** The time for which a reading held, and the integral of the readings over it. */
+  coveredMs: number;
+  area: number;
   beyondMs: number;
   gaps: number;
   gapMs: number;
+  /** The longest pause that is no gap, on any of its days. */
+  gapMinutes: number;
   isEstimated: boolean;
 }
 
 export interface FigureOptions extends Limits {
   readonly periods: readonly Period[];
+  /** The days of longer periods. Each day judges its own gaps, so that days add up to their month. */
+  readonly days?: Iterable<Span> | undefined;
   readonly gapMinutes?: number | undefined;
+  /** Time is counted up to here. Later readings count only for `count`, `sum`, `min` and `max`. */
   readonly nowMs: number;
 }
 
+interface Day extends Span {
+  readonly pauseMsMax: number;
+  readonly period: Figures;
+}
+
+/** Calculates without a pause, for a thread that has nothing else to do. */
 export function figuresOf(
   reader: Summaries,
   options: FigureOptions,
-): { readonly figures: readonly Figures[]; readonly gapMinutes: number } {
-  const { periods, nowMs } = options;
-  const [fromMs, toMs] = [(periods[0]?.fromMs ?? 0) - MARGIN_MS, (periods.at(-1)?.toMs ?? 0) + MARGIN_MS];
-  const hours: Summary[] = [];
-  for (const hour of reader.hoursFrom(Math.max(fromMs, 0))) {
-    if (hour.fromMs >= toMs) break;
-    if (hour.fromMs >= fromMs) hours.push(hour);
-  }
-  const usualMs =
-    medianOf(hours.slice(1).map((hour, at) => (hour.lastMs - (hours[at]?.lastMs ?? 0)) / hour.count)) || 0;
-  const usualGap = Math.max(USUAL_GAP.minutesMin, Math.round((USUAL_GAP.intervals * usualMs) / MINUTE_MS));
-  const { gapMinutes = Math.min(usualGap, GAP_MINUTES_MAX) } = options;
-  const walk = new Walk(reader, { ...options, usualMs, gapMs: gapMinutes * MINUTE_MS });
-  for (const hour of hours) walk.add(hour);
-  walk.pauseUntil(nowMs);
-  return { figures: walk.figures, gapMinutes };
+): { readonly figures: readonly Figures[] } {
+  return { figures: finish(calculateFigures(reader, options)) };
 }
 
-type WalkOptions = FigureOptions & { readonly usualMs: number; readonly gapMs: number };
+export function* calculateFigures(reader: Summaries, options: FigureOptions): Steps<readonly Figures[]> {
+  const { periods, nowMs } = options;
+  const fromMs = periods[0]?.fromMs ?? 0;
+  const toMs = periods.at(-1)?.toMs ?? 0;
+  const hours: Summary[] = [];
+  for (const hour of reader.hoursFrom(Math.max(fromMs - HOURS_MARGIN.beforeMs, 0))) {
+    if (hour.fromMs >= toMs + HOURS_MARGIN.afterMs) break;
+    if (hours.push(hour) % STEP_ITEMS === 0) yield;
+  }
+  const figures = periods.map(emptyFigures);
+  const dayOf = (span: Span): Day => {
+    const period = figures[firstIndex(figures, (one) => one.toMs > span.fromMs)] as Figures;
+    const { gapMinutes = gapMinutesOf(usualIntervalMs(hours, span.toMs)) } = options;
+    period.gapMinutes = Math.max(period.gapMinutes, gapMinutes);
+    return { fromMs: span.fromMs, toMs: span.toMs, pauseMsMax: gapMinutes * MINUTE_MS, period };
+  };
+  const walk = new Walk(reader, hours, yield* mapInSteps(options.days ?? periods, dayOf, 1), options);
+  const before = Math.max(firstIndex(hours, (hour) => hour.toMs > fromMs) - 1, 0);
+  yield* walk.addAll(hours.slice(before, firstIndex(hours, (hour) => hour.fromMs >= toMs) + 1));
+  walk.pauseUntil(nowMs);
+  return figures;
+}
 
+function emptyFigures({ name, fromMs, toMs }: Period): Figures {
+  return {
+    name,
+    fromMs,
+    toMs,
+    count: 0,
+    sum: 0,
+    min: Number.POSITIVE_INFINITY,
+    max: Number.NEGATIVE_INFINITY,
+    coveredMs: 0,
+    area: 0,
+    beyondMs: 0,
+    gaps: 0,
+    gapMs: 0,
+    gapMinutes: 0,
+    isEstimated: false,
+  };
+}
+
+/** Goes through a series once, from the oldest reading to the newest. */
 class Walk {
-  readonly figures: readonly Figures[];
   readonly #reader: Summaries;
-  readonly #options: WalkOptions;
+  readonly #hours: readonly Summary[];
+  readonly #days: readonly Day[];
+  readonly #above: number;
+  readonly #below: number;
+  readonly #nowMs: number;
+  #usual = { untilMs: 0, intervalMs: 0 };
+  /** The reading that holds, and the index of the first day that ends after it. */
+  #last = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
-  #wasBeyond = false;
+  #at = 0;
 
-  constructor(reader: Summaries, options: WalkOptions) {
+  constructor(reader: Summaries, hours: readonly Summary[], days: readonly Day[], options: FigureOptions) {
     this.#reader = reader;
-    this.#options = options;
-    this.figures = options.periods.map((period) => ({
-      ...period,
-      count: 0,
-      sum: 0,
-      min: Number.POSITIVE_INFINITY,
-      max: Number.NEGATIVE_INFINITY,
-      beyondMs: 0,
-      gaps: 0,
-      gapMs: 0,
-      isEstimated: false,
-    }));
+    this.#hours = hours;
+    this.#days = days;
+    this.#above = options.above ?? Number.POSITIVE_INFINITY;
+    this.#below = options.below ?? Number.NEGATIVE_INFINITY;
+    this.#nowMs = options.nowMs;
   }
 
-  add(summary: Summary): void {
-    const {
-      above = Number.POSITIVE_INFINITY,
-      below = Number.NEGATIVE_INFINITY,
-      usualMs,
-      gapMs,
-    } = this.#options;
-    const { fromMs, lastMs, count, sum, min, max, last, pauseMs = lastMs - fromMs } = summary;
-    const { firstMs = Math.max(fromMs, lastMs - (count - 1) * usualMs) } = summary;
-    const share = shareAbove(above, min, sum / count, max) + shareAbove(-below, -max, -sum / count, -min);
-    const isBeyond = last > above || last < below;
-    const isMixed = (min <= above && max > above) || (min < below && max >= below);
-    const own = this.#periodAt(lastMs);
-    const needsStart =
-      summary.firstMs === undefined && (isBeyond !== this.#wasBeyond || firstMs - this.#lastMs > gapMs);
-    const isDoubtful = count > 1 && (isMixed || needsStart || own !== this.#periodAt(fromMs));
-    const parts = isDoubtful || (count > 1 && pauseMs > gapMs) ? this.#reader.partsOf(summary) : undefined;
-    if (parts !== undefined) {
-      for (const part of parts) this.add(part);
-      return;
+  *addAll(summaries: readonly Summary[]): Steps<void> {
+    for (let at = 0; at < summaries.length; at += 1) {
+      const summary = summaries[at] as Summary;
+      const needsParts = summary.count > 1 && this.#needsParts(summary);
+      const parts = needsParts ? yield* waitFor(this.#reader.partsOf(summary)) : undefined;
+      if (parts === undefined) this.#add(summary, needsParts);
+      else yield* this.addAll(parts);
+      if (at % STEP_ITEMS === 0) yield;
     }
-    this.pauseUntil(firstMs);
-    this.#spread(firstMs, lastMs, (period, ms) => {
-      period.beyondMs += Math.min(share, 1) * ms;
-      period.isEstimated ||= isDoubtful || (summary.pauseMs ?? 0) > gapMs;
+  }
+
+  pauseUntil(timeMs: number): void {
+    const isBeyond = this.#last > this.#above || this.#last < this.#below;
+    let counted: Figures | undefined;
+    this.#spread(this.#lastMs, timeMs, ({ period, pauseMsMax }, ms) => {
+      if (timeMs - this.#lastMs <= pauseMsMax) cover(period, ms, this.#last, Number(isBeyond));
+      else {
+        period.gaps += Number(period !== counted);
+        period.gapMs += ms;
+        counted = period;
+      }
     });
-    [this.#lastMs, this.#wasBeyond] = [lastMs, isBeyond];
+  }
+
+  #needsParts({ fromMs, lastMs, min, max, pauseMs }: Summary): boolean {
+    const day = this.#dayAt(lastMs);
+    if (day !== this.#dayAt(fromMs)) return true;
+    if (fromMs > this.#nowMs) return false;
+    const isMixed = (min <= this.#above && max > this.#above) || (min < this.#below && max >= this.#below);
+    return isMixed || pauseMs === undefined || pauseMs > (day?.pauseMsMax ?? pauseMs);
+  }
+
+  #add(summary: Summary, isEstimated: boolean): void {
+    const { lastMs, count, sum, min, max, last } = summary;
+    if (count === 1) this.pauseUntil(lastMs);
+    else this.#coverRollup(summary, isEstimated);
+    // Of the readings of one instant the highest holds, whichever arrived last.
+    this.#last = lastMs === this.#lastMs ? Math.max(last, this.#last) : last;
+    this.#lastMs = lastMs;
+    this.#at = this.#indexAt(lastMs);
+    const own = this.#dayAt(lastMs)?.period;
     if (own === undefined) return;
     own.count += count;
     own.sum += sum;
     own.min = Math.min(own.min, min);
     own.max = Math.max(own.max, max);
-    own.isEstimated ||= isDoubtful;
+    own.isEstimated ||= isEstimated;
   }
 
-  pauseUntil(timeMs: number): void {
-    const isGap = timeMs - this.#lastMs > this.#options.gapMs;
-    this.#spread(this.#lastMs, Math.min(timeMs, this.#options.nowMs), (period, ms) => {
-      period.gaps += Number(isGap);
-      if (isGap) period.gapMs += ms;
-      else if (this.#wasBeyond) period.beyondMs += ms;
+  /** Counts the time up to its last reading. Readings whose times are unknown count as evenly spaced. */
+  #coverRollup(summary: Summary, isEstimated: boolean): void {
+    const { fromMs, lastMs, count, sum, min, max, last, area } = summary;
+    const { firstMs = Math.max(fromMs, lastMs - (count - 1) * this.#usualMsAt(lastMs)) } = summary;
+    const share =
+      shareAbove(this.#above, min, sum / count, max) + shareAbove(-this.#below, -max, -sum / count, -min);
+    const mean = area === undefined ? (sum - last) / (count - 1) : area / (lastMs - firstMs);
+    this.pauseUntil(firstMs);
+    this.#spread(firstMs, lastMs, ({ period }, ms) => {
+      cover(period, ms, mean, Math.min(share, 1));
+      period.isEstimated ||= isEstimated;
     });
   }
 
-  #periodAt(timeMs: number): Figures | undefined {
-    const period = this.figures[firstIndex(this.figures, ({ toMs }) => toMs > timeMs)];
-    return period && period.fromMs <= timeMs ? period : undefined;
+  /** Uses the days of UTC, because the time may be outside the report's days. */
+  #usualMsAt(timeMs: number): number {
+    const untilMs = (Math.floor(timeMs / DAY_MS) + 1) * DAY_MS;
+    if (untilMs !== this.#usual.untilMs)
+      this.#usual = { untilMs, intervalMs: usualIntervalMs(this.#hours, untilMs) };
+    return this.#usual.intervalMs;
   }
 
-  #spread(fromMs: number, toMs: number, take: (period: Figures, ms: number) => void): void {
-    for (let at = firstIndex(this.figures, (one) => one.toMs > fromMs); toMs > fromMs; at += 1) {
-      const period = this.figures[at];
-      if (period === undefined || period.fromMs >= toMs) return;
-      take(period, Math.min(toMs, period.toMs) - Math.max(fromMs, period.fromMs));
+  #indexAt(timeMs: number): number {
+    let at = this.#at;
+    while (at < this.#days.length && (this.#days[at] as Day).toMs <= timeMs) at += 1;
+    return at;
+  }
+
+  #dayAt(timeMs: number): Day | undefined {
+    const day = this.#days[this.#indexAt(timeMs)];
+    return day && day.fromMs <= timeMs ? day : undefined;
+  }
+
+  #spread(fromMs: number, untilMs: number, take: (day: Day, ms: number) => void): void {
+    const toMs = Math.min(untilMs, this.#nowMs);
+    for (let at = this.#indexAt(fromMs); toMs > fromMs; at += 1) {
+      const day = this.#days[at];
+      if (day === undefined || day.fromMs >= toMs) return;
+      take(day, Math.min(toMs, day.toMs) - Math.max(fromMs, day.fromMs));
     }
   }
+}
+
+function cover(period: Figures, ms: number, value: number, shareBeyond: number): void {
+  period.coveredMs += ms;
+  period.area += value * ms;
+  period.beyondMs += shareBeyond * ms;
 }
 
 /**

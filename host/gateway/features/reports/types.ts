@@ -1,4 +1,5 @@
 /** A report: what each metric was on each day or in each month. */
+import type { ReadOptions } from "../../long-reads.ts";
 import type { Period } from "../consumption/types.ts";
 
 export const REPORT_UNITS = ["day", "month"] as const;
@@ -31,12 +32,20 @@ export interface ReportRow extends Period {
   readonly count: number;
   readonly min?: number;
   readonly max?: number;
+  /** It is weighted by the time for which each reading held. If none held, it is `meanOfReadings`. */
   readonly mean?: number;
+  /** The mean in which all readings have the same weight. */
+  readonly meanOfReadings?: number;
+  /** The time outside gaps, and its percentage of the period so far. */
+  readonly coveredMs: number;
+  readonly coverage: number;
   /** The time beyond the limits. It is absent if the metric has none. */
   readonly beyondMs?: number;
   /** How many gaps reach into the period, and how much of it they cover. */
   readonly gaps: number;
   readonly gapMs: number;
+  /** A longer pause was a gap. A month has the highest value of its days. */
+  readonly gapMinutes: number;
   readonly consumption?: number;
   /** Says which figures are not exact. */
   readonly remarks?: string;
@@ -51,6 +60,9 @@ export interface ReportSeries extends Limits {
   readonly metric: string;
   readonly metricLabel: string;
   readonly unit: string;
+  /** The device has been removed since. */
+  readonly isRemoved?: boolean;
+  /** The highest value of its rows. */
   readonly gapMinutes: number;
   readonly rows: readonly ReportRow[];
 }
@@ -59,21 +71,27 @@ export interface ReportPage {
   readonly series: readonly ReportSeries[];
   /** Further series follow with this as `after`. */
   readonly next?: string;
+  /** The first of several pages says how many series the report has at most. */
+  readonly total?: number;
 }
 
 export interface ReportService {
-  /** Rejects with REQUEST_INVALID. */
-  report(query: ReportQuery): Promise<ReportPage>;
+  /** Rejects with REQUEST_INVALID, or with TIMED_OUT after a minute. */
+  report(query: ReportQuery, options?: ReadOptions): Promise<ReportPage>;
 }
 
-/** Yields the series of all pages. */
+/** Returns a percentage. It is rounded down, so that 100 means that there was no gap at all. */
+export function coverageOf(coveredMs: number, gapMs: number): number {
+  return coveredMs && Math.floor((1000 * coveredMs) / (coveredMs + gapMs)) / 10;
+}
+
+/** Yields the series of all pages. `first` is the first page, if that has been read already. */
 export async function* allSeries(
   read: (after: string | undefined) => Promise<ReportPage>,
+  first?: ReportPage,
 ): AsyncGenerator<ReportSeries> {
-  let after: string | undefined;
-  do {
-    const page = await read(after);
+  for (let page = first ?? (await read(undefined)); ; page = await read(page.next)) {
     yield* page.series;
-    after = page.next;
-  } while (after !== undefined);
+    if (page.next === undefined) return;
+  }
 }

@@ -32,7 +32,7 @@ export const rulePreview = declareFeature({
       output: Preview,
       mqtt: { verb: "rule/preview" },
       http: { method: "POST", path: "/api/rules/preview", id: "previewRule" },
-      handle: (rule, { service }) => service.previewRule(rule),
+      handle: (rule, { service, signal }) => service.previewRule(rule, { signal }),
     }),
   ] as const,
 });

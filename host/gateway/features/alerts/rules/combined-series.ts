@@ -1,4 +1,5 @@
 /** The samples of a rule with `when` or `unless`, which come from several series. */
+import { mapInSteps, type Steps } from "../../../../core/steps.ts";
 import { type DeviceRow, newRow } from "../../../state/device-row.ts";
 import { compile, type Expression } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
@@ -75,12 +76,22 @@ export class CombinedSeries implements SeriesName {
     return Math.min(this.formula.takeChanged(), this.#unless?.takeChanged() ?? Number.POSITIVE_INFINITY);
   }
 
-  read(fromMs: number): Stored {
+  *read(fromMs: number): Steps<Stored> {
     const toMs = this.presentMs();
-    const own = this.formula.samples(fromMs, toMs);
+    const own = yield* this.formula.samples(fromMs, toMs);
     if (this.#unless === undefined) return own;
-    const startMs = this.#unless.samples(own.samples[0]?.timeMs ?? fromMs, toMs).samples[0]?.timeMs ?? fromMs;
-    return { samples: [this.#sampleAt(startMs), ...this.after(startMs)], isCut: startMs > fromMs };
+    const { samples: exceptions } = yield* this.#unless.samples(own.samples[0]?.timeMs ?? fromMs, toMs);
+    const startMs = exceptions[0]?.timeMs ?? fromMs;
+    const times = own.samples
+      .concat(exceptions)
+      .map(({ timeMs }) => timeMs)
+      .sort((a, b) => a - b)
+      .filter((timeMs, at, all) => timeMs >= startMs && timeMs !== all[at - 1]);
+    const stepItems = Math.min(this.formula.stepItems, this.#unless.stepItems);
+    return {
+      samples: yield* mapInSteps(times, (timeMs) => this.#sampleAt(timeMs), stepItems),
+      isCut: startMs > fromMs,
+    };
   }
 
   after(afterMs: number): readonly Sample[] {

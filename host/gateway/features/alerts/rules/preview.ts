@@ -1,7 +1,10 @@
 /** Finds when a rule would have fired, with the same checks and the same replay that raise its alerts. */
+
 import { TardigradeError } from "../../../../../protocols/error.ts";
+import { mapInSteps, type Steps } from "../../../../core/steps.ts";
+import { ENOUGH_MS } from "../../../long-reads.ts";
 import type { Sources } from "../../expressions/sources.ts";
-import { type Stored, storedSamples } from "../../expressions/stored-samples.ts";
+import { readStoredSamples, type Stored } from "../../expressions/stored-samples.ts";
 import type { Firing, RulePreview } from "../../rule-preview/types.ts";
 import { DEFAULT_SETTINGS, type Rule } from "../settings.ts";
 import { isCombined, SUBJECTS } from "./checks.ts";
@@ -16,7 +19,7 @@ export const SPAN_MS = 7 * 86_400_000;
 export const DEVICES_MAX = 50;
 export const LISTED_MAX = 10;
 
-export async function previewRule(rule: Omit<Rule, "name">, sources: Sources): Promise<RulePreview> {
+export function* previewRule(rule: Omit<Rule, "name">, sources: Sources): Steps<RulePreview> {
   const [{ host }, named] = [sources, { ...rule, name: "" }];
   const [key, invalid] = expressionProblemsOf(rule)[0] ?? [];
   if (key !== undefined) throw new TardigradeError("REQUEST_INVALID", `body/${key} ${invalid}`);
@@ -24,7 +27,7 @@ export async function previewRule(rule: Omit<Rule, "name">, sources: Sources): P
   if (problem !== undefined) throw new TardigradeError("REQUEST_INVALID", `A preview needs ${problem}.`);
   const plans = new Plans({ ...DEFAULT_SETTINGS, rules: [named] }, host.meanings);
   const rows = [...host.projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
-  const all = rows.flatMap((row) =>
+  const planned = yield* mapInSteps(rows, (row) =>
     SUBJECTS.flatMap((subject) =>
       plans.namesOf(row, subject).flatMap((name) => {
         const checks = plans.of(row, subject, name)?.checks.filter((check) => check.rule) ?? [];
@@ -32,16 +35,22 @@ export async function previewRule(rule: Omit<Rule, "name">, sources: Sources): P
       }),
     ),
   );
+  const all = planned.flat();
   if (isCombined(rule))
     all.push(...seriesOfRule(named, sources).map((series) => ({ ...series, checks: [] })));
-  const checked = all.sort((a, b) => (a.row.id < b.row.id ? -1 : 1)).slice(0, DEVICES_MAX);
+  const chosen = all.sort((a, b) => (a.row.id < b.row.id ? -1 : 1)).slice(0, DEVICES_MAX);
   const nowMs = host.clock.wallMs();
   let [oldestMs, cutMs] = [nowMs, nowMs - SPAN_MS];
   const firings: Firing[] = [];
-  for (const series of checked) {
+  const enoughMs = host.clock.monotonicMs() + ENOUGH_MS;
+  let checked = 0;
+  let count = 0;
+  for (const series of chosen) {
     using combined = isCombined(rule) ? new CombinedSeries(named, series, sources) : undefined;
-    const read = (fromMs: number): Stored => {
-      const stored = combined?.read(fromMs) ?? storedSamples(host, series, { fromMs, toMs: nowMs + 1 });
+    sources.dropUnused();
+    const read = function* (fromMs: number): Steps<Stored> {
+      const stored = yield* combined?.read(fromMs) ??
+        readStoredSamples(host, series, { fromMs, toMs: nowMs + 1 });
       const firstMs = stored.samples.find(({ value }) => !combined || value !== undefined)?.timeMs ?? nowMs;
       oldestMs = Math.min(oldestMs, firstMs);
       if (stored.isCut) cutMs = Math.max(cutMs, firstMs);
@@ -49,22 +58,26 @@ export async function previewRule(rule: Omit<Rule, "name">, sources: Sources): P
     };
     const replay = new Replay(read, nowMs - SPAN_MS);
     for (const check of (combined ?? series).checks) {
-      const { track, closed } = replay.run(check);
-      for (const breach of closed.concat(track.at(nowMs) ?? [])) {
+      const { track, closed } = yield* replay.runInSteps(check);
+      const breaches = closed
+        .concat(track.at(nowMs) ?? [])
+        .filter(({ endedMs = nowMs }) => endedMs >= nowMs - SPAN_MS);
+      count += breaches.length;
+      for (const breach of breaches.slice(-LISTED_MAX)) {
         const { sinceMs, endedMs } = breach;
         const { summary } = check.describe(breach, unitOf(series));
-        if ((endedMs ?? nowMs) >= nowMs - SPAN_MS)
-          firings.push({ device: series.row.id, sinceMs, ...(endedMs && { endedMs }), summary });
+        firings.push({ device: series.row.id, sinceMs, ...(endedMs && { endedMs }), summary });
       }
     }
-    // Devices are served between two series.
-    await new Promise<void>((resolve) => host.clock.alarm(0, resolve));
+    checked += 1;
+    if (host.clock.monotonicMs() >= enoughMs) break;
+    yield;
   }
   return {
     devices: all.length,
-    checked: checked.length,
+    checked,
     fromMs: Math.max(oldestMs, cutMs),
-    count: firings.length,
+    count,
     newest: firings.sort((a, b) => b.sinceMs - a.sinceMs).slice(0, LISTED_MAX),
   };
 }

@@ -3,6 +3,8 @@
  * is that of a track which has seen the whole series.
  */
 
+import { finish, STEP_ITEMS, type Steps } from "../../../../core/steps.ts";
+import type { Sample } from "../../expressions/sample.ts";
 import type { Stored } from "../../expressions/stored-samples.ts";
 import { type Check, METRIC_CALM_MS } from "./checks.ts";
 import type { Breach, Track } from "./track.ts";
@@ -18,13 +20,13 @@ export interface Replayed {
 }
 
 export class Replay {
-  readonly #read: (fromMs: number) => Stored;
+  readonly #read: (fromMs: number) => Steps<Stored>;
   readonly #fromMs: number;
   readonly #attempts: Stored[] = [];
   #range: readonly [low: number, high: number] | undefined;
 
   /** The verdicts will be right from `fromMs` on. `read` returns the samples since a time. */
-  constructor(read: (fromMs: number) => Stored, fromMs: number) {
+  constructor(read: (fromMs: number) => Steps<Stored>, fromMs: number) {
     this.#read = read;
     this.#fromMs = fromMs;
   }
@@ -44,12 +46,17 @@ export class Replay {
    * `open` is a breach that is known not to have closed before `fromMs`. It spares reading back to its start.
    */
   run(check: Check, open?: Breach): Replayed {
+    return finish(this.runInSteps(check, open));
+  }
+
+  *runInSteps(check: Check, open?: Breach): Steps<Replayed> {
     for (let attempt = 0; ; attempt += 1) {
-      const { samples, isCut } = this.#stored(attempt);
+      const { samples, isCut } = yield* this.#load(attempt);
       const track = check.begin(this.#fromMs - (LOOK_BACK_MS[attempt] ?? 0));
       const earlier = samples.slice(0, samples.findLastIndex(({ timeMs }) => timeMs < this.#fromMs) + 1);
       let hasRested = false;
-      for (const sample of earlier) {
+      for (const [at, sample] of earlier.entries()) {
+        if (at % STEP_ITEMS === 0) yield;
         hasRested ||= track.restsAt(sample.timeMs);
         track.add(sample);
       }
@@ -60,7 +67,13 @@ export class Replay {
       if (!(hasRested || canResume || isCut || attempt === LOOK_BACK_MS.length - 1)) continue;
       const lacksStart = open && (samples[0]?.timeMs ?? Number.POSITIVE_INFINITY) > open.sinceMs;
       if (open !== undefined && (isOld || (lacksStart && earlier.length === 0))) track.resume(open);
-      return { track, closed: samples.slice(earlier.length).flatMap((sample) => track.add(sample) ?? []) };
+      const closed: Breach[] = [];
+      for (let at = earlier.length; at < samples.length; at += 1) {
+        if (at % STEP_ITEMS === 0) yield;
+        const breach = track.add(samples[at] as Sample);
+        if (breach !== undefined) closed.push(breach);
+      }
+      return { track, closed };
     }
   }
 
@@ -79,7 +92,11 @@ export class Replay {
   }
 
   #stored(attempt: number): Stored {
-    this.#attempts[attempt] ??= this.#read(this.#fromMs - (LOOK_BACK_MS[attempt] ?? 0));
+    return this.#attempts[attempt] ?? finish(this.#load(attempt));
+  }
+
+  *#load(attempt: number): Steps<Stored> {
+    this.#attempts[attempt] ??= yield* this.#read(this.#fromMs - (LOOK_BACK_MS[attempt] ?? 0));
     return this.#attempts[attempt];
   }
 }

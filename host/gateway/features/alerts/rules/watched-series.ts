@@ -3,10 +3,11 @@
  * they are replayed.
  */
 
+import type { Steps } from "../../../../core/steps.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
 import { extraMs, type ReportLag } from "../../expressions/report-lag.ts";
 import type { Sample, Subject } from "../../expressions/sample.ts";
-import { type SeriesName, type Stored, storedSamples } from "../../expressions/stored-samples.ts";
+import { readStoredSamples, type SeriesName, type Stored } from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
 import type { Condition } from "../records.ts";
@@ -29,7 +30,7 @@ export interface SeriesParts {
   /** Returns since when the site has had a check. */
   readonly inForceMs: (check: Check) => number;
   /** Reads the samples of a series that is not stored itself. */
-  readonly read?: (fromMs: number) => Stored;
+  readonly read?: (fromMs: number) => Steps<Stored>;
 }
 
 interface Followed extends Replayed {
@@ -198,13 +199,16 @@ export class WatchedSeries implements SeriesName {
     return followed;
   }
 
-  #read(fromMs: number, nowMs: number): Stored {
-    if (this.#parts.read !== undefined) return this.#parts.read(fromMs);
+  *#read(fromMs: number, nowMs: number): Steps<Stored> {
+    if (this.#parts.read !== undefined) return yield* this.#parts.read(fromMs);
     const timeMs = this.#behindSinceMs;
     if (timeMs === undefined)
-      return storedSamples(this.#parts.host, this, { fromMs, toMs: nowMs + AHEAD_MS_MAX });
+      return yield* readStoredSamples(this.#parts.host, this, { fromMs, toMs: nowMs + AHEAD_MS_MAX });
     if (this.subject === "state")
       return { samples: [{ timeMs, value: this.row.reported.entries[this.name] }], isCut: true };
-    return storedSamples(this.#parts.host, this, { fromMs: Math.max(fromMs, timeMs), toMs: nowMs + 1 });
+    return yield* readStoredSamples(this.#parts.host, this, {
+      fromMs: Math.max(fromMs, timeMs),
+      toMs: nowMs + 1,
+    });
   }
 }

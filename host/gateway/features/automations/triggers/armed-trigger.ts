@@ -1,6 +1,7 @@
 /** Connects a runner to the triggers that its settings name, and keeps their memories usable. */
 
 import { crc32 } from "../../../../../protocols/crc.ts";
+import { finish } from "../../../../core/steps.ts";
 import { isInFuture, isSetTime } from "../../../time/wall-clock.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
@@ -130,7 +131,7 @@ function hasEndedDuringPause(
   const nowMs = formula.presentMs();
   // What is too long to look through counts as ended, because a deaf automation is the greater danger.
   if (nowMs - markMs > LOOK_BACK_MS_MAX) return true;
-  const { samples, isCut } = formula.samples(Math.min(Math.ceil(markMs), nowMs), nowMs);
+  const { samples, isCut } = finish(formula.samples(Math.min(Math.ceil(markMs), nowMs), nowMs));
   return isCut || samples.some(({ value }) => value === false);
 }
 

@@ -3,6 +3,7 @@
  * for what is true now. What was true while nobody looked, or in a backlog, is reported as missed.
  */
 
+import { finish } from "../../../../core/steps.ts";
 import { isOld, OLD_MS } from "../../../old-values.ts";
 import { CATCH_UP_MS } from "../../alerts/watches/rules.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -90,7 +91,7 @@ export class ConditionTrigger implements Trigger {
     const isAhead = formula.sources.some((source) => source.isAhead);
     this.#needsSample = isAhead || (clockStep !== undefined && formula.sources.some((one) => !one.isState));
     if (!isAhead && clockStep !== "unwatched") return;
-    const { samples } = formula.samples(this.#replayFromMs, nowMs);
+    const { samples } = finish(formula.samples(this.#replayFromMs, nowMs));
     const rises = samples.filter(
       ({ value }, at) => at > 0 && value === true && samples[at - 1]?.value !== true,
     );
@@ -107,9 +108,8 @@ export class ConditionTrigger implements Trigger {
       presentSeconds(settings.forSeconds, sources, { device, maxAgeSeconds }) ?? 0,
       DAY_SECONDS,
     );
-    const [first = this.#last, ...samples] = this.formula.samples(
-      Math.floor(fromMs) - 1000 * forSeconds - 1,
-      nowMs,
+    const [first = this.#last, ...samples] = finish(
+      this.formula.samples(Math.floor(fromMs) - 1000 * forSeconds - 1, nowMs),
     ).samples;
     const hadFired = this.#memory.latch === "fired";
     this.#replayFromMs = NEVER;

@@ -1,0 +1,60 @@
+/** Makes a page of a report from a gateway's history. A removed device keeps its row, and so its names. */
+import { type Steps, waitFor } from "../../../core/steps.ts";
+import { SummaryReader } from "../../../store/history/summaries.ts";
+import { summaryOf } from "../../state/summary.ts";
+import { isGroup, tagOf } from "../../tags.ts";
+import { storedConsumption } from "../consumption/stored-consumption.ts";
+import type { DeviceSummary, MetricSummary } from "../devices/types.ts";
+import type { GatewayHost } from "../feature.ts";
+import { limitsOf } from "./limits.ts";
+import { type ReportSubject, reportPage } from "./page.ts";
+import { PAGE_MAX, type ReportPage, type ReportQuery } from "./types.ts";
+
+export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<ReportPage> {
+  const { target, after = "" } = query;
+  const tag = target !== undefined && isGroup(target) ? tagOf(target) : undefined;
+  const [firstId = ""] = after.split(" ");
+  const rows = [...host.projection.rows.values()]
+    .filter(
+      ({ id, tags }) => id >= firstId && (tag === undefined ? id === (target ?? id) : tags?.includes(tag)),
+    )
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const subjects: ReportSubject[] = [];
+  let count = 0;
+  for (const row of rows) {
+    // Only the first page says how many series there are.
+    if (after !== "" && count > PAGE_MAX.series) break;
+    yield;
+    const device = summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings);
+    const metrics = device.metrics
+      .filter(({ name }) => `${row.id} ${name}` > after && name === (query.metric ?? name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    count += metrics.length;
+    for (const metric of metrics.slice(0, PAGE_MAX.series - subjects.length))
+      subjects.push(subjectOf(host, query, device, metric));
+  }
+  return yield* reportPage({ subjects, count }, query, host.clock);
+}
+
+function subjectOf(
+  host: GatewayHost,
+  query: ReportQuery,
+  device: DeviceSummary,
+  metric: MetricSummary,
+): ReportSubject {
+  const { site, timeZone, queries, history, state, clock } = host;
+  const series = { device: device.id, metric: metric.name };
+  const row = host.row(device.id);
+  return {
+    key: `${device.id} ${metric.name}`,
+    site,
+    timeZone,
+    device,
+    metric: { ...metric, ...limitsOf(queries.rules().rules, device, metric.name) },
+    endedMs: row?.isRemoved ? (row.values[metric.name]?.timeMs ?? 0) : undefined,
+    read: () => waitFor(new SummaryReader(history, state, { ...series, nowMs: clock.wallMs() }).forwards()),
+    *consumption() {
+      return (yield* storedConsumption(host, { ...query, ...series }, metric)).periods;
+    },
+  };
+}
