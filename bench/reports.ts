@@ -15,7 +15,7 @@ import type { Stall } from "./stall-probe.ts";
 const DAY_MS = 86_400_000;
 const GOAL = { name: "the goal", version: "", value: 50 };
 /** The gateway first tidies the history that it was given. It has finished once it is quiet for this long. */
-const QUIET = { forMs: 12_000, stallMs: 20, triesMax: 10 };
+const QUIET = { forMs: 12_000, stallMs: 20, triesMax: 3 };
 const CONFIG = [
   "timeZone: Europe/Berlin",
   'plain: { rules: [{ family: s, topic: "s/{device}", fields: [{ path: load, metric: load }, { path: energy, metric: energy }] }] }',

@@ -186,7 +186,7 @@ test.each(byTier({ short: ["Australia/Adelaide"], deep: ["Australia/Adelaide", "
         timeout: 60_000,
         interval: 500,
       })
-      .toEqual(removed);
+      .toEqual({ ...removed, status: 200 });
 
     // Once the raw readings have expired, the figures are close, and say that they are estimates.
     await fleet.column("delete from fleet.readings");

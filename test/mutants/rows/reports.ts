@@ -3,6 +3,13 @@ import type { Mutant } from "../table.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
+    name: "reports: a preview reads a group again for each device",
+    file: "host/gateway/features/expressions/sources.ts",
+    find: " || this.#keepsUnused",
+    replace: "",
+    test: "test/host/gateway/reports/preview.test.ts",
+  },
+  {
     name: "reports: a long read never pauses",
     file: "host/gateway/long-reads.ts",
     find: "this.#sliceLeftMs <= 0",

@@ -38,7 +38,7 @@ export async function misfits(
       found.push(`${asked}${instancePath}: ${message}`);
   };
   for (const [path, { get }] of Object.entries<Json>(json.paths)) {
-    if (get === undefined || /events|csv|audit|metrics|openapi/.test(path)) continue;
+    if (get === undefined || /events|csv|xlsx|audit|metrics|openapi/.test(path)) continue;
     const query = /(telemetry|forecast|consumption)$/.test(path) ? `?metric=${options.metric}` : "";
     if (path.endsWith("causes")) {
       const alert = (await ask("/api/alerts")).json.alerts[0]?.id;
