@@ -1,4 +1,4 @@
-/** The history of a series as CSV (RFC 4180) or in InfluxDB's line protocol. */
+/** The history of a series as CSV (RFC 4180), for a workbook, or in InfluxDB's line protocol. */
 
 import papaparse from "papaparse";
 import { rounded } from "../gateway/features/reports/figures.ts";
@@ -24,10 +24,12 @@ export interface TextFormat {
   lines(series: NamedSeries, resolution: TextResolution, points: readonly TextPoint[]): string[];
 }
 
+const columnsOf: TextFormat["header"] = (resolution, marksEstimates) =>
+  `time,device,metric,${resolution === "raw" ? "value" : "mean,min,max,count"}${marksEstimates ? ",time_estimated" : ""}`;
+
 const csv: TextFormat = {
   // A byte-order mark tells spreadsheets that it is UTF-8.
-  header: (resolution, marksEstimates) =>
-    `\uFEFFtime,device,metric,${resolution === "raw" ? "value" : "mean,min,max,count"}${marksEstimates ? ",time_estimated" : ""}\r\n`,
+  header: (resolution, marksEstimates) => `\uFEFF${columnsOf(resolution, marksEstimates)}\r\n`,
   lines({ device, metric, estimated }, resolution, points) {
     const names = papaparse.unparse([[device, metric]], { escapeFormulae: /^[=+\-@\t\r]/ });
     return points.map(({ timeMs, sum, count, min, max, name }) => {
@@ -61,7 +63,18 @@ const influx: TextFormat = {
   },
 };
 
-export const TEXT_FORMATS = { csv, influx } as const;
+/** A row is a line of JSON, of which history-workbook.ts makes cells. A failed reading is an empty cell. */
+const xlsx: TextFormat = {
+  header: columnsOf,
+  lines: ({ device, metric, estimated }, resolution, points) =>
+    points.map(({ timeMs, sum, count, min, max }) => {
+      const values = resolution === "raw" ? [sum] : [sum / count, min, max, count];
+      const marks = estimated === undefined ? [] : [isTimeEstimated(estimated, timeMs)];
+      return `${JSON.stringify([timeMs, device, metric, ...values, ...marks])}\n`;
+    }),
+};
+
+export const TEXT_FORMATS = { csv, influx, xlsx } as const;
 
 /** A tag cannot hold a line break, and InfluxDB's versions disagree on backslashes. */
 export function tagValue(text: string): string {

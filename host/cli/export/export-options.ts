@@ -7,7 +7,9 @@ import { commaList, integer } from "../arguments.ts";
 export function addExport(program: Command): void {
   program
     .command("export <file>")
-    .description("export stored readings as CSV or InfluxDB line protocol, even while the gateway runs")
+    .description(
+      "export stored readings as CSV, Excel or InfluxDB line protocol, even while the gateway runs",
+    )
     .option("--device <ids>", "only these devices or groups (tag:NAME), separated by commas", commaList)
     .option("--metric <names>", "only these metrics, separated by commas", commaList)
     .addOption(
@@ -23,7 +25,13 @@ export function addExport(program: Command): void {
         .choices(["raw", "minute", "hour", "day", "month"])
         .default("hour"),
     )
-    .addOption(new Option("--format <name>", "file format").choices(["csv", "influx"]).default("csv"))
+    .addOption(
+      new Option("--format <name>", "file format (default: xlsx for FILE.xlsx, and otherwise csv)").choices([
+        "csv",
+        "influx",
+        "xlsx",
+      ]),
+    )
     .option("--site <name>", "add the tag site and the field unit to the line protocol")
     .option("--mark-estimates", "add time_estimated to raw readings")
     .option(
@@ -37,6 +45,7 @@ export function addExport(program: Command): void {
     .action(async (file, options) => {
       const { dataOf, timeZoneOf } = await import("../../config/config-file.ts");
       const [data, timeZone] = [dataOf(options), timeZoneOf(options)];
-      await (await import("./export-command.ts")).exportCommand(file, { ...options, data, timeZone });
+      const { format = /\.xlsx$/i.test(file) ? "xlsx" : "csv" } = options;
+      await (await import("./export-command.ts")).exportCommand(file, { ...options, format, data, timeZone });
     });
 }

@@ -91,7 +91,11 @@ export async function exportHistory(
     }
     mustBeUndisturbed();
   }
-  await writeFile(file, text()).catch(async (error: unknown) => {
+  const content =
+    format === "xlsx"
+      ? (await import("../../observe/history-workbook.ts")).historyWorkbook(text(), options)
+      : text();
+  await writeFile(file, content).catch(async (error: unknown) => {
     // Half a file would be taken for the whole history.
     if (rows > 0 && statSync(file).isFile()) await rm(file);
     throw error;

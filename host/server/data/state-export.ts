@@ -14,6 +14,7 @@ type Devices = ReadonlyMap<string, RecordedDevice>;
 const FORMATS = {
   csv: { header: "\uFEFFtime,device,state,value\r\n", lines: csvLines },
   influx: { header: "", lines: influxLines },
+  xlsx: { header: "time,device,state,value", lines: workbookLines },
 } as const;
 
 export function allStates(devices: Devices): Series[] {
@@ -53,6 +54,10 @@ function csvLines({ device, metric }: StateQuery, changes: readonly StateChange[
     const row = [new Date(timeMs).toISOString(), device, metric, value];
     return `${papaparse.unparse([row], { escapeFormulae: /^[=+\-@\t\r]/ })}\r\n`;
   });
+}
+
+function workbookLines({ device, metric }: StateQuery, changes: readonly StateChange[]): string[] {
+  return changes.map(({ timeMs, value }) => `${JSON.stringify([timeMs, device, metric, value])}\n`);
 }
 
 function influxLines({ device, metric, site }: StateQuery, changes: readonly StateChange[]): string[] {

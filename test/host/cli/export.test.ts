@@ -1,8 +1,10 @@
 // @module-tag slow
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import papaparse from "papaparse";
+import { readSheet } from "read-excel-file/node";
 import { afterAll, expect, test } from "vitest";
 import { exportCommand } from "../../../host/cli/export/export-command.ts";
 import { DEVICE_PREFIX } from "../../../host/gateway/state/checkpoint.ts";
@@ -45,6 +47,28 @@ test("each reading is a row, across pages and threads, and a name stays text", a
     [new Date(timeMs).toISOString(), device, metric === ODD ? `'${ODD}` : metric, value].join(),
   );
   expect(rows.map(String).sort().join("\n")).toBe(expected.sort().join("\n"));
+});
+
+test("a file that ends in .xlsx is a workbook with numbers and local times", async () => {
+  const workbook = join(data, "out.XLSX");
+  const config = join(data, "site.yaml");
+  writeFileSync(config, JSON.stringify({ data, timeZone: "Asia/Kolkata" }));
+  const ran = await run(process.execPath, [
+    MAIN,
+    "export",
+    workbook,
+    "--config",
+    config,
+    "--device",
+    "attic",
+    "--threads",
+    "1",
+  ]);
+  expect(ran.code, ran.stderr).toBe(0);
+  const [head, [time, ...cells] = []] = await readSheet(workbook);
+  expect(head?.join()).toBe("time,device,metric,mean,min,max,count,utc_offset_hours");
+  expect(Number(time)).toBeCloseTo(Date.parse("2026-01-01T05:30Z"), -1);
+  expect(cells).toEqual(["attic", ODD, 0, -1, 1, 3, 5.5]);
 });
 
 test("one device's hours in line protocol", async () => {

@@ -114,4 +114,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/gateway/reports/routes.test.ts",
   },
+  {
+    name: "reports: an exported workbook has times in UTC",
+    file: "host/observe/history-workbook.ts",
+    find: "timeMs + offsetMs",
+    replace: "timeMs",
+    test: "test/host/cli/export.test.ts",
+  },
 ];
