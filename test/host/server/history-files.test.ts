@@ -39,7 +39,7 @@ import { quietLogger } from "../../support/quiet.ts";
 import { byTier } from "../../support/tier.ts";
 
 /** A test can make the disk small, and look at the folder before each change of a file's name or size. */
-const disk = vi.hoisted(() => ({ totalBytes: 0, usedBytes: () => 0, onChange: (_: string) => {} }));
+const disk = vi.hoisted(() => ({ totalBytes: 0, usedBytes: (): number => 0, onChange: (_: string) => {} }));
 vi.mock("node:fs/promises", async (load) => {
   const real = await load<typeof import("node:fs/promises")>();
   const watched =
