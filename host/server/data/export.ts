@@ -62,7 +62,10 @@ export async function exportHistory(
   const mustBeUndisturbed = guardReading(path);
   const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
   const reader = withUnsaved(state, unsaved);
-  const all = states === undefined ? await readBesideGateway(() => allSeries(reader())) : allStates(devices);
+  const all =
+    states === undefined
+      ? await readBesideGateway(() => allSeries(reader(), { needed: range }))
+      : allStates(devices);
   const wanted = {
     ...options,
     ...(options.device && { device: options.device.flatMap((name) => idsOf(name, all, devices)) }),

@@ -85,8 +85,8 @@ async function opened<Result>(
 const start = (folder = data) =>
   opened(folder, ({ store, report }) => ({ ...answersOf(store, "a"), report }));
 const repair = (...options: string[]) => run(process.execPath, [MAIN, "repair", "--data", data, ...options]);
-const exported = () =>
-  exportHistory(join(root, "out.csv"), { data, resolution: "raw", format: "csv", threads: 1 }, {});
+const exported = (range = {}) =>
+  exportHistory(join(root, "out.csv"), { data, resolution: "raw", format: "csv", threads: 1 }, range);
 
 beforeAll(() =>
   opened(intact, async ({ store, historyFiles }) => {
@@ -181,6 +181,7 @@ test("a damaged file fails an export, is named and repaired alone, and a backup 
   const name = names.find((one) => one.startsWith("2026-01-02")) as string;
   writeFileSync(join(files, name), readFileSync(join(files, name)).fill(0, 512, 1024));
   await expect(exported()).rejects.toThrow(`The history is damaged: the file ${name}`);
+  expect((await exported({ fromMs: START_MS + 2 * DAY_MS })).rows).toBe(4 * 2880);
   // A start reads no file.
   expect(await opened(data, ({ report }) => report)).toBeUndefined();
   expect((await repair()).stdout).toContain("the readings on 2026-01-02 fail their checksums");
