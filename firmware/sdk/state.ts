@@ -9,6 +9,9 @@ import { CLASS, DescribedState, LABEL, UNIT } from "./state-description";
 import * as tardi from "./tardi";
 import { Text } from "./text-buffer";
 
+/** As in firmware/system/shadow.ts. */
+const FINAL: u32 = 0x100;
+
 export class StateBool {
   private readonly state: DescribedState;
   constructor(slot: i32) {
@@ -16,6 +19,10 @@ export class StateBool {
   }
   get value(): bool {
     return tardi.shadow_value(<u32>this.state.slot) != 0;
+  }
+  /** The value that the state has when a timed value ends, or else `value`. Save this one in flash. */
+  get finalValue(): bool {
+    return finalValueOf(this.state.slot) != 0;
   }
   report(value: bool): i32 {
     this.state.number = value ? 1 : 0;
@@ -45,6 +52,10 @@ export class StateNumber {
   }
   get value(): f64 {
     return tardi.shadow_value(<u32>this.state.slot);
+  }
+  /** The value that the state has when a timed value ends, or else `value`. Save this one in flash. */
+  get finalValue(): f64 {
+    return finalValueOf(this.state.slot);
   }
   report(value: f64): i32 {
     this.state.number = value;
@@ -137,4 +148,10 @@ export function stateText(key: string, initial: string): StateText {
   const state = new StateText(declareEntry(key, TYPE_TEXT, 0));
   state.report(state.value.text(initial));
   return state;
+}
+
+/** The system of 0.4.0 or earlier has no timers, and returns NaN for a slot with the bit FINAL. */
+function finalValueOf(slot: i32): f64 {
+  const value = tardi.shadow_value(<u32>slot | FINAL);
+  return isNaN(value) ? tardi.shadow_value(<u32>slot) : value;
 }

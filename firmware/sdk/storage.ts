@@ -90,3 +90,10 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
+
+/** Returns the number that an earlier version of the app has stored, or NaN. It takes one of the 16 names. */
+export function readStored(name: string): f64 {
+  textStart();
+  textAppend(name);
+  return tardi.stored_read(tardi.stored_declare(textPtr(), textLength(), 0), NaN);
+}

@@ -61,6 +61,8 @@ const TIMER_BYTES: usize = 13;
 const CHANGE_BYTES: usize = 6;
 /** This bit of a timer's index says that a change by the app cancels the timer. */
 const YIELDS: u8 = 0x80;
+/** With this bit in the slot, shadowValue() returns what the slot holds once its timer has ended. */
+const FINAL: u32 = 0x100;
 
 const slots: usize = reserve(<usize>SHADOW_ENTRIES_MAX * SLOT_BYTES);
 let slotCount: u32 = 0;
@@ -112,7 +114,15 @@ export function shadowDeclare(name: usize, length: i32, type: u32, value: f64): 
 }
 
 export function shadowValue(slot: u32): f64 {
-  return slot < slotCount ? load<f64>(slots + <usize>slot * SLOT_BYTES) : NaN;
+  const index = slot & ~FINAL;
+  if (index >= slotCount) return NaN;
+  const at = slots + <usize>index * SLOT_BYTES;
+  return load<f64>(slot == index ? at : finalAt(at));
+}
+
+/** Returns the address of the timer's value, or of the present value if no timer runs. */
+function finalAt(slot: usize): usize {
+  return loadBytes(slot + TIMER_END, TIME_BYTES) == 0 ? slot : slot + TIMER_VALUE;
 }
 
 /** Takes a value from the app. `decidedUs` is NEVER if the app has not decided the value itself. */
@@ -188,7 +198,7 @@ function setText(slot: usize, text: usize, length: u32): bool {
   return true;
 }
 
-/** Applies a parsed desired state. True when a slot changed. */
+/** Applies a parsed desired state. Returns whether the present or the final value of a slot has changed. */
 export function shadowApply(): bool {
   const list = parseFind(3);
   if (list < 0) return false;
@@ -205,12 +215,14 @@ export function shadowApply(): bool {
     if (version == before && changedMs != 0) continue;
     const decided = findItem(6, CHANGE_BYTES, entry);
     if (decided != 0 && changedMs > loadBytes(decided + 1, TIME_BYTES)) continue;
+    const finalBits = load<u64>(finalAt(slot));
     forgetTimes(slot);
     if (load<u8>(slot, TYPE) == VALUE_TEXT) {
       if (setText(slot, parsePointer(name + 1), parseLength(name + 1))) changed = true;
     } else {
       if (setNumber(slot, parseValue(name + 1))) changed = true;
       startTimer(slot, entry);
+      if (load<u64>(finalAt(slot)) != finalBits) changed = true;
     }
   }
   deadlineUs = 0;

@@ -3,21 +3,43 @@
 declare module "tardigrade/app" {
   import type * as sdk from "tardigrade/firmware";
   export {
+    callHost,
+    callHostWith,
+    Detector,
+    Edges,
     every,
+    HOLD_ALL,
+    HOLD_NONE,
+    HOLD_RESTART,
+    holdUpdates,
     I2c,
     Input,
     keepOffline,
+    now,
     OneWire,
+    onHostCall,
+    onTopicsReady,
     PULL_DOWN,
     PULL_UP,
+    reportHealth,
+    Sleep,
     sendWithin,
+    setClock,
     sleep,
     stored,
+    waitMicroseconds,
+    wallMs,
   } from "tardigrade/firmware";
   export { Button } from "tardigrade/firmware/drivers/button";
   export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
   export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
   export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
+  /** Following all changes. */
+  /**
+   * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
+   * has got a reading. Use it to draw a display. What these listeners change does not call them again.
+   */
+  export function onAnyChange(listener: () => void): void;
   /** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
   export type Argument = {
     readonly isOptional?: boolean;
@@ -70,12 +92,8 @@ declare module "tardigrade/app" {
    */
   export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>): void;
   export interface ControlOptions<Level> {
-    /** The controller acts at each filtered reading of this metric. */
-    readonly input: Metric;
     /** Returns the value that the input should have, or undefined to switch the output off. */
     readonly target: () => number | undefined;
-    /** Drives the output. It is also called with a level that has not changed. */
-    readonly output: (level: Level) => void;
     /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
     readonly effect: "raises" | "lowers";
     /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
@@ -91,8 +109,13 @@ declare module "tardigrade/app" {
     readonly above: number;
   }
 
-  /** Switches an output like a thermostat. Between the two points, the output stays as it is. */
-  export function twoPointControl(options: TwoPointOptions): void;
+  /**
+   * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
+   * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
+   */
+  export function twoPointControl(input: Metric, load: {
+    write(on: boolean): void;
+  }, options: TwoPointOptions): void;
 
   export interface PidOptions extends ControlOptions<number> {
     /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
@@ -104,11 +127,13 @@ declare module "tardigrade/app" {
   }
 
   /**
-   * Drives an output with a level from 0 to 1. The integral stops growing while the output is at a limit. It
+   * Drives a load, such as a `Pwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
    * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
    * of the input, so a new target causes no kick.
    */
-  export function pidControl(options: PidOptions): void;
+  export function pidControl(input: Metric, load: {
+    setDuty(level: number): void;
+  }, options: PidOptions): void;
   /**
    * Returns the value to pass on, or undefined to drop the reading. `isAfterGap` says that the last three or
    * more readings failed or were dropped before this filter, so it should forget the earlier ones.
@@ -161,6 +186,19 @@ declare module "tardigrade/app" {
     /** Writes bytes, such as a register's address, and reads `count` bytes after a repeated start. */
     writeRead(bytes: readonly number[] | Uint8Array, count: number): DataView;
   }
+  /**
+   * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in
+   * /usr/share/zoneinfo, such as "CET-1CEST,M3.5.0,M10.5.0/3" or "IST-5:30".
+   */
+  export class LocalTime {
+    constructor(zone: string);
+    /** Changes the zone. An invalid rule changes nothing, and gives false. */
+    setZone(zone: string): boolean;
+    /** Minutes since local midnight. It is undefined until a gateway or `setClock()` has given the time. */
+    get minuteOfDay(): number | undefined;
+    /** The local weekday from 0 for Sunday to 6 for Saturday, or undefined while the time is unknown. */
+    get weekday(): number | undefined;
+  }
   /** A named series of readings. */
   export interface Metric {
     /** The last filtered reading. It is undefined before the first one, and after a failed measurement. */
@@ -174,6 +212,11 @@ declare module "tardigrade/app" {
   export interface MetricOptions {
     /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
     readonly filters?: readonly Filter[];
+    /**
+     * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a failed
+     * measurement, and the first of those is reported as PART_DATA.
+     */
+    readonly maxDropped?: number;
     /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */
     readonly sendOnChange?: number;
     /**
@@ -344,6 +387,39 @@ declare module "tardigrade/app" {
       humidity: number;
     } | undefined>;
   }
+  /** A field has an initial value, and the options of a setting of that type except for `check`. */
+  export interface Field extends Omit<NumberOptions, "check"> {
+    readonly initial: boolean | number | string;
+    readonly choices?: readonly string[];
+    readonly parse?: (text: string) => unknown;
+  }
+
+  /** What users and `set()` write into a field. */
+  export type WrittenField<Declared> = Declared extends {
+    choices: readonly (infer Choice)[];
+  } ? Choice : Declared extends {
+    initial: string;
+  } ? string : Declared extends {
+    initial: number;
+  } ? number : boolean;
+
+  /** The value of a group, in which each field with `parse` is parsed. */
+  export type GroupValue<Fields> = {
+    readonly [Name in keyof Fields]: Fields[Name] extends {
+      parse: (text: string) => infer Parsed;
+    } ? Exclude<Parsed, undefined> : WrittenField<Fields[Name]>;
+  };
+
+  /**
+   * Declares settings that are checked, changed and saved together. Users see the field `from` of the group
+   * "day" as the setting `dayFrom`, and each field counts as a setting. `set()` takes any of the fields.
+   * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } }, { check: (d) => d.from < d.to })
+   */
+  export function settingGroup<const Fields extends Record<string, Field>>(name: string, fields: Fields, options?: {
+    readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean;
+  }): State<GroupValue<Fields>, {
+    readonly [Name in keyof Fields]?: WrittenField<Fields[Name]>;
+  }>;
   /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
   export interface State<Value, Written = Value> {
     /** The current value. It has always passed the checks of the declaration. */
@@ -361,12 +437,20 @@ declare module "tardigrade/app" {
     readonly check?: (value: Value) => boolean;
   }
 
-  export interface BooleanOptions extends ValueOptions<boolean> {
+  export interface StoredOptions {
+    /**
+     * Until it is first saved, a setting has the number that an earlier version kept with `stored()` under this
+     * name. The default is the setting's own name. With false, it does not count among the 16 stored numbers.
+     */
+    readonly wasStoredAs?: string | false;
+  }
+
+  export interface BooleanOptions extends ValueOptions<boolean>, StoredOptions {
     /** Says what true means, with a device class of Home Assistant such as "door". */
     readonly deviceClass?: string;
   }
 
-  export interface NumberOptions extends ValueOptions<number> {
+  export interface NumberOptions extends ValueOptions<number>, StoredOptions {
     /** Give both `min` and `max`, or neither. A number must be finite in any case. */
     readonly min?: number;
     readonly max?: number;
@@ -423,4 +507,36 @@ declare module "tardigrade/app" {
   export function state(name: string, initial: boolean, options?: BooleanOptions & StateOptions): State<boolean>;
 
   export function state(name: string, initial: number, options?: NumberOptions & StateOptions): State<number>;
+  /**
+   * Strings and bytes in flash. A key has 1 to 32 bytes, a value up to 512, and all entries together up to
+   * 24 KB. A failure is reported to the gateway. It needs the capability `storage`.
+   */
+  export class Storage {
+    /** All objects of this class have the same entries. */
+    constructor();
+    get(key: string): string | undefined;
+    getBytes(key: string): Uint8Array | undefined;
+    /** Returns whether the value is in flash. A power cut meanwhile leaves the old value or the new one. */
+    set(key: string, content: string | Uint8Array): boolean;
+    has(key: string): boolean;
+    /** Returns whether an entry was removed. */
+    delete(key: string): boolean;
+    /** Gives the keys in the order of their bytes, without those of the settings. */
+    keys(): Generator<string, void, undefined>;
+  }
+  /**
+   * Publishes up to 1,024 bytes on a topic of up to 128 bytes, and returns whether the link took the message.
+   * A failure is reported to the gateway, unless the link is down or busy. It needs the capability `topics`.
+   */
+  export function publish(topic: string, payload: string | Uint8Array, options?: {
+    readonly retain?: boolean;
+  }): boolean;
+
+  /**
+   * Calls `handler` for each message that matches `filter`, which may have + and # after its first level.
+   */
+  export function subscribe(filter: string, handler: (topic: string, payload: string) => void): void;
+
+  /** Works like `subscribe()`, for payloads that are not text. */
+  export function subscribeBytes(filter: string, handler: (topic: string, payload: Uint8Array) => void): void;
 }

@@ -1033,6 +1033,8 @@ declare module "tardigrade/firmware" {
     private readonly isStateBool: true;
     constructor(slot: i32);
     get value(): boolean;
+    /** The value that the state has when a timed value ends, or else `value`. Save this one in flash. */
+    get finalValue(): boolean;
     report(value: boolean): i32;
     /** Says what true means, with a device class of Home Assistant such as "door" or "moisture". */
     deviceClass(name: string): StateBool;
@@ -1045,6 +1047,8 @@ declare module "tardigrade/firmware" {
     private readonly isStateNumber: true;
     constructor(slot: i32);
     get value(): f64;
+    /** The value that the state has when a timed value ends, or else `value`. Save this one in flash. */
+    get finalValue(): f64;
     report(value: f64): i32;
     /** Limits what users can set, to seven significant digits. `step` is only a hint for controls. */
     range(low: f64, high: f64, step?: f64): StateNumber;

@@ -5,6 +5,9 @@ import { appLimitsOf } from "../../definitions/app-limits.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import { chipWarningOf, inputOnlyWarningOf, MODE_PWM } from "./chip-limits.ts";
 
+const SETTINGS_COUNT =
+  "A setting() that is a number or a boolean counts too, unless it has `wasStoredAs: false`.";
+
 export interface Problem {
   readonly text: string;
   /** The app can still run, such as where the board lacks a kind of hardware or has an erratum. */
@@ -69,11 +72,12 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
   command_argument: tooManyArguments,
   command_text_argument: tooManyArguments,
   stored_declare: ({ code, values: [at, length], text }) => {
-    if (code === "POOL_FULL") return `${tooMany(LIMITS.STORED_MAX, "stored numbers")} Store fewer.`;
+    if (code === "POOL_FULL")
+      return `${tooMany(LIMITS.STORED_MAX, "stored numbers")} Store fewer. ${SETTINGS_COUNT}`;
     const name = text(at, length);
     return length < 1 || length > LIMITS.NAME_BYTES_MAX
       ? wrongName("stored number", name)
-      : `The stored number "${name}" is declared twice. Declare it once, and share the result.`;
+      : `The stored number "${name}" is declared twice. Declare it once, and share the result. ${SETTINGS_COUNT}`;
   },
   topic_listen: ({ values: [at, length], text }) =>
     `"${text(at, length)}" cannot be subscribed to. A filter has up to ${LIMITS.TOPIC_BYTES_MAX} bytes, and its first level is a plain word other than "tardi". + and # stand for whole levels, and # comes last.`,

@@ -9,6 +9,7 @@ import {
   keepOffline,
   metric,
   OneWire,
+  onAnyChange,
   Relay,
   RotaryEncoder,
   round,
@@ -40,26 +41,20 @@ const targetMetric = metric("target", "Cel", { filters: [round(2)] });
 const dayMetric = metric("day", "d", { filters: [round(2)] });
 
 const day = () => minutes.value / 1440;
-const target = () => (mode.value === "profile" ? targetAt(profile.value, day()) : hold.value);
+const wanted = () => (mode.value === "profile" ? targetAt(profile.value, day()) : hold.value);
+const target = () => (mode.value === "off" ? undefined : wanted());
 
-function draw() {
+function show() {
+  cooling.set(valve.isOn);
   screen.print(0, batch.value);
   screen.print(2, beer.value === undefined ? "PROBE FAULT" : `Beer ${beer.value.toFixed(1)}°C`);
-  screen.print(4, mode.value === "off" ? "Off" : `${mode.value} ${target().toFixed(1)}°C`);
+  screen.print(4, mode.value === "off" ? "Off" : `${mode.value} ${wanted().toFixed(1)}°C`);
   screen.print(6, `Day ${day().toFixed(1)} ${valve.isOn ? "COOL" : ""}`);
 }
 
 export function setup() {
   keepOffline();
-  twoPointControl({
-    input: beer,
-    target: () => (mode.value === "off" ? undefined : target()),
-    output: (on) => valve.write(on),
-    effect: "lowers",
-    below: 0.1,
-    above: 0.3,
-    timeoutMs: 60_000,
-  });
+  twoPointControl(beer, valve, { target, effect: "lowers", below: 0.1, above: 0.3, timeoutMs: 60_000 });
   command("start", { name: { type: "string", maxBytes: 21 } }, ({ name }) => {
     minutes.set(0);
     batch.set(name);
@@ -70,21 +65,17 @@ export function setup() {
     minutes.set(Math.max(minutes.value, day * 1440));
   });
   knob.onTurn((direction) => {
-    hold.set(Math.min(40, Math.max(-2, Math.round(target() * 2) / 2 + direction * 0.5)));
+    hold.set(Math.min(40, Math.max(-2, Math.round(wanted() * 2) / 2 + direction * 0.5)));
     mode.set("hold");
   });
   push.onClick(() => mode.set("profile"));
   push.onLongPress(() => mode.set("off"));
-  for (const shown of [mode, hold, profile]) shown.onChange(draw);
-  every(20_000, async () => {
-    beer.record((await probe.measure())?.celsius);
-    cooling.set(valve.isOn);
-    draw();
-  });
+  onAnyChange(show);
+  every(20_000, async () => beer.record((await probe.measure())?.celsius));
   every(60_000, () => {
     if (mode.value === "off") return;
     minutes.add(1);
-    targetMetric.record(target());
+    targetMetric.record(wanted());
     dayMetric.record(day());
   });
 }

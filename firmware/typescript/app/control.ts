@@ -5,12 +5,8 @@ import type { Metric } from "./metrics.ts";
 const TIMEOUT_MS_MAX = 86_400_000;
 
 export interface ControlOptions<Level> {
-  /** The controller acts at each filtered reading of this metric. */
-  readonly input: Metric;
   /** Returns the value that the input should have, or undefined to switch the output off. */
   readonly target: () => number | undefined;
-  /** Drives the output. It is also called with a level that has not changed. */
-  readonly output: (level: Level) => void;
   /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
   readonly effect: "raises" | "lowers";
   /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
@@ -26,16 +22,24 @@ export interface TwoPointOptions extends ControlOptions<boolean> {
   readonly above: number;
 }
 
-/** Switches an output like a thermostat. Between the two points, the output stays as it is. @setup */
-export function twoPointControl(options: TwoPointOptions): void {
-  const { output, below, above } = options;
+/**
+ * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
+ * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
+ * @setup
+ */
+export function twoPointControl(
+  input: Metric,
+  load: { write(on: boolean): void },
+  options: TwoPointOptions,
+): void {
+  const { below, above } = options;
   if (!(below + above > 0)) throw new RangeError("below and above must add up to more than 0.");
   const raises = options.effect === "raises";
-  follow(options, (value, target) => {
-    if (target === undefined) output(false);
-    else if (value === undefined) output(options.safeLevel ?? false);
-    else if (value <= target - below) output(raises);
-    else if (value >= target + above) output(!raises);
+  follow(input, options, (value, target) => {
+    if (target === undefined) load.write(false);
+    else if (value === undefined) load.write(options.safeLevel ?? false);
+    else if (value <= target - below) load.write(raises);
+    else if (value >= target + above) load.write(!raises);
   });
 }
 
@@ -49,25 +53,25 @@ export interface PidOptions extends ControlOptions<number> {
 }
 
 /**
- * Drives an output with a level from 0 to 1. The integral stops growing while the output is at a limit. It
+ * Drives a load, such as a `Pwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
  * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
  * of the input, so a new target causes no kick.
  * @setup
  */
-export function pidControl(options: PidOptions): void {
-  const { output, kp, ki = 0, kd = 0, safeLevel = 0 } = options;
+export function pidControl(input: Metric, load: { setDuty(level: number): void }, options: PidOptions): void {
+  const { kp, ki = 0, kd = 0, safeLevel = 0 } = options;
   if (!(Math.min(kp, ki, kd, safeLevel) >= 0 && kp + ki + kd < Infinity && safeLevel <= 1))
     throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
   const sign = options.effect === "raises" ? 1 : -1;
   let integral = 0;
   let last: number | undefined;
   let lastUs = 0;
-  follow(options, (value, target) => {
+  follow(input, options, (value, target) => {
     const elapsedMs = (sdk.now() - lastUs) / 1000;
     if (target === undefined || elapsedMs >= options.timeoutMs) integral = 0;
     if (target === undefined || value === undefined) {
       last = undefined;
-      output(target === undefined ? 0 : safeLevel);
+      load.setDuty(target === undefined ? 0 : safeLevel);
       return;
     }
     const seconds = last === undefined ? 0 : elapsedMs / 1000;
@@ -79,13 +83,14 @@ export function pidControl(options: PidOptions): void {
     integral = clamp(grown, Math.min(integral, -direct), Math.max(integral, 1 - direct));
     last = value;
     lastUs = sdk.now();
-    output(clamp(direct + integral, 0, 1));
+    load.setDuty(clamp(direct + integral, 0, 1));
   });
 }
 
 /** Calls `act` at each reading. It gets no value at the start, after a failure and after the timeout. */
 function follow(
-  { input, target, timeoutMs }: Pick<ControlOptions<never>, "input" | "target" | "timeoutMs">,
+  input: Metric,
+  { target, timeoutMs }: Pick<ControlOptions<never>, "target" | "timeoutMs">,
   act: (value: number | undefined, target: number | undefined) => void,
 ): void {
   if (!(timeoutMs >= 1 && timeoutMs <= TIMEOUT_MS_MAX))

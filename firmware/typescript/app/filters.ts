@@ -93,8 +93,16 @@ export function round(decimals: number): Filter {
 export class FilterChain {
   /** How many readings in a row have not reached each filter. */
   private readonly missed: Uint8Array;
+  /** How many readings were dropped since one passed all filters. */
+  private dropped = 0;
 
-  constructor(private readonly filters: readonly Filter[]) {
+  constructor(
+    private readonly name: string,
+    private readonly filters: readonly Filter[],
+    private readonly maxDropped: number,
+  ) {
+    if (!(Number.isInteger(maxDropped) && maxDropped >= 0))
+      throw new RangeError("maxDropped must be a whole number of 0 or more.");
     this.missed = new Uint8Array(filters.length);
   }
 
@@ -110,7 +118,15 @@ export class FilterChain {
       }
       value = next;
     }
+    this.dropped = 0;
     return value;
+  }
+
+  /** Counts a dropped reading, and returns whether the last good one still stands. */
+  toleratesDrop(): boolean {
+    if (this.dropped === this.maxDropped) sdk.reportError(sdk.PART_DATA, this.name);
+    this.dropped += 1;
+    return this.dropped <= this.maxDropped;
   }
 
   noteFailure(firstMissed = 0): void {

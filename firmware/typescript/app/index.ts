@@ -4,21 +4,38 @@
  * at the top level of these files is set only if it is used, so its first value must not depend on another.
  */
 export {
+  callHost,
+  callHostWith,
+  Detector,
+  Edges,
   every,
+  HOLD_ALL,
+  HOLD_NONE,
+  HOLD_RESTART,
+  holdUpdates,
   I2c,
   Input,
   keepOffline,
+  now,
   OneWire,
+  onHostCall,
+  onTopicsReady,
   PULL_DOWN,
   PULL_UP,
+  reportHealth,
+  Sleep,
   sendWithin,
+  setClock,
   sleep,
   stored,
+  waitMicroseconds,
+  wallMs,
 } from "tardigrade/firmware";
 export { Button } from "tardigrade/firmware/drivers/button";
 export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
 export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
 export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
+export { onAnyChange } from "./changes.ts";
 export {
   type Argument,
   type ArgumentValues,
@@ -35,9 +52,11 @@ export {
 } from "./control.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
 export { I2cPart, PartError } from "./i2c-part.ts";
+export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
 export { Analog, Output, type OutputOptions, Pwm, Relay } from "./pins.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
+export { type Field, type GroupValue, settingGroup, type WrittenField } from "./setting-group.ts";
 export {
   type BooleanOptions,
   type ChoiceOptions,
@@ -45,7 +64,10 @@ export {
   type ParseOptions,
   type State,
   type StateOptions,
+  type StoredOptions,
   setting,
   state,
   type ValueOptions,
 } from "./states.ts";
+export { Storage } from "./storage.ts";
+export { publish, subscribe, subscribeBytes } from "./topics.ts";

@@ -1,9 +1,11 @@
 /** Readings and events. */
 import * as sdk from "tardigrade/firmware";
 import { sendWithinByDefault } from "../library/primitives";
+import { noteChange } from "./changes.ts";
 import { type Filter, FilterChain } from "./filters.ts";
 
 const SEND_WITHIN_MS = 1000;
+const DROPPED_MAX = 5;
 const UNCHANGED_EVERY_MS = 300_000;
 
 /** A named series of readings. */
@@ -19,6 +21,11 @@ export interface Metric {
 export interface MetricOptions {
   /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
   readonly filters?: readonly Filter[];
+  /**
+   * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a failed
+   * measurement, and the first of those is reported as PART_DATA.
+   */
+  readonly maxDropped?: number;
   /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */
   readonly sendOnChange?: number;
   /**
@@ -42,7 +49,7 @@ export function metric(name: string, unit: string, options?: MetricOptions): Met
   const periodMs = options?.sendEveryMs ?? (change === undefined ? undefined : UNCHANGED_EVERY_MS);
   return new FilteredMetric(
     series,
-    filters === undefined ? undefined : new FilterChain(filters),
+    filters === undefined ? undefined : new FilterChain(name, filters, options?.maxDropped ?? DROPPED_MAX),
     periodMs === undefined ? undefined : new SendRule(change ?? Infinity, periodMs * 1000),
   );
 }
@@ -82,10 +89,12 @@ class FilteredMetric implements Metric {
     let value: number | undefined;
     if (given !== undefined && Number.isFinite(given)) {
       value = chain === undefined ? given : chain.apply(given);
-      if (value === undefined) return;
-      if (rule === undefined || rule.admits(value)) this.series.record(value);
+      if (value === undefined) {
+        if (chain?.toleratesDrop()) return;
+      } else if (rule === undefined || rule.admits(value)) this.series.record(value);
     } else chain?.noteFailure();
     this.value = value;
+    noteChange();
     if (listeners !== undefined) for (const listener of listeners) listener(value);
   }
 

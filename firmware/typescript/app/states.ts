@@ -1,7 +1,15 @@
 /** Settings and states. */
-import * as sdk from "tardigrade/firmware";
-import { setShadowWatcher } from "../library/primitives";
-import { type Plain, SavedValue } from "./saved-value.ts";
+import { noteChange } from "./changes.ts";
+import { loadSetting, SavedValue } from "./saved-value.ts";
+import {
+  checkInitial,
+  type Follower,
+  followDesired,
+  type Options,
+  type Plain,
+  reportRefusal,
+  ShadowEntry,
+} from "./shadow-entry.ts";
 
 /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
 export interface State<Value, Written = Value> {
@@ -19,11 +27,18 @@ export interface ValueOptions<Value> {
   /** Returns false to refuse a value. */
   readonly check?: (value: Value) => boolean;
 }
-export interface BooleanOptions extends ValueOptions<boolean> {
+export interface StoredOptions {
+  /**
+   * Until it is first saved, a setting has the number that an earlier version kept with `stored()` under this
+   * name. The default is the setting's own name. With false, it does not count among the 16 stored numbers.
+   */
+  readonly wasStoredAs?: string | false;
+}
+export interface BooleanOptions extends ValueOptions<boolean>, StoredOptions {
   /** Says what true means, with a device class of Home Assistant such as "door". */
   readonly deviceClass?: string;
 }
-export interface NumberOptions extends ValueOptions<number> {
+export interface NumberOptions extends ValueOptions<number>, StoredOptions {
   /** Give both `min` and `max`, or neither. A number must be finite in any case. */
   readonly min?: number;
   readonly max?: number;
@@ -98,22 +113,10 @@ export function state(
 ): State<boolean>;
 export function state(name: string, initial: number, options?: NumberOptions & StateOptions): State<number>;
 /** @setup */
-export function state(name: string, initial: Plain, options?: Options): State<unknown, Plain> {
+export function state(name: string, initial: Plain, options?: Options & StateOptions): State<unknown, Plain> {
   const declared = declare(name, initial, options, options?.isSettable === true);
   return options?.isSaved ? declared.keepInFlash() : declared;
 }
-
-interface Options extends Omit<NumberOptions, "check">, StateOptions {
-  readonly choices?: readonly string[];
-  readonly parse?: (text: string) => unknown;
-  readonly check?: (value: never) => boolean;
-}
-type Entry = sdk.StateBool | sdk.StateNumber | sdk.StateText;
-
-const TEXT_BYTES_MAX = 48;
-/** It has room for a character more than a state, so that a longer string is seen to be longer. */
-const encoded = new sdk.Text(52);
-const states: CheckedState[] = [];
 
 function declare(
   name: string,
@@ -121,95 +124,28 @@ function declare(
   options: Options | undefined,
   isSettable: boolean,
 ): CheckedState {
-  for (const other of states)
-    if (other.name === name) throw new RangeError("Another setting or state has this name. Rename one.");
-  const entry = entryOf(name, initial, options);
-  const label = options?.label;
-  const deviceClass = options?.deviceClass;
-  if (label !== undefined) entry.label(label);
-  if (deviceClass !== undefined && !(entry instanceof sdk.StateText)) entry.deviceClass(deviceClass);
-  if (isSettable) entry.settable();
-  const value = checked(initial, options);
-  if (value === undefined)
-    throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
-  const declared = new CheckedState(name, entry, options, initial, value);
-  states.push(declared);
-  setShadowWatcher(takeDesired);
+  const entry = new ShadowEntry(name, initial, options, isSettable);
+  const value = entry.checked(initial);
+  checkInitial(value);
+  const declared = new CheckedState(entry, initial, value);
+  followDesired(declared);
   return declared;
 }
 
-function entryOf(name: string, initial: Plain, options: Options | undefined): Entry {
-  if (typeof initial === "boolean") return sdk.stateBool(name, initial);
-  if (typeof initial === "string") {
-    const entry = sdk.stateText(name, initial);
-    const choices = options?.choices;
-    return choices === undefined ? entry : entry.choices(listOf(choices));
-  }
-  const entry = sdk.stateNumber(name, initial);
-  const min = options?.min;
-  const max = options?.max;
-  const unit = options?.unit;
-  if (min !== undefined && max !== undefined) entry.range(min, max, options?.step ?? 0);
-  else if ((min ?? max) !== undefined) throw new RangeError("Give both min and max, or use check.");
-  return unit === undefined ? entry : entry.unit(unit);
-}
-
-function listOf(choices: readonly string[]): string {
-  let list = "";
-  for (const choice of choices) {
-    if (choice === "" || choice.charCodeAt(0) === 0x20 || choice.includes(","))
-      throw new RangeError("A choice must not be empty, begin with a space, or contain a comma.");
-    list = list === "" ? choice : `${list},${choice}`;
-  }
-  return list;
-}
-
-/** Returns the value for the app, or undefined if it is refused. */
-function checked(written: Plain, options: Options | undefined): unknown {
-  let value: unknown = written;
-  if (typeof written === "number") {
-    const isInRange = written >= (options?.min ?? written) && written <= (options?.max ?? written);
-    if (!isInRange || !Number.isFinite(written)) return undefined;
-  } else if (typeof written === "string") {
-    if (encoded.clear().text(written).length > TEXT_BYTES_MAX) return undefined;
-    if (options?.choices?.includes(written) === false) return undefined;
-    const parse = options?.parse;
-    if (parse !== undefined) value = parsed(written, parse);
-  }
-  const check = options?.check;
-  return value === undefined || check === undefined || check(value as never) ? value : undefined;
-}
-
-/** An exception would restart the app, and the gateway would then send the same text again. */
-function parsed(text: string, parse: (text: string) => unknown): unknown {
-  try {
-    return parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
-/** Takes all values of a message before it calls a listener, so that none sees only a part of them. */
-function takeDesired(): void {
-  for (const one of states) one.takeDesired();
-  for (const one of states) one.notify();
-}
-
-class CheckedState implements State<unknown, Plain> {
+class CheckedState implements State<unknown, Plain>, Follower {
   private saved: SavedValue | undefined = undefined;
   private listeners: ((value: unknown) => void)[] | undefined = undefined;
   private hasChanged = false;
 
   constructor(
-    readonly name: string,
-    private readonly entry: Entry,
-    private readonly options: Options | undefined,
+    private readonly entry: ShadowEntry,
     private written: Plain,
     public value: unknown,
   ) {}
 
   set(written: Plain): boolean {
     const isTaken = this.take(written);
+    this.save();
     this.notify();
     return isTaken;
   }
@@ -221,42 +157,44 @@ class CheckedState implements State<unknown, Plain> {
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */
   keepInFlash(): CheckedState {
-    const saved = new SavedValue(this.name);
-    this.set(saved.load(this.written) ?? this.written);
-    this.saved = saved;
+    this.take(loadSetting(this.entry, this.written));
+    this.hasChanged = false;
+    this.saved = new SavedValue(this.entry.name, this.written);
     return this;
   }
 
   takeDesired(): void {
-    const desired = this.entry.value;
-    if (!this.take(desired instanceof sdk.Text ? desired.toString() : desired)) this.report(this.written);
+    if (!this.take(this.entry.read())) this.entry.report(this.written);
+    this.save();
   }
 
   notify(): void {
-    const { listeners, hasChanged } = this;
+    if (!this.hasChanged) return;
     this.hasChanged = false;
-    if (hasChanged && listeners !== undefined) for (const listener of listeners) listener(this.value);
+    noteChange();
+    const { listeners } = this;
+    if (listeners !== undefined) for (const listener of listeners) listener(this.value);
   }
 
   private take(written: Plain): boolean {
     if (written === this.written) return true;
-    const value = checked(written, this.options);
+    const value = this.entry.checked(written);
     if (value === undefined) {
-      sdk.reportError(sdk.ARGUMENT, this.name, 0, sdk.WARNING);
+      reportRefusal(this.entry.name);
       return false;
     }
     this.written = written;
     this.value = value;
     this.hasChanged = true;
-    this.saved?.save(written);
-    this.report(written);
+    this.entry.report(written);
     return true;
   }
 
-  private report(written: Plain): void {
-    const { entry } = this;
-    if (entry instanceof sdk.StateBool) entry.report(written === true);
-    else if (entry instanceof sdk.StateNumber) entry.report(written as number);
-    else entry.report(encoded.clear().text(written as string));
+  /** A restart drops the timer of "on for an hour", so the flash gets the value at the timer's end. */
+  private save(): void {
+    const { saved, entry, written } = this;
+    if (saved === undefined) return;
+    const final = entry.readFinal(written);
+    if (final === written || entry.checked(final) !== undefined) saved.save(final);
   }
 }

@@ -175,6 +175,8 @@ export declare function setAlarm(dueUs: f64, callback: () => void): void;
 export declare function clearAlarm(): void;
 /** @sdk outbox */
 export declare function sendWithinByDefault(defaultMs: u32): void;
+/** @sdk storage */
+export declare function readStored(name: string): f64;
 /** @sdk shadow */
 export declare function setShadowWatcher(callback: () => void): void;
 export declare function reportMissedCalls(count: u32): void;

@@ -1,0 +1,162 @@
+/** Groups of settings. */
+import { noteChange } from "./changes.ts";
+import { areSame, loadField, loadSetting, SavedGroup } from "./saved-value.ts";
+import {
+  checkInitial,
+  claimName,
+  type Follower,
+  followDesired,
+  type Options,
+  type Plain,
+  reportRefusal,
+  ShadowEntry,
+} from "./shadow-entry.ts";
+import type { NumberOptions, State } from "./states.ts";
+
+/** A field has an initial value, and the options of a setting of that type except for `check`. */
+export interface Field extends Omit<NumberOptions, "check"> {
+  readonly initial: boolean | number | string;
+  readonly choices?: readonly string[];
+  readonly parse?: (text: string) => unknown;
+}
+
+/** What users and `set()` write into a field. */
+export type WrittenField<Declared> = Declared extends { choices: readonly (infer Choice)[] }
+  ? Choice
+  : Declared extends { initial: string }
+    ? string
+    : Declared extends { initial: number }
+      ? number
+      : boolean;
+
+/** The value of a group, in which each field with `parse` is parsed. */
+export type GroupValue<Fields> = {
+  readonly [Name in keyof Fields]: Fields[Name] extends { parse: (text: string) => infer Parsed }
+    ? Exclude<Parsed, undefined>
+    : WrittenField<Fields[Name]>;
+};
+
+/**
+ * Declares settings that are checked, changed and saved together. Users see the field `from` of the group
+ * "day" as the setting `dayFrom`, and each field counts as a setting. `set()` takes any of the fields.
+ * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } }, { check: (d) => d.from < d.to })
+ */
+export function settingGroup<const Fields extends Record<string, Field>>(
+  name: string,
+  fields: Fields,
+  options?: { readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean },
+): State<GroupValue<Fields>, { readonly [Name in keyof Fields]?: WrittenField<Fields[Name]> }>;
+/** @setup */
+export function settingGroup(
+  name: string,
+  fields: Record<string, Field>,
+  options?: Pick<Options, "check">,
+): State<unknown, never> {
+  claimName(name);
+  const group = new SettingGroup(name, fields, options?.check);
+  followDesired(group);
+  return group;
+}
+
+class SettingGroup implements Follower {
+  value: unknown;
+  private readonly keys: string[] = [];
+  private readonly entries: ShadowEntry[] = [];
+  private readonly listeners: ((value: unknown) => void)[] = [];
+  private readonly saved: SavedGroup;
+  private written: Plain[] = [];
+  private hasChanged = false;
+
+  constructor(
+    private readonly name: string,
+    fields: Record<string, Field>,
+    private readonly check: Options["check"],
+  ) {
+    const loaded: Plain[] = [];
+    for (const key in fields) {
+      const field = fields[key];
+      const entry = new ShadowEntry(name + capitalized(key), field.initial, field, true);
+      this.keys.push(key);
+      this.entries.push(entry);
+      this.written.push(field.initial);
+      // A field that the saved group lacks may have been a setting of its own.
+      const saved = loadField(name, key, loadSetting(entry, field.initial));
+      loaded.push(checkedOrReported(entry, saved) === undefined ? field.initial : saved);
+    }
+    this.value = this.checked(this.written);
+    checkInitial(this.value);
+    this.take(loaded);
+    this.hasChanged = false;
+    this.saved = new SavedGroup(name, this.keys, this.written);
+  }
+
+  set(changes: Readonly<Record<string, Plain | undefined>>): boolean {
+    const isTaken = this.take(this.keys.map((key, at) => changes[key] ?? this.written[at]));
+    this.save();
+    this.notify();
+    return isTaken;
+  }
+
+  onChange(listener: (value: unknown) => void): void {
+    this.listeners.push(listener);
+  }
+
+  takeDesired(): void {
+    if (!this.take(this.entries.map((entry) => entry.read()))) this.report();
+    this.save();
+  }
+
+  notify(): void {
+    if (!this.hasChanged) return;
+    this.hasChanged = false;
+    noteChange();
+    for (const listener of this.listeners) listener(this.value);
+  }
+
+  private take(written: Plain[]): boolean {
+    if (areSame(written, this.written)) return true;
+    const value = this.checked(written);
+    if (value === undefined) return false;
+    this.written = written;
+    this.value = value;
+    this.hasChanged = true;
+    this.report();
+    return true;
+  }
+
+  /** Returns the value for the app. If a field or the group refuses it, this reports which one did. */
+  private checked(written: readonly Plain[]): unknown {
+    const { keys, entries, check } = this;
+    const value: Record<string, unknown> = {};
+    for (let at = 0; at < keys.length; at += 1) {
+      const field = checkedOrReported(entries[at], written[at]);
+      if (field === undefined) return undefined;
+      value[keys[at]] = field;
+    }
+    if (check === undefined || check(value as never)) return value;
+    reportRefusal(this.name);
+    return undefined;
+  }
+
+  private report(): void {
+    for (let at = 0; at < this.entries.length; at += 1) this.entries[at].report(this.written[at]);
+  }
+
+  /** Like a single setting, a timed field is saved with the value at its timer's end. */
+  private save(): void {
+    const finals = this.entries.map((entry, at) => entry.readFinal(this.written[at]));
+    if (areSame(finals, this.written) || this.checked(finals) !== undefined) this.saved.save(finals);
+  }
+}
+
+function checkedOrReported(entry: ShadowEntry, written: Plain): unknown {
+  const value = entry.checked(written);
+  if (value === undefined) reportRefusal(entry.name);
+  return value;
+}
+
+/** `toUpperCase()` would add Unicode's tables to the app. */
+function capitalized(key: string): string {
+  const first = key.charCodeAt(0);
+  return first >= 0x61 && first <= 0x7a ? String.fromCharCode(first - 0x20) + key.slice(1) : key;
+}

@@ -1,0 +1,148 @@
+/** An entry of the shadow with its checks. Settings, states and groups of settings are made of these. */
+import * as sdk from "tardigrade/firmware";
+import { setShadowWatcher } from "../library/primitives";
+
+export type Plain = boolean | number | string;
+
+/** The options of all types of entries. states.ts describes them. */
+export interface Options {
+  readonly label?: string;
+  readonly deviceClass?: string;
+  readonly min?: number;
+  readonly max?: number;
+  readonly step?: number;
+  readonly unit?: string;
+  readonly choices?: readonly string[];
+  readonly parse?: (text: string) => unknown;
+  readonly check?: (value: never) => boolean;
+  readonly wasStoredAs?: string | false;
+}
+
+export interface Follower {
+  takeDesired(): void;
+  notify(): void;
+}
+type Entry = sdk.StateBool | sdk.StateNumber | sdk.StateText;
+
+const TEXT_BYTES_MAX = 48;
+/** It has room for a character more than a state, so that a longer string is seen to be longer. */
+const encoded = new sdk.Text(52);
+const names: string[] = [];
+const followers: Follower[] = [];
+
+export class ShadowEntry {
+  private readonly entry: Entry;
+
+  constructor(
+    readonly name: string,
+    initial: Plain,
+    readonly options: Options | undefined,
+    isSettable: boolean,
+  ) {
+    claimName(name);
+    const entry = entryOf(name, initial, options);
+    const label = options?.label;
+    const deviceClass = options?.deviceClass;
+    if (label !== undefined) entry.label(label);
+    if (deviceClass !== undefined && !(entry instanceof sdk.StateText)) entry.deviceClass(deviceClass);
+    if (isSettable) entry.settable();
+    this.entry = entry;
+  }
+
+  /** Returns what the system holds, which may be a desired value that is not checked yet. */
+  read(): Plain {
+    const { value } = this.entry;
+    return value instanceof sdk.Text ? value.toString() : value;
+  }
+
+  /** Returns the value with which a timer will replace the present one, or else `present`. */
+  readFinal(present: Plain): Plain {
+    const { entry } = this;
+    return entry instanceof sdk.StateText ? present : entry.finalValue;
+  }
+
+  report(written: Plain): void {
+    const { entry } = this;
+    if (entry instanceof sdk.StateBool) entry.report(written === true);
+    else if (entry instanceof sdk.StateNumber) entry.report(written as number);
+    else entry.report(encoded.clear().text(written as string));
+  }
+
+  /** Returns the value for the app, or undefined if it is refused. */
+  checked(written: Plain): unknown {
+    const { options } = this;
+    let value: unknown = written;
+    if (typeof written === "number") {
+      const isInRange = written >= (options?.min ?? written) && written <= (options?.max ?? written);
+      if (!isInRange || !Number.isFinite(written)) return undefined;
+    } else if (typeof written === "string") {
+      if (encoded.clear().text(written).length > TEXT_BYTES_MAX) return undefined;
+      if (options?.choices?.includes(written) === false) return undefined;
+      const parse = options?.parse;
+      if (parse !== undefined) value = parsed(written, parse);
+    }
+    const check = options?.check;
+    return value === undefined || check === undefined || check(value as never) ? value : undefined;
+  }
+}
+
+export function claimName(name: string): void {
+  for (const other of names)
+    if (other === name) throw new RangeError("Another setting or state has this name. Rename one.");
+  names.push(name);
+}
+
+export function followDesired(follower: Follower): void {
+  followers.push(follower);
+  setShadowWatcher(takeDesired);
+}
+
+export function checkInitial(value: unknown): void {
+  if (value === undefined)
+    throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
+}
+
+export function reportRefusal(name: string): void {
+  sdk.reportError(sdk.ARGUMENT, name, 0, sdk.WARNING);
+}
+
+function entryOf(name: string, initial: Plain, options: Options | undefined): Entry {
+  if (typeof initial === "boolean") return sdk.stateBool(name, initial);
+  if (typeof initial === "string") {
+    const entry = sdk.stateText(name, initial);
+    const choices = options?.choices;
+    return choices === undefined ? entry : entry.choices(listOf(choices));
+  }
+  const entry = sdk.stateNumber(name, initial);
+  const min = options?.min;
+  const max = options?.max;
+  const unit = options?.unit;
+  if (min !== undefined && max !== undefined) entry.range(min, max, options?.step ?? 0);
+  else if ((min ?? max) !== undefined) throw new RangeError("Give both min and max, or use check.");
+  return unit === undefined ? entry : entry.unit(unit);
+}
+
+function listOf(choices: readonly string[]): string {
+  let list = "";
+  for (const choice of choices) {
+    if (choice === "" || choice.charCodeAt(0) === 0x20 || choice.includes(","))
+      throw new RangeError("A choice must not be empty, begin with a space, or contain a comma.");
+    list = list === "" ? choice : `${list},${choice}`;
+  }
+  return list;
+}
+
+/** An exception would restart the app, and the gateway would then send the same text again. */
+function parsed(text: string, parse: (text: string) => unknown): unknown {
+  try {
+    return parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Takes all values of a message before it calls a listener, so that none sees only a part of them. */
+function takeDesired(): void {
+  for (const one of followers) one.takeDesired();
+  for (const one of followers) one.notify();
+}
