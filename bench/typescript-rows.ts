@@ -52,7 +52,7 @@ export async function typescriptRows(board: NativeDefinition, options: SuiteOpti
   });
   const flashOf = async (folder: string): Promise<number> => (await built(folder)).app.flashBytes;
   const [greenhouse, greenhouseByHand] = [
-    await flashOf("firmware/apps/greenhouse"),
+    await flashOf("test/fixtures/apps/sdk-examples/greenhouse"),
     await flashOf("bench/apps/greenhouse-assemblyscript"),
   ];
   const runtime = await flashOf("bench/apps/async-strings");

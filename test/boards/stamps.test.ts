@@ -14,7 +14,7 @@ import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../support/gateway/gateway-world.ts";
 import { byTier } from "../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const ms = (stamp: bigint) => Number(stamp >> 16n);
 
 /** What passed a board's link, in order: what it heard, and what it said for the first time. */

@@ -244,7 +244,7 @@ describe("builds", () => {
     expect(blink.warnings).toEqual([]);
     expect(blink.wasm.length).toBeLessThan(2_000);
     const greenhouse = await buildApp({
-      path: join(ROOT, "firmware/apps/greenhouse/app.ts"),
+      path: join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
       board: "virtual",
     });
     expect(greenhouse.used).toEqual([...greenhouse.manifest.capabilities].sort());

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { CAPABILITIES, ERRORS, RESET_REASONS } from "../../protocols/table.ts";
 import { boardRig } from "../support/boards/board-rig.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const BLINK = "firmware/apps/blink/app.ts";
 /** 21 Cel and 50 % on the greenhouse's scales. */
 const mild = (channel: number) => (channel === 0 ? (21 + 40) / 125 : 0.5);

@@ -108,7 +108,12 @@ beforeAll(async () => {
     const made = await tardi("token", "add", role, "--role", role, "--json");
     tokens[role] = JSON.parse(made.stdout).token;
   }
-  await tardi("build", join(ROOT, "firmware/apps/greenhouse/app.ts"), "--out", join(folder, "image"));
+  await tardi(
+    "build",
+    join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
+    "--out",
+    join(folder, "image"),
+  );
   gateway = await startGateway();
   nginx = await startNginx({ port: nginxPort, gatewayPort: httpPort });
   boards = await startBoards("greenhouse", 3);

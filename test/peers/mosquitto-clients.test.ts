@@ -25,7 +25,13 @@ beforeAll(async () => {
     `data: ${join(folder, "data")}\nmqtt: { port: ${port} }\nhttp: { port: ${await freePort()} }\nlog: { level: warn }\n`,
   );
   const image = join(folder, "image");
-  await run(process.execPath, [MAIN, "build", join(ROOT, "firmware/apps/greenhouse/app.ts"), "--out", image]);
+  await run(process.execPath, [
+    MAIN,
+    "build",
+    join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
+    "--out",
+    image,
+  ]);
   gateway = await running(["gateway", "run", "--config", config, "--announce"], /"ready"/, folder);
   boards = await running(
     ["boards", "run", "--image", image, "--count", "1", "--url", `mqtt://127.0.0.1:${port}`],

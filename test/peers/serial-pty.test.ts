@@ -41,7 +41,7 @@ afterEach(async () => {
 
 /** The board's UART: what it sends while nothing is plugged in is gone, and it does not know. */
 async function board(): Promise<{ readonly board: VirtualBoard; attach(): Promise<void> }> {
-  const built = await builtApp("firmware/apps/greenhouse/app.ts");
+  const built = await builtApp("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
   const random = systemRandom();
   let clear = true;
   const made = new VirtualBoard({

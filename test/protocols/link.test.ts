@@ -16,7 +16,7 @@ import { LIMITS } from "../../protocols/table.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { byTier } from "../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const LINE_MS = 2;
 
 interface Line {

@@ -1,4 +1,4 @@
-/** firmware/apps/greenhouse written by hand in AssemblyScript, to compare the sizes of the two languages. */
+/** test/fixtures/apps/sdk-examples/greenhouse in AssemblyScript, to compare the two languages' sizes. */
 import {
   Analog,
   Args,

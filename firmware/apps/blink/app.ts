@@ -1,5 +1,5 @@
 /** The smallest app: an LED that blinks, twice a second, and a log line at start. */
-import { every, Output } from "tardigrade/firmware";
+import { every, Output } from "tardigrade/app";
 
 /** The Pico's own LED. A Pico W has none on this pin: connect an LED to another pin, and name that here. */
 const LED = 25;

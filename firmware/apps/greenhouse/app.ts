@@ -5,100 +5,85 @@
  */
 import {
   Analog,
-  type Args,
-  commandArgument,
+  CommandError,
+  command,
   Detector,
-  eventWith,
+  event,
   every,
-  LOW,
-  line,
   metric,
   now,
   Output,
-  onCommand,
-  onShadow,
-  sendBatch,
-  shadowBool,
-  shadowNumber,
-  TokenBucket,
-  WARNING,
-} from "tardigrade/firmware";
+  sendWithin,
+  state,
+} from "tardigrade/app";
 
 const SAMPLE_MS = 1000;
-/** Limits the pump: a probe that says dry for ever, or nothing, does not flood the greenhouse. */
+/** Limits the pump: a probe that says dry for ever does not flood the greenhouse. */
 const PUMP_ON_MS_MAX = 20 * 60_000;
 /** Sensors on the ADC: a linear temperature sensor from -40 to 85 Cel, a moisture probe from 0 to 100 %. */
 const thermometer = new Analog(0);
 const probe = new Analog(1);
 const fan = new Output(2);
-const pump = new Output(3, LOW, PUMP_ON_MS_MAX);
+const pump = new Output(3, { offLevel: "low", maxOnMs: PUMP_ON_MS_MAX });
 
 const temperature = metric("temperature", "Cel");
 const temperatureMean = metric("temperatureMean", "Cel");
 const soilMoisture = metric("soilMoisture", "%");
 
-const fanOnC = shadowNumber("fanOnC", 28);
-const fanOffC = shadowNumber("fanOffC", 26);
-const pumpOnPercent = shadowNumber("pumpOnPercent", 30);
-const pumpOffPercent = shadowNumber("pumpOffPercent", 45);
-const fanReported = shadowBool("fan", false);
-const pumpReported = shadowBool("pump", false);
+// These are not saved with setting(), so that the app also runs on boards that have no storage.
+const fanOnC = state("fanOnC", 28, { isSettable: true, unit: "Cel" });
+const fanOffC = state("fanOffC", 26, { isSettable: true, unit: "Cel" });
+const pumpOnPercent = state("pumpOnPercent", 30, { isSettable: true, unit: "%" });
+const pumpOffPercent = state("pumpOffPercent", 45, { isSettable: true, unit: "%" });
+const fanReported = state("fan", false);
+const pumpReported = state("pump", false);
 
 const heat = new Detector(0.1, 4, 0.5, 20);
-/** A batch every two seconds, five at once after a quiet time. */
-const batches = new TokenBucket(1, 2000, 5);
 
 /** Pump held on by command until then, in microseconds since boot. */
 let pumpUntil = 0;
 
 function sample() {
-  const celsius = thermometer.scaled(-40, 85);
-  const percent = probe.scaled(0, 100);
-  if (!Number.isNaN(celsius)) {
-    if (heat.update(celsius)) eventWith("temperature-anomaly", celsius, WARNING);
+  const celsius = thermometer.measure(-40, 85);
+  const percent = probe.measure(0, 100);
+  if (celsius !== undefined) {
+    if (heat.update(celsius)) event("temperature-anomaly", { value: celsius, severity: "warning" });
     temperature.record(celsius);
     temperatureMean.record(heat.mean);
   }
-  if (!Number.isNaN(percent)) soilMoisture.record(percent);
+  soilMoisture.record(percent);
   regulate(heat.mean, percent);
-  if (batches.take()) sendBatch();
 }
 
 /** Two thresholds each, so that neither motor chatters around one. */
-function regulate(celsius: number, percent: number) {
+function regulate(celsius: number, percent: number | undefined) {
   if (celsius >= fanOnC.value) fan.write(true);
   else if (celsius <= fanOffC.value) fan.write(false);
-  if (now() < pumpUntil || percent <= pumpOnPercent.value) pump.write(true);
-  else if (percent >= pumpOffPercent.value) pump.write(false);
-  fanReported.report(fan.value);
-  pumpReported.report(pump.isOn);
+  if (now() < pumpUntil || (percent !== undefined && percent <= pumpOnPercent.value)) pump.write(true);
+  else if (percent === undefined || percent >= pumpOffPercent.value) pump.write(false);
+  fanReported.set(fan.isOn);
+  pumpReported.set(pump.isOn);
 }
 
-/** `water {seconds}`: runs the pump for up to ten minutes. */
-function water(args: Args): number {
-  const seconds = args.number("seconds", 10);
-  const status = pump.write(true);
-  if (status < 0) return status;
+function water(seconds: number) {
+  pump.write(true);
+  if (!pump.isOn) throw new CommandError("The pump has run for too long. Check the moisture probe.");
   pumpUntil = now() + seconds * 1_000_000;
-  pumpReported.report(true);
-  args.answer(seconds);
-  return 0;
+  pumpReported.set(true);
+  return seconds;
 }
 
-/** `line()` formats into a fixed buffer. A template string would work too, but would give the app a heap. */
-function thresholdsChanged() {
-  line("fan on at ")
-    .number(fanOnC.value, 1)
-    .text(" Cel, pump on at ")
-    .number(pumpOnPercent.value, 0)
-    .text(" %")
-    .info();
+function logThresholds() {
+  console.log(`fan on at ${fanOnC.value.toFixed(1)} Cel, pump on at ${pumpOnPercent.value.toFixed(0)} %`);
 }
 
 export function setup() {
-  onCommand("water", water);
-  commandArgument("seconds", 0.1, 600);
-  onShadow(thresholdsChanged);
+  sendWithin(1500); // A message then carries two samples.
+  command("water", { seconds: { type: "number", min: 0.1, max: 600, default: 10 } }, ({ seconds }) =>
+    water(seconds),
+  );
+  fanOnC.onChange(logThresholds);
+  pumpOnPercent.onChange(logThresholds);
   every(SAMPLE_MS, sample);
-  line("greenhouse ready").info();
+  console.log("greenhouse ready");
 }

@@ -43,6 +43,42 @@ export class Storage {
   }
 }
 
+/** A number in flash that changes often, such as a meter's total. */
+export interface Stored {
+  readonly value: number;
+  /** The value in flash. A meter that reports this one never runs backwards after a power cut. */
+  readonly saved: number;
+  /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
+  set(value: number): boolean;
+  /** Adds to the value, which is written within one day divided by `writesADay`. */
+  add(amount: number): void;
+}
+
+/**
+ * Declares one of up to 16 stored numbers, which can have 10,000 `writesADay` in all. The default is 288. It
+ * needs the capability `storage`.
+ * @setup
+ */
+export function stored(name: string, initial: number, writesADay = 288): Stored {
+  return new StoredNumber(sdk.stored(name, initial, writesADay));
+}
+
+class StoredNumber implements Stored {
+  constructor(private readonly number: sdk.Stored) {}
+  get value(): number {
+    return this.number.value;
+  }
+  get saved(): number {
+    return this.number.saved;
+  }
+  set(value: number): boolean {
+    return succeeded(this.number.set(value));
+  }
+  add(amount: number): void {
+    this.number.add(amount);
+  }
+}
+
 function succeeded(status: number): boolean {
   if (status < 0 && status !== -sdk.KEY_MISSING) sdk.reportError(-status, "storage");
   return status >= 0;

@@ -52,12 +52,11 @@ async function live(rig: StreamRig, chip: Chip, { happenings, seconds }: Life): 
 }
 
 /** These stories play the versions that use the SDK alone, whose transcripts must not change. */
-const WITH_SDK: readonly App[] = ["light"];
+const FOLDER = "test/fixtures/apps/sdk-examples";
 
 async function play(name: App, on: "virtual" | "pico", cut?: { write: number; when: FlashCut }) {
   const { circuit, lives, look } = STORIES[name]();
-  const folder = WITH_SDK.includes(name) ? "test/fixtures/apps/sdk-examples" : "firmware/apps";
-  const options = { app: `${folder}/${name}/app.ts`, circuit };
+  const options = { app: `${FOLDER}/${name}/app.ts`, circuit };
   let writes = 0;
   const onWrite = () => (writes++ === cut?.write ? cut.when : undefined);
   const target = await (on === "pico"

@@ -17,7 +17,7 @@ import { type TargetOptions, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
 describe("greenhouse", () => {
   /** A day's swing, noise, and spikes that the detector flags. */

@@ -9,7 +9,7 @@ import { type TargetBoard, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { DEVICE, SerialWorld } from "../../support/gateway/serial-world.ts";
 
-const APP = "firmware/apps/greenhouse/app.ts";
+const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
 async function firstReports(board: TargetBoard, minor: number) {
   const rig = new StreamRig(board);

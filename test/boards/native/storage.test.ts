@@ -72,7 +72,7 @@ test("wear lasts ten years; while a sector changes no pulse is lost, nor a numbe
 });
 
 test("a small base refuses an app that wants the full one", async () => {
-  const { base } = await nativeBuild("firmware/apps/greenhouse/app.ts");
+  const { base } = await nativeBuild("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
   const { app } = await nativeBuild(PERIPHERALS_APP);
   const board = await picoTarget({ app: PERIPHERALS_APP, flash: flashOf(PICO, { base, app }) });
   await board.powerOn();

@@ -30,7 +30,7 @@ import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const KB = 1024;
 const folders: string[] = [];
 const temporary = (): string => {
@@ -95,7 +95,7 @@ describe("images", () => {
   test("sizes are told by the sources' names", async () => {
     const { base, app } = await nativeBuild(GREENHOUSE);
     const names = app.sizes.map(({ name }) => name);
-    expect(names).toContain("firmware/apps/greenhouse/app/sample");
+    expect(names).toContain("test/fixtures/apps/sdk-examples/greenhouse/app/sample");
     expect(base.sizes.some(({ name }) => name.startsWith("firmware/system/outbox/"))).toBe(true);
     expect(base.sizes.find(({ name }) => name === "system_arena")?.place).toBe("ram");
     const flash = app.sizes

@@ -23,7 +23,10 @@ let system: WebAssembly.Module;
 let image: BoardImage;
 
 beforeAll(async () => {
-  const app = await buildApp({ path: join(ROOT, "firmware/apps/greenhouse/app.ts"), board: "virtual" });
+  const app = await buildApp({
+    path: join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
+    board: "virtual",
+  });
   system = await WebAssembly.compile((await buildSystem()).wasm);
   image = {
     app: await WebAssembly.compile(app.wasm),
@@ -73,7 +76,9 @@ describe("gateways that copy each other's logs, disks that die among all faults"
           image,
         };
         const native =
-          seed % PICO_EVERY === 0 ? await nativeBuild("firmware/apps/greenhouse/app.ts") : undefined;
+          seed % PICO_EVERY === 0
+            ? await nativeBuild("test/fixtures/apps/sdk-examples/greenhouse/app.ts")
+            : undefined;
         const picos = native && { picos: { count: 1, flash: flashOf(PICO, native) } };
         const { violation, readings, forwarded } = await runSiteWorld({
           ...options,

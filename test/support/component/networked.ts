@@ -57,7 +57,7 @@ export interface NetworkedProgram {
 export const QEMU_BROKER = "10.0.2.100";
 
 const NETWORK = join(FIXTURES, "../network");
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 /** These follow machine.ld and board.c. */
 const SHARED_AT = 0x20_0000;
 const FLASH_BYTES = 0x4000;

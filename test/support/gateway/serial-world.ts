@@ -84,7 +84,7 @@ export async function streamBoard(options: {
   readonly send: (bytes: Uint8Array) => boolean;
   readonly chipId?: bigint;
 }): Promise<VirtualBoard> {
-  const built = await builtApp("firmware/apps/greenhouse/app.ts");
+  const built = await builtApp("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
   const { id, clock, random, send, chipId } = options;
   return new VirtualBoard({
     id,

@@ -1,36 +1,26 @@
 /** A freezer's controller. It keeps cooling and measuring without a gateway. */
 import {
-  after,
+  Button,
+  command,
+  Ds18b20,
   every,
-  HIGH,
   keepOffline,
   metric,
   OneWire,
   Output,
-  onCommand,
-  onShadow,
-  sendBatch,
-  stateBool,
-  stateNumber,
-  stored,
-} from "tardigrade/firmware";
-import { Button } from "tardigrade/firmware/drivers/button";
-import { Ds18b20 } from "tardigrade/firmware/drivers/ds18b20";
+  setting,
+  state,
+} from "tardigrade/app";
 
 const MINUTE_MS = 60_000;
 
 const probe = new Ds18b20(new OneWire(22));
 const contact = new Button(14);
-const compressor = new Output(7, HIGH);
-const heater = new Output(8, HIGH, 25 * MINUTE_MS);
+const compressor = new Output(7, { offLevel: "high" });
+const heater = new Output(8, { offLevel: "high", maxOnMs: 25 * MINUTE_MS });
 
-const savedSetPoint = stored("setPoint", -20);
-const setPoint = stateNumber("setPoint", savedSetPoint.value)
-  .range(-24, -18, 0.5)
-  .unit("Cel")
-  .label("Set point")
-  .settable();
-const door = stateBool("doorOpen", false).deviceClass("door").label("Door");
+const setPoint = setting("setPoint", -20, { min: -24, max: -18, step: 0.5, unit: "Cel", label: "Set point" });
+const door = state("doorOpen", false, { deviceClass: "door", label: "Door" });
 const temperature = metric("temperature", "Cel");
 // This is a metric, because readings keep their times through an outage, and states do not.
 const defrosting = metric("defrosting", "");
@@ -38,38 +28,29 @@ const defrosting = metric("defrosting", "");
 let isDefrosting = false;
 
 async function regulate() {
-  const hasReading = (await probe.measure()) >= 0;
-  if (hasReading) temperature.record(probe.celsius);
+  const reading = await probe.measure();
+  temperature.record(reading?.celsius);
   defrosting.record(isDefrosting ? 1 : 0);
-  sendBatch();
   // Without a probe, too cold is safer than too warm.
-  compressor.write(!heater.isOn && (!hasReading || probe.celsius > setPoint.value));
+  compressor.write(!heater.isOn && (reading === undefined || reading.celsius > setPoint.value));
 }
 
 /** Heats for 20 minutes, and then allows 30 minutes for cooling down. */
-function defrost(): number {
-  if (isDefrosting) return 0;
+function defrost() {
+  if (isDefrosting) return;
   isDefrosting = true;
   compressor.write(false);
   heater.write(true);
-  after(20 * MINUTE_MS, () => {
-    heater.write(false);
-  });
-  after(50 * MINUTE_MS, () => {
+  setTimeout(() => heater.write(false), 20 * MINUTE_MS);
+  setTimeout(() => {
     isDefrosting = false;
-  });
-  return 0;
+  }, 50 * MINUTE_MS);
 }
 
 export function setup() {
   keepOffline();
-  contact.onChange((isOpen) => {
-    door.report(isOpen);
-  });
-  onShadow(() => {
-    savedSetPoint.set(setPoint.value);
-  });
-  onCommand("defrost", defrost);
-  after(1000, regulate);
+  contact.onChange((isOpen) => door.set(isOpen));
+  command("defrost", {}, defrost);
+  setTimeout(regulate, 1000);
   every(5 * MINUTE_MS, regulate);
 }

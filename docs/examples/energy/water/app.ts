@@ -1,6 +1,5 @@
 /** Counts the pulses of the house's water meter. */
-import { every, keepOffline, metric, sendBatch } from "tardigrade/firmware";
-import { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
+import { every, keepOffline, metric, PulseMeter } from "tardigrade/app";
 
 const LITRES_A_PULSE = 10;
 
@@ -13,7 +12,6 @@ let litres = 0;
 function report() {
   litres += meter.take() * LITRES_A_PULSE;
   water.record(litres);
-  sendBatch();
 }
 
 export function setup() {

@@ -28,6 +28,7 @@ test("the types catch a wrong choice, a wrong argument and an unchecked measurem
     'command("d", { n: { type: "number", min: 0, max: 1, isOptional: true } }, ({ n }) => n + 1);',
     'command("e", { s: { type: "string", choices: ["x"] } }, ({ s }) => s === "y");',
     'command("f", {}, ({ missing }) => {});',
+    'settingGroup("g", { m: { initial: "a", choices: ["a", "b"] } }).set({ m: "c" });',
     "async () => (await new Dht22(2).measure()).celsius;",
   ]),
 );
@@ -42,13 +43,14 @@ test("a declaration in a callback is refused", SLOW, () =>
 
 test.each([
   ["new Output(99);", "has no pin 99"],
+  ['stored("a", 1); setting("a", 1);', "wasStoredAs: false"],
   ['setting("a", 5, { min: 0, max: 1 });', "initial value must pass"],
 ])("the build names the app's line for %s", SLOW, (line, message) =>
   expect(collectingDraft(appOf([line]))).rejects.toThrow(new RegExp(`app.ts:2: .*${message}`)),
 );
 
 test("each wrong option throws a message that names the rule", SLOW, async () => {
-  const control = 'input, target: () => 1, output: () => {}, effect: "raises"';
+  const control = 'input, { write() {}, setDuty() {} }, { target: () => 1, effect: "raises"';
   const rows = Object.entries({
     'state("a", 1); state("a", 2)': "has this name",
     'state("b", 1, { min: 0 })': "both min and max",
@@ -56,13 +58,16 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
     'command("d", { n: { type: "number", min: 0, max: 1, default: 2 } }, () => {})': "A default",
     'metric("e", "", { sendEveryMs: 0 })': "above 0",
     "calibrate([[1, 0], [1, 5]])": "ascend",
+    'metric("f", "", { filters: [], maxDropped: -1 })': "maxDropped",
+    'new LocalTime("Europe/Berlin")': "POSIX",
+    'settingGroup("g", { a: { initial: 1 } }, { check: ({ a }) => a > 1 })': "initial value must pass",
     "median(0)": "1 to 255",
     "dropOutliers(2, 1)": "3 to 255",
     "dropOutside(2, 1)": "lower limit first",
     "round(0.5)": "0 to 9",
-    [`twoPointControl({ ${control}, below: 0, above: 0, timeoutMs: 1 })`]: "add up",
-    [`pidControl({ ${control}, kp: -1, timeoutMs: 1 })`]: "0 or more",
-    [`pidControl({ ${control}, kp: 1, timeoutMs: Infinity })`]: "to a day",
+    [`twoPointControl(${control}, below: 0, above: 0, timeoutMs: 1 })`]: "add up",
+    [`pidControl(${control}, kp: -1, timeoutMs: 1 })`]: "0 or more",
+    [`pidControl(${control}, kp: 1, timeoutMs: Infinity })`]: "to a day",
   });
   const tried = rows.map(([code]) => `try { ${code}; } catch (error) { console.log(String(error)); }`);
   const { gateway } = await (

@@ -7,7 +7,7 @@ import { collectingDraft } from "../../../support/typescript/drafts.ts";
 
 const app = await collectingDraft(
   apiAppWriter()(`
-import { onShadow, Storage } from "tardigrade/firmware";
+import { onShadow, Storage as RawStorage } from "tardigrade/firmware";
 const mode = setting("mode", "off", { choices: ["off", "heat"] });
 const limit = setting("limit", 20, { min: -5, max: 30, check: (value) => value !== 13 });
 const eco = setting("aNameOfTwentyFourLetters", false);
@@ -16,6 +16,7 @@ const plan = setting("plan", "[1]", { parse: (text): number[] => JSON.parse(text
 const pump = state("pump", false, { isSettable: true });
 const runs = state("runs", 0, { isSaved: true });
 const storage = new Storage();
+const raw = new RawStorage();
 export function setup() {
   console.log([mode.value, limit.value, eco.value, place.value, plan.value[0], pump.value, runs.value].join());
   mode.onChange((value) => console.log(value + " at " + limit.value));
@@ -25,17 +26,22 @@ export function setup() {
     console.log([...taken, mode.set("heat"), mode.set("heat"), runs.set(4)].join());
   });
   command("other-version", {}, () => {
-    storage.setText("setting:mode", "scool");
-    storage.setText("setting:limit", "s12345678");
-    storage.setText("setting:place", "sporch");
-    storage.setText("setting:aNameOfTwentyFourLetters", "b\\x01");
-    storage.setBytes("setting:runs", new Uint8Array([0x6e, 0, 0, 0, 0, 0, 0, 0xf8, 0x3f]), 9);
+    storage.set("setting:mode", "scool");
+    storage.set("setting:limit", "s12345678");
+    storage.set("setting:place", "sporch");
+    storage.set("setting:aNameOfTwentyFourLetters", "b\\x01");
+    storage.set("setting:runs", new Uint8Array([0x6e, 0, 0, 0, 0, 0, 0, 0xf8, 0x3f]));
   });
   command("fill", {}, () => {
     const bytes = new Uint8Array(512);
-    for (let size = 512, key = 0; size > 0; key++) if (storage.setBytes("k" + key, bytes, size) < 0) size >>= 1;
+    for (let size = 512, key = 0; size > 0; key++) if (raw.setBytes("k" + key, bytes, size) < 0) size >>= 1;
   });
-  command("free", {}, () => storage.remove("k0"));
+  command("free", {}, () => storage.delete("k0"));
+  command("cards", {}, () => {
+    const done = [storage.set("b", "ü".repeat(256)), storage.set("b", "ü".repeat(257)), storage.set("z", new Uint8Array([255, 0]))];
+    console.log(JSON.stringify([done, storage.get("b")?.length, storage.getBytes("z")?.join(), storage.get("c"), storage.delete("c"), [...storage.keys()]]));
+  });
+  command("follow", {}, () => onAnyChange(() => { runs.set(runs.value + 1); }));
 }`),
 );
 
@@ -103,4 +109,28 @@ test("a value that the flash refuses applies, is reported once, and is saved lat
   await run.gateway.command("free");
   await run.clock.advance("1m");
   expect(await valuesAfterPowerCut(run)).toBe("off,5,false,hall,1,false,0");
+});
+
+test("onAnyChange() runs once for a message, and not for its own changes", async () => {
+  const { gateway } = await app.start();
+  await gateway.command("follow");
+  await gateway.setDesired({ mode: "heat", limit: 25 });
+  await gateway.setDesired({ pump: true });
+  expect(gateway.shadow().reported.runs).toBe(2);
+});
+
+test("Storage keeps strings and bytes, refuses a long string, and does not list settings", async () => {
+  const { gateway, clock } = await app.start();
+  await gateway.setDesired({ limit: 5 });
+  await gateway.command("cards");
+  await clock.advance("1s");
+  expect(JSON.parse(gateway.logs()[1] ?? "")).toEqual([
+    [true, false, true],
+    256,
+    "255,0",
+    null,
+    false,
+    ["b", "z"],
+  ]);
+  expect(gateway.errors()).toEqual(["ARGUMENT"]);
 });
