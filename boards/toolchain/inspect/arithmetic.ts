@@ -1,10 +1,24 @@
 /** WebAssembly's numeric instructions on what is known of their operands (core specification, 4.3). */
 import type { Numeric } from "../compiler/opcodes.ts";
-import { anything, computedFrom, inputsOf, oneOf, only, type Value } from "./values.ts";
+import {
+  anything,
+  computedFrom,
+  inputsOf,
+  isPointer,
+  loosened,
+  objectOf,
+  objectsOf,
+  oneOf,
+  only,
+  standsForMany,
+  type Value,
+} from "./values.ts";
 
 type Result = bigint | boolean | undefined;
 /** Pairs of operands that are tried; with more, the result may be any. */
 const PAIRS_MAX = 256;
+/** With these, a reference goes into a box of 64 bits and out of it. */
+const CHANGES_WIDTH = /^(wrap|extend_i32|and)/;
 
 /** Signed instructions are given signed operands. */
 const INTEGER: Readonly<Record<string, (a: bigint, b: bigint, bits: bigint) => Result>> = {
@@ -52,15 +66,37 @@ export function compute(instruction: Numeric, a: Value, b: Value = a): Value {
   const isInteger = instruction.type.startsWith("i");
   const seconds = instruction.operands === 1 ? [0n] : b.among;
   if (a.among && seconds && a.among.length * seconds.length <= (isInteger ? PAIRS_MAX : 1)) {
-    const results = a.among.flatMap((x) => seconds.map((y) => evaluate(instruction, x, y)));
+    const results = a.among.flatMap((x) =>
+      seconds.map((y) =>
+        isPointer(x | y) ? evaluatePointers(instruction, x, y) : evaluate(instruction, x, y),
+      ),
+    );
     if (results.every((bits) => bits !== undefined)) return oneOf(results, inputs);
   }
   const { type, name } = instruction;
   if (name === "and" && (only(a) === 0n || only(b) === 0n)) return oneOf([0n], inputs);
   // After these an address still points into its object.
-  if (type === "i32" && name === "add") return computedFrom(a, b);
-  if (type === "i32" && (name === "sub" || name === "and")) return computedFrom(a, anything(inputs));
+  if (type === "i32" && name === "add") {
+    const pointers = [a, b].filter((value) => objectsOf(value) !== 0n);
+    return pointers.length === 0 ? computedFrom(a, b) : computedFrom(...pointers, anything(inputs));
+  }
+  if (CHANGES_WIDTH.test(name) && (type === "i64" || name !== "and") && objectsOf(a) !== 0n)
+    return loosened(a);
+  if (type === "i32" && (name === "sub" || name === "and"))
+    return loosened(computedFrom(a, anything(inputs)));
   return anything(inputs);
+}
+
+function evaluatePointers(instruction: Numeric, a: bigint, b: bigint): bigint | undefined {
+  const { name } = instruction;
+  if (name === "eq" || name === "ne")
+    return a === b && standsForMany(objectOf(a)) ? undefined : BigInt((a === b) === (name === "eq"));
+  // Such a mask only proves to the compiler that an address is in range (firmware/runtime/roots.ts).
+  if (name === "and" && !isPointer(b) && b >= 255n && (b & (b + 1n)) === 0n) return a;
+  const bits = evaluate(instruction, BigInt.asUintN(64, a), BigInt.asUintN(64, b));
+  const staysPointer =
+    isPointer(a) !== isPointer(b) && (/^(add|sub|or)$/.test(name) || CHANGES_WIDTH.test(name));
+  return bits && staysPointer ? (((a | b) >> 64n) << 64n) | bits : bits;
 }
 
 /** Undefined for what traps, and for the rare instructions that no table here has. */

@@ -7,7 +7,7 @@ import type { WasmFunction } from "../compiler/decode.ts";
 import type { Label } from "../compiler/ir.ts";
 import type { Routine } from "../compiler/thumb/compile.ts";
 import type { Item } from "../compiler/thumb/link.ts";
-import type { Trace } from "./interpreter.ts";
+import type { Trace } from "./state.ts";
 
 /** A bound, or the functions that leave none. */
 export type Bound = { readonly most: number } | { readonly most: null; readonly because: readonly string[] };

@@ -49,7 +49,7 @@ const byWords = new Intl.Collator("en", { numeric: true }).compare;
 /** Throws ARGUMENT for a module that is no app, and BUILD_* for one that no board runs. */
 export async function inspect(app: Inspectable): Promise<Inspection> {
   const module = decode(app.wasm);
-  const { entries, flows, hasWildWrite } = reachOf(module);
+  const { entries, flows, hasWildWrite } = reachOf(module, app.names);
   const names = module.functions.map(({ imported, index }) =>
     imported ? `system.${imported.name}` : shortName(app.names[index] ?? `function ${index}`),
   );

@@ -9,23 +9,42 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, Node, Signature, Structured, WasmFunction } from "../compiler/decode.ts";
 import { compute } from "./arithmetic.ts";
+import { apply, byCase, narrowed, split } from "./cases.ts";
 import { bitsOfWords, type Memory } from "./memory.ts";
+import type { Runtime } from "./runtime.ts";
+import { RuntimeCalls } from "./runtime-calls.ts";
+import {
+  absorb,
+  arrive,
+  copy,
+  decide,
+  type Frame,
+  type Imports,
+  jump,
+  type Label,
+  type State,
+  type Trace,
+  UNSURE,
+  waysOf,
+  ZERO,
+} from "./state.ts";
 import {
   anything,
   computedFrom,
   dependingOn,
   exactly,
-  inputsOf,
+  isPointer,
+  isReference,
   join,
   keyOf,
+  mapped,
   oneOf,
-  only,
+  partOf,
   type Value,
   widen,
+  withoutCases,
 } from "./values.ts";
 
-/** Among the inputs that decide whether code runs: something that is not known does. */
-export const UNSURE = 1n;
 /** Beyond it the app is refused. */
 const STEPS_MAX = 20_000_000;
 /** Turns of a loop that are followed one by one, unless it surely runs in setup(). */
@@ -34,39 +53,13 @@ const SURE_TURNS_MAX = 65_536;
 /** Calls within calls; deeper ones, and a function's calls of itself, get arguments that may be any. */
 const SURE_DEPTH_MAX = 32;
 
-/** What one call of an export may run. */
-export interface Trace {
-  readonly calls: Map<WasmFunction, Set<WasmFunction>>;
-  /** The most turns that a function's loops take in one call of it, all together. */
-  readonly turns: Map<WasmFunction, number>;
-}
-/** `control` is the bit set of the inputs that decide whether the call is made. */
-export type Imports = (name: string, values: readonly Value[], control: bigint) => Value;
-
-interface State {
-  locals: Value[];
-  stack: Value[];
-  control: bigint;
-}
-interface Label {
-  readonly height: number;
-  readonly hasResult: boolean;
-  arrived?: State | undefined;
-}
-interface Frame {
-  readonly function: WasmFunction;
-  readonly labels: Label[];
-  /** The outermost label that was jumped to. */
-  escape: number;
-  turns: number;
-  /** Whether each test since the loop's turn began was known. */
-  tests: boolean[];
-}
-
 export class Interpreter {
+  /** Whether no way through setup() was found that reaches its end. */
+  hasStopped = false;
   readonly #module: Module;
   readonly #memory: Memory;
   readonly #imports: Imports;
+  readonly #model: RuntimeCalls | undefined;
   readonly #running: { readonly function: WasmFunction; readonly key: string }[] = [];
   #results = new Map<string, Value | undefined>();
   #trace: Trace = { calls: new Map(), turns: new Map() };
@@ -75,7 +68,8 @@ export class Interpreter {
   #resultsVersion = 0;
   #steps = 0;
 
-  constructor(module: Module, memory: Memory, imports: Imports) {
+  constructor(module: Module, memory: Memory, imports: Imports, runtime?: Runtime) {
+    this.#model = runtime && new RuntimeCalls(runtime, memory, imports);
     this.#module = module;
     this.#memory = memory;
     this.#imports = imports;
@@ -84,7 +78,7 @@ export class Interpreter {
   /** Runs what is called once, in that order. */
   setUp(exports: readonly WasmFunction[]): Trace {
     this.#trace = { calls: new Map(), turns: new Map() };
-    for (const one of exports) this.#call(one, [], 0n);
+    for (const one of exports) this.hasStopped ||= this.#call(one, [], 0n) === undefined;
     return this.#trace;
   }
 
@@ -98,45 +92,76 @@ export class Interpreter {
   }
 
   /** Undefined when it never returns. */
-  #call(one: WasmFunction, given: readonly Value[], control: bigint): Value | undefined {
+  #call(
+    one: WasmFunction,
+    given: readonly Value[],
+    control: bigint,
+    caller?: Frame,
+    at = 0,
+  ): Value | undefined {
     if (one.imported) return this.#imports(one.imported.name, given, control);
+    const model = this.#model;
+    const role = model?.runtime.roles.get(one);
+    if (role || model?.runtime.withShortcuts.has(one)) model?.skip(one, this.#trace);
+    if (model && role) {
+      if (role === "stops") model.stop(this.#running, this.#trace);
+      return model.call(role, given, `${role === "allocates" && caller?.site} ${at}`, control === 0n);
+    }
+    const site = model?.runtime.factories.has(one) ? caller?.site || `${at}` : "";
+    const isInTry = caller?.isInTry === true || model?.runtime.catches(one) === true;
+    const flag = model?.runtime.thrownFlag;
+    if (flag !== undefined && isInTry && !caller?.isInTry && control === 0n)
+      this.#memory.setGlobal(flag, ZERO, true);
+    const registers = model?.registers;
     const isAgain =
       this.#running.some((call) => call.function === one) &&
       (control !== 0n || this.#running.length > SURE_DEPTH_MAX);
-    const values = isAgain ? given.map((value) => computedFrom(value)) : given;
+    const values = isAgain
+      ? given.map((value) =>
+          value.among?.some(isPointer) && value.among.every(isReference) ? value : computedFrom(value),
+        )
+      : given;
     const inner = isAgain ? control | UNSURE : control;
-    const key = `${one.index} ${inner} ${values.map(keyOf).join(" ")}`;
+    const key = `${one.index} ${isAgain} ${inner} ${site} ${isInTry} ${registers?.key} ${values.map(keyOf).join(" ")}`;
     const { version } = this.#memory;
     if (this.#isSetup && this.#resultsVersion !== version) {
       this.#resultsVersion = version;
       if (this.#results.size > 0) this.#results.clear();
     }
     if (this.#results.has(key)) return this.#results.get(key);
-    if (isAgain && this.#running.some((call) => call.key === key)) return computedFrom(...values);
+    if (isAgain && this.#running.some((call) => call.key === key))
+      return model ? model.resultSoFar(key) : computedFrom(...values);
     this.#running.push({ function: one, key });
     let result: Value | undefined;
     let growth: number;
     do {
       growth = this.#memory.growth;
-      result = this.#body(one, values, inner);
+      result = this.#body(
+        { function: one, roots: new Map(), site, isInTry, labels: [], escape: 0, turns: 0, tests: [] },
+        values,
+        inner,
+      );
+      if (isAgain && result) model?.addResult(key, result);
     } while (isAgain && growth !== this.#memory.growth);
     this.#running.pop();
+    if (result === undefined && model && registers) model.registers = registers;
     // Callbacks are followed again until nothing grows. setup() is followed once, so it may skip only a call
     // that has changed nothing.
-    if (!this.#isSetup || version === this.#memory.version) this.#results.set(key, result);
+    if ((!this.#isSetup || version === this.#memory.version) && registers?.key === model?.registers.key)
+      this.#results.set(key, result);
     return result;
   }
 
-  #body(one: WasmFunction, values: readonly Value[], control: bigint): Value | undefined {
+  #body(frame: Frame, values: readonly Value[], control: bigint): Value | undefined {
+    const one = frame.function;
     const { calls, turns } = this.#trace;
     if (!calls.has(one)) calls.set(one, new Set());
-    const frame: Frame = { function: one, labels: [], escape: 0, turns: 0, tests: [] };
     const locals = one.signature.parameters.map((_, index) => values[index] ?? anything());
     const state = { locals: [...locals, ...one.locals.map(() => ZERO)], stack: [], control };
     const hasResult = one.signature.resultWords > 0;
     const end = this.#structured(frame, { op: "block", hasResult, body: one.body, otherwise: [] }, state);
     turns.set(one, Math.max(turns.get(one) ?? 0, frame.turns));
-    return end && (end.stack[0] ?? ZERO);
+    return end && withoutCases(end.stack[0] ?? ZERO);
   }
 
   #structured(frame: Frame, node: Structured, state: State): State | undefined {
@@ -151,6 +176,7 @@ export class Interpreter {
       const ways = test === undefined ? [true] : decide(frame, state, test);
       for (const way of ways) {
         const own = ways.length > 1 ? copy(state) : state;
+        if (test) own.locals = narrowed(own.locals, test, (bits) => (bits !== 0n) === way);
         if (this.#sequence(frame, way ? node.body : node.otherwise, own)) arrive(label, own);
       }
       end = label.arrived;
@@ -181,6 +207,8 @@ export class Interpreter {
       if (isCounted) head = next;
       else {
         next.control |= UNSURE;
+        for (const one of [head, next])
+          for (const part of ["locals", "stack"] as const) one[part] = one[part].map(withoutCases);
         if (!absorb(head, next, widen) && (!this.#isSetup || growth === this.#memory.growth)) break;
       }
     }
@@ -199,7 +227,7 @@ export class Interpreter {
           `The app has too many execution paths to inspect: ${STEPS_MAX} steps were not enough. Inspect a part of it as a separate app.`,
         );
       if (!this.#step(frame, node, state)) return false;
-      if ((node.op === "local.get" || node.op === "local.tee") && asksClass(nodes, at + 1)) {
+      if (!this.#model && (node.op === "local.get" || node.op === "local.tee") && asksClass(nodes, at + 1)) {
         const { among = [], inputs } = state.locals[node.index] as Value;
         if (among.length < 2) continue;
         // A method of an interface: each object goes on alone, or it would reach the others' methods.
@@ -218,7 +246,6 @@ export class Interpreter {
 
   #step(frame: Frame, node: Node, state: State): boolean {
     const { stack, locals, control } = state;
-    const memory = this.#memory;
     const pop = () => stack.pop() as Value;
     const kept = () => dependingOn(pop(), control);
     switch (node.op) {
@@ -236,21 +263,25 @@ export class Interpreter {
       case "br":
         return jump(frame, node.index, state);
       case "br_if": {
-        const ways = decide(frame, state, pop());
-        if (ways.includes(true)) jump(frame, node.index, state);
+        const test = pop();
+        const ways = decide(frame, state, test);
+        if (ways.includes(true))
+          jump(frame, node.index, { ...state, locals: narrowed(locals, test, (bits) => bits !== 0n) });
+        state.locals = narrowed(locals, test, (bits) => bits === 0n);
         return ways.includes(false);
       }
       case "br_table": {
-        const { among, inputs } = pop();
-        const all = among?.map((index) => node.depths[Number(index)] ?? node.fallback);
-        const depths = new Set(all ?? [...node.depths, node.fallback]);
-        if (depths.size > 1) state.control |= UNSURE | inputs;
-        for (const depth of depths) jump(frame, depth, state);
+        const test = pop();
+        const depthOf = (index: bigint) => node.depths[Number(index)] ?? node.fallback;
+        const depths = new Set(test.among?.map(depthOf) ?? [...node.depths, node.fallback]);
+        if (depths.size > 1) state.control |= UNSURE | test.inputs;
+        for (const depth of depths)
+          jump(frame, depth, { ...state, locals: narrowed(locals, test, (bits) => depthOf(bits) === depth) });
         return false;
       }
       case "call": {
         const callee = this.#module.functions[node.index] as WasmFunction;
-        return this.#callAny(frame, [callee], callee.signature, state, control);
+        return this.#callAny(frame, [callee], callee.signature, state, control, node.at);
       }
       case "call_indirect": {
         const { among, inputs } = pop();
@@ -261,54 +292,45 @@ export class Interpreter {
           )
           .map(([, one]) => one);
         const inner = callees.length > 1 ? control | UNSURE | inputs : control;
-        return this.#callAny(frame, callees, signature, state, inner);
+        return this.#callAny(frame, callees, signature, state, inner, node.at);
       }
-      case "select": {
-        const [test, no, yes] = [pop(), pop(), pop()];
-        const values = waysOf(test).map((way) => (way ? yes : no));
-        stack.push(dependingOn(values.reduce(join), test.inputs));
-        break;
-      }
+      case "select":
+        return apply(stack, 3, ([yes = ZERO, no = ZERO, test = ZERO]) =>
+          dependingOn(
+            waysOf(test)
+              .map((way) => (way ? yes : no))
+              .reduce(join),
+            test.inputs,
+          ),
+        );
       case "const":
         stack.push(exactly(bitsOfWords(node.words)));
         break;
-      case "numeric": {
-        const last = pop();
-        stack.push(node.operands === 1 ? compute(node, last) : compute(node, pop(), last));
-        break;
-      }
+      case "numeric":
+        return apply(stack, node.operands, ([first = ZERO, second]) => compute(node, first, second));
       case "local.get":
+        locals[node.index] = split(locals[node.index] as Value);
         stack.push(locals[node.index] as Value);
         break;
       case "local.set":
         locals[node.index] = kept();
         break;
       case "local.tee":
-        locals[node.index] = kept();
+        locals[node.index] = split(kept());
         stack.push(locals[node.index] as Value);
         break;
       case "global.get":
-        stack.push(memory.global(node.index));
-        break;
       case "global.set":
-        memory.setGlobal(node.index, kept(), control === 0n);
-        break;
-      case "load": {
-        const value = memory.load(pop(), node.offset, node.bytes);
-        const bits = node.type.endsWith("64") ? 64 : 32;
-        const extended = (one: bigint) => BigInt.asUintN(bits, BigInt.asIntN(8 * node.bytes, one));
-        stack.push(node.isSigned ? mapped(value, extended) : value);
-        break;
-      }
-      case "store": {
-        const value = mapped(kept(), (one) => BigInt.asUintN(8 * node.bytes, one));
-        memory.store(pop(), node.offset, node.bytes, value, control === 0n);
-        break;
-      }
+        return this.#global(frame, node, state);
+      case "load":
+      case "store":
+        return this.#access(frame, node, state);
       case "memory.copy":
-      case "memory.fill":
-        this.#bulk(node.op, stack.splice(-3) as [Value, Value, Value], control);
+      case "memory.fill": {
+        const values = stack.splice(-3).map(withoutCases) as [Value, Value, Value];
+        this.#steps += this.#memory.bulk(node.op === "memory.copy", values, control);
         break;
+      }
       case "memory.size":
         stack.push(exactly(this.#module.pages));
         break;
@@ -324,91 +346,87 @@ export class Interpreter {
     return true;
   }
 
+  /** An exception that no running function can catch ends the app, so nothing runs after it. */
+  #global({ isInTry }: Frame, { op, index }: Node & { index: number }, { stack, control }: State): boolean {
+    const model = this.#model;
+    const isUncaught = index === model?.runtime.thrownFlag && !isInTry;
+    if (op === "global.get") {
+      const value = this.#memory.global(index);
+      if (isUncaught && waysOf(value).includes(true)) model.stop(this.#running, this.#trace);
+      stack.push(isUncaught ? ZERO : (model?.registers.values.get(index) ?? value));
+      return true;
+    }
+    const value = withoutCases(stack.pop() as Value);
+    if (isUncaught) model.stop(this.#running, this.#trace);
+    else if (model?.runtime.registers.has(index)) model.setRegister(index, value);
+    else this.#memory.setGlobal(index, dependingOn(value, control), control === 0n);
+    return !isUncaught;
+  }
+
+  #access(frame: Frame, node: Node & { op: "load" | "store" }, { stack, locals, control }: State): boolean {
+    const memory = this.#memory;
+    const { offset, bytes } = node;
+    const stored = node.op === "store" ? dependingOn(stack.pop() as Value, control) : undefined;
+    const slot = this.#model?.rootSlot(stack.at(-1) as Value, offset);
+    if (slot !== undefined) {
+      const {
+        roots,
+        function: { signature, locals: own },
+      } = frame;
+      const index = roots.get(slot) ?? signature.parameters.length + own.length + roots.size;
+      roots.set(slot, index);
+      stack.pop();
+      if (stored) locals[index] = stored;
+      else {
+        locals[index] = split(locals[index] ?? ZERO);
+        stack.push(locals[index]);
+      }
+      return true;
+    }
+    if (stored) {
+      byCase(
+        [stack.pop() as Value, stored],
+        ([address = ZERO, value = ZERO], isOneOfMany) =>
+          void memory.store(address, offset, bytes, partOf(value, 0, bytes), control === 0n && !isOneOfMany),
+      );
+      return true;
+    }
+    const bits = node.type.endsWith("64") ? 64 : 32;
+    return apply(stack, 1, ([address = ZERO]) => {
+      if (memory.isNull(address, offset, bytes)) return undefined;
+      const value = memory.load(address, offset, bytes);
+      return node.isSigned
+        ? mapped(value, (one) => (isPointer(one) ? one : BigInt.asUintN(bits, BigInt.asIntN(8 * bytes, one))))
+        : value;
+    });
+  }
+
   #callAny(
     frame: Frame,
     callees: readonly WasmFunction[],
     { parameters, resultWords }: Signature,
     { stack }: State,
     control: bigint,
+    at: number,
   ): boolean {
-    const values = stack.splice(stack.length - parameters.length);
-    const results = callees.flatMap((callee) => {
-      this.#trace.calls.get(frame.function)?.add(callee);
-      return this.#call(callee, values, control) ?? [];
-    });
-    if (results.length > 0 && resultWords > 0) stack.push(results.reduce(join));
-    return results.length > 0;
-  }
-
-  #bulk(op: "memory.copy" | "memory.fill", values: readonly [Value, Value, Value], control: bigint): void {
-    const [to, source, length] = values;
-    const memory = this.#memory;
-    const count = Number(only(length));
-    if (control === 0n && count <= SURE_TURNS_MAX && values.every((value) => only(value) !== undefined)) {
-      const byte = mapped(source, (one) => one & 255n);
-      const bytes = Array.from({ length: count }, (_, at) =>
-        op === "memory.copy" ? memory.load(source, at, 1) : byte,
-      );
-      for (const [at, value] of bytes.entries()) memory.store(to, at, 1, value, true);
-      this.#steps += count;
-    } else {
-      const copied = op === "memory.copy" ? memory.inputsIn(source, length) : 0n;
-      memory.scramble(to, length, control | copied | inputsOf(values));
-    }
+    const returns = apply(
+      stack,
+      parameters.length,
+      (values, isOneOfMany) => {
+        const results = callees.flatMap((callee) => {
+          this.#trace.calls.get(frame.function)?.add(callee);
+          return this.#call(callee, values, isOneOfMany ? control | UNSURE : control, frame, at) ?? [];
+        });
+        return results.length > 0 ? results.reduce(join) : undefined;
+      },
+      !callees.some((callee) => this.#model?.runtime.setsRegister(callee)),
+    );
+    if (returns && resultWords === 0) stack.pop();
+    return returns;
   }
 }
 
-const ZERO = exactly(0);
 const CLASS_ID_BACK = 8;
-
-const copy = ({ locals, stack, control }: State): State => ({
-  locals: [...locals],
-  stack: [...stack],
-  control,
-});
-
-function mapped(value: Value, change: (bits: bigint) => bigint): Value {
-  return value.among ? oneOf(value.among.map(change), value.inputs) : value;
-}
-
-function waysOf({ among }: Value): boolean[] {
-  return [true, false].filter((way) => among?.some((bits) => (bits !== 0n) === way) ?? true);
-}
-
-/** The ways that a test may go. What runs after it depends on what the test does. */
-function decide(frame: Frame, state: State, test: Value): boolean[] {
-  const ways = waysOf(test);
-  frame.tests.push(ways.length === 1 && only(test) !== undefined);
-  if (ways.length > 1) state.control |= UNSURE | test.inputs;
-  return ways;
-}
-
-function jump(frame: Frame, depth: number, state: State): false {
-  const index = frame.labels.length - 1 - depth;
-  frame.escape = Math.min(frame.escape, index);
-  arrive(frame.labels[index] as Label, state);
-  return false;
-}
-
-function arrive(label: Label, { locals, stack, control }: State): void {
-  const result = label.hasResult ? [dependingOn(stack.at(-1) as Value, control)] : [];
-  const state = { locals: [...locals], stack: [...stack.slice(0, label.height), ...result], control };
-  if (label.arrived === undefined) label.arrived = state;
-  else absorb(label.arrived, state, join);
-}
-
-/** Whether `into` has changed. */
-function absorb(into: State, other: State, merge: typeof join): boolean {
-  let hasChanged = (into.control | other.control) !== into.control;
-  into.control |= other.control;
-  for (const part of ["locals", "stack"] as const)
-    into[part] = into[part].map((value, index) => {
-      const merged = merge(value, other[part][index] as Value);
-      hasChanged ||= merged !== value;
-      return merged;
-    });
-  return hasChanged;
-}
 
 /** Whether the code there reads an object's class from its header. */
 function asksClass(nodes: readonly Node[], at: number): boolean {

@@ -1,8 +1,10 @@
 /** Follows setup(), then every callback that it has asked for, until none finds anything new in memory. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, WasmFunction } from "../compiler/decode.ts";
-import { Interpreter, type Trace } from "./interpreter.ts";
+import { Interpreter } from "./interpreter.ts";
 import { type Footprint, Memory, newFootprint } from "./memory.ts";
+import { Runtime } from "./runtime.ts";
+import type { Trace } from "./state.ts";
 import { ARGUMENTS, SystemCalls, type Touch, timerId } from "./system-calls.ts";
 import { anything, exactly, only } from "./values.ts";
 
@@ -41,12 +43,13 @@ export function checkIsApp(module: Module): void {
     );
 }
 
-export function reachOf(module: Module): Reach {
+export function reachOf(module: Module, names: readonly string[]): Reach {
   checkIsApp(module);
   const exported = (name: string) => module.exports.get(name) as WasmFunction;
-  const memory = new Memory(module);
+  const runtime = Runtime.of(module, names);
+  const memory = new Memory(module, runtime !== undefined);
   const system = new SystemCalls(memory);
-  const interpreter = new Interpreter(module, memory, (...call) => system.call(...call));
+  const interpreter = new Interpreter(module, memory, (...call) => system.call(...call), runtime);
   const follow = (name: string, exports: readonly string[], run: () => Trace): Reached => {
     system.touches = new Map();
     memory.footprint = newFootprint();
@@ -57,6 +60,8 @@ export function reachOf(module: Module): Reach {
   };
   const first = EXPORTS.slice(0, 2);
   const setup = follow("setup", first, () => interpreter.setUp(first.map(exported)));
+  // The runtime is not what its names promise, so its code is followed too.
+  if (runtime && interpreter.hasStopped) return reachOf(module, []);
   system.isSetup = false;
   const inbox = system.inbox && only(system.inbox);
   if (system.inbox) memory.scramble(system.inbox, exactly(INBOX_BYTES), system.input(ARGUMENTS));

@@ -3,9 +3,9 @@
  * are taken to succeed, as they do in an app that works.
  */
 import { LIMITS } from "../../../protocols/table.ts";
-import { UNSURE } from "./interpreter.ts";
 import type { Memory } from "./memory.ts";
-import { anything, exactly, inputsOf, oneOf, only, type Value } from "./values.ts";
+import { UNSURE } from "./state.ts";
+import { anything, exactly, inputsOf, oneOf, only, partOf, type Value } from "./values.ts";
 
 export interface Touch {
   readonly verb: "reads" | "watches" | "drives" | "limits" | "claims" | "uses" | "sends" | "stores";
@@ -156,7 +156,8 @@ export class SystemCalls {
         this.#touch("sends", [name === "log" ? "log lines" : `${name}s`]);
         return anything();
       case "shadow_value":
-        return read(this.#names("shadow", a));
+        // The bits above the slot ask for the final value of a timer.
+        return read(this.#names("shadow", partOf(a, 0, 1)));
       case "shadow_text": {
         const answer = read(this.#names("shadow", a));
         memory.scramble(b, TEXT_BYTES, answer.inputs);

@@ -2,7 +2,7 @@
 import { appMemoryBytes } from "../../definitions/layouts.ts";
 
 export interface Value {
-  /** Bit patterns, unsigned and ascending. Undefined when it may be any. */
+  /** Bit patterns, unsigned and ascending. Undefined when it may be any. See also `pointerTo`. */
   readonly among: readonly bigint[] | undefined;
   /**
    * For one that may be any: the addresses that it was computed from, as `array` in `array + index`. It is a
@@ -11,7 +11,32 @@ export interface Value {
   readonly bases: bigint;
   /** Bit set of the inputs that it depends on. */
   readonly inputs: bigint;
+  /** Like `bases`, with one bit for each of the heap's objects. Bit 0 is LOOSE. */
+  readonly objects?: bigint | undefined;
+  /** Only variables and operands have these (cases.ts). */
+  readonly cases?: Cases | undefined;
 }
+/** What a value is for each object that one pointer may point to. `source` identifies that pointer. */
+export interface Cases {
+  readonly source: symbol;
+  readonly values: ReadonlyMap<bigint, Value>;
+}
+
+/** Among a value's `objects`: it need not be the address of an element, and may be no pointer at all. */
+export const LOOSE = 1n;
+/** The address that every object of the heap seems to have. It lies above all static data. */
+const OBJECT_ADDRESS = 0x4_0000;
+const POINTER_MIN = 1n << 64n;
+
+/**
+ * Objects of the heap move, so a pointer has its object's number above its 64 bits (heap.ts). An odd number
+ * stands for all objects that one place in the code allocates.
+ */
+export const pointerTo = (object: number): bigint => (BigInt(object) << 64n) | BigInt(OBJECT_ADDRESS);
+export const isPointer = (bits: bigint): boolean => bits >= POINTER_MIN;
+export const objectOf = (bits: bigint): number => Number(bits >> 64n);
+export const offsetOf = (bits: bigint): number => Number(BigInt.asIntN(32, bits)) - OBJECT_ADDRESS;
+export const standsForMany = (object: number): boolean => object % 2 === 1;
 
 /** With more values than this, a number may be any. */
 const AMONG_MAX = 64;
@@ -25,12 +50,12 @@ export const isAddress = (bits: bigint): boolean => bits >= FIRST_ADDRESS && bit
 export const exactly = (bits: bigint | number): Value => ({ among: [BigInt(bits)], bases: 0n, inputs: 0n });
 export const anything = (inputs = 0n): Value => ({ among: undefined, bases: 0n, inputs });
 export const only = ({ among }: Value): bigint | undefined => (among?.length === 1 ? among[0] : undefined);
-export const keyOf = ({ among, bases, inputs }: Value): string =>
-  `${among ?? `~${bases.toString(32)}`}/${inputs}`;
+export const keyOf = ({ among, bases, objects = 0n, inputs }: Value): string =>
+  `${among ?? `~${bases.toString(32)}~${objects.toString(32)}`}/${inputs}`;
 
 export function oneOf(all: readonly bigint[], inputs: bigint): Value {
   const value = { among: all.length === 1 ? all : sorted(all), bases: 0n, inputs };
-  return value.among.length > AMONG_MAX ? computedFrom(value) : value;
+  return value.among.length > AMONG_MAX ? loosened(value) : value;
 }
 
 export function dependingOn(value: Value, inputs: bigint): Value {
@@ -40,7 +65,35 @@ export function dependingOn(value: Value, inputs: bigint): Value {
 /** Any number, which as an address lies in an object that one of `values` points into. */
 export function computedFrom(...values: readonly Value[]): Value {
   const bases = values.reduce((all, value) => all | basesOf(value), 0n);
-  return { among: undefined, bases, inputs: inputsOf(values) };
+  const objects = values.reduce((all, value) => all | objectsOf(value), 0n);
+  return { among: undefined, bases, inputs: inputsOf(values), objects };
+}
+
+/** Works like `computedFrom`, for a value that is not just an array with an index. */
+export function loosened(value: Value): Value {
+  const any = computedFrom(value);
+  return any.objects ? { ...any, objects: any.objects | LOOSE } : any;
+}
+
+export function objectsOf({ among, objects = 0n }: Value): bigint {
+  return among?.reduce((all, bits) => (isPointer(bits) ? all | (1n << (bits >> 64n)) : all), 0n) ?? objects;
+}
+
+export function mapped(value: Value, change: (bits: bigint) => bigint): Value {
+  return value.among ? oneOf(value.among.map(change), value.inputs) : value;
+}
+
+/** Returns `width` bytes of a value, from the byte `at` on. Only the lowest word can be a pointer. */
+export function partOf(value: Value, at: number, width: number): Value {
+  const keepsPointer = at === 0 && width >= 4;
+  if (!value.among) return keepsPointer ? value : anything(value.inputs);
+  return mapped(value, (bits) =>
+    keepsPointer && isPointer(bits) ? bits : BigInt.asUintN(8 * width, bits >> BigInt(8 * at)),
+  );
+}
+
+export function withoutCases(value: Value): Value {
+  return value.cases ? { ...value, cases: undefined } : value;
 }
 
 export function inputsOf(values: readonly Value[]): bigint {
@@ -60,22 +113,30 @@ export function widen(known: Value, other: Value): Value {
   const value = join(known, other);
   const { among } = value;
   if (among === undefined || among === known.among || among.length <= GROWING_MAX) return value;
-  return among.every((bits) => bits === 0n || (isAddress(bits) && bits % 4n === 0n))
-    ? value
-    : computedFrom(value);
+  return among.every(isReference) ? value : computedFrom(value);
+}
+
+/** Whether a number may be the address of an object, of which an app has only so many. */
+export function isReference(bits: bigint): boolean {
+  return isPointer(bits) ? offsetOf(bits) === 0 : bits === 0n || (isAddress(bits) && bits % 4n === 0n);
 }
 
 /** Lists the addresses in a value's `bases`, in ascending order. */
 export function addressesIn(bases: bigint): number[] {
-  const digits = bases.toString(2);
-  const addresses: number[] = [];
+  return bitsIn(bases).map((bit) => bit * 16);
+}
+
+export function bitsIn(set: bigint): number[] {
+  const digits = set.toString(2);
+  const bits: number[] = [];
   for (let at = digits.indexOf("1"); at >= 0; at = digits.indexOf("1", at + 1))
-    addresses.push((digits.length - 1 - at) * 16);
-  return addresses.reverse();
+    bits.push(digits.length - 1 - at);
+  return bits.reverse();
 }
 
 function covers(known: Value, other: Value): boolean {
-  if (known.among === undefined) return (known.bases | basesOf(other)) === known.bases;
+  if (known.among === undefined)
+    return (known.bases | basesOf(other)) === known.bases && (objectsOf(other) & ~objectsOf(known)) === 0n;
   return other.among?.every((bits) => known.among?.includes(bits)) === true;
 }
 

@@ -8,7 +8,7 @@ import { globSync } from "node:fs";
 import { dirname } from "node:path";
 import type { RP2040 } from "rp2040js";
 import { beforeAll, expect, test } from "vitest";
-import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
+import { picoIn } from "../../../boards/definitions/layouts.ts";
 import { Machine } from "../../../boards/simulators/pico/machine.ts";
 import { XipCache } from "../../../boards/simulators/pico/xip-cache.ts";
 import type { BuiltApp } from "../../../boards/toolchain/build.ts";
@@ -45,12 +45,8 @@ beforeAll(() => {
   };
 });
 
-/** The tank is left out, because its inspection takes minutes. */
-const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
-  exclude: ["firmware/apps/tank/**"],
-});
-const APPS = ["test/fixtures/apps/inspected", ...SHIPPED.map(dirname)];
-const PICO = boardNamed("pico") as NativeDefinition;
+const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`);
+const APPS = ["test/fixtures/apps/inspected", "test/fixtures/apps/inspected-heap", ...SHIPPED.map(dirname)];
 /** Commands that end the board, or take long. */
 const SPARED = /command (fail|memory|flash|burst)/;
 
@@ -87,14 +83,15 @@ interface Run {
 
 /** Each call of the app, with what its own instructions took. */
 async function record(app: BuiltApp): Promise<Run[]> {
+  const pico = picoIn(app.manifest.layout ?? "classic");
   const kind = baseKindOf(app.wasm);
-  const { entries, bytes, arena } = compileThumb(await compilerOptions(PICO, app, kind));
-  const addresses = baseAddresses(PICO, kind);
+  const { entries, bytes, arena } = compileThumb(await compilerOptions(pico, app, kind));
+  const addresses = baseAddresses(pico, kind);
   const calls = new Map(
     abiEntries(kind).map(({ name }) => [addresses.get(name), name.replace(/^.*tardi_/, "")]),
   );
-  const { SLOT_ADDRESS } = placeOf(PICO).symbols;
-  const from = arena.address - PICO.ram.address;
+  const { SLOT_ADDRESS } = placeOf(pico).symbols;
+  const from = arena.address - pico.ram.address;
   const runs: Run[] = [];
   let run: Run | undefined;
   let sinceCycles: number | undefined;
@@ -133,6 +130,8 @@ function entryOf(entries: readonly Entry[], { way, id }: Run, command: string): 
 test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
   const app = await builtApp(`${folder}/app.ts`);
   const { entries } = await inspect(app);
+  if (app.manifest.language === "typescript")
+    expect(entries.flatMap(({ touches }) => touches.filter(({ isExact }) => !isExact))).toEqual([]);
   const runs = await record(app);
   const firmware = await buildFirmware(`${folder}/app.ts`, { board: "pico" });
   const { board, clock, gateway, parts } = await firmware.start();

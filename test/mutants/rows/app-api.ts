@@ -80,6 +80,20 @@ export const ROWS: readonly Mutant[] = [
     test: "test/boards/typescript/app-api/metrics.test.ts",
   },
   {
+    name: "an inspection misses what a catch block drives",
+    file: "boards/toolchain/inspect/interpreter.ts",
+    find: "thrownFlag && !isInTry",
+    replace: "thrownFlag",
+    test: "test/boards/inspect/inspect.test.ts",
+  },
+  {
+    name: "an inspection misses what callbacks put into the heap",
+    file: "boards/toolchain/inspect/heap.ts",
+    find: "value : widen(before, value)",
+    replace: "value : before",
+    test: "test/boards/inspect/inspect.test.ts",
+  },
+  {
     name: "a handler runs without a required argument",
     file: "firmware/typescript/app/commands.ts",
     find: "!argument.isOptional",
