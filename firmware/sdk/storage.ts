@@ -91,9 +91,12 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
 
-/** Returns the number that an earlier version of the app has stored, or NaN. It takes one of the 16 names. */
-export function readStored(name: string): f64 {
+/**
+ * Returns the number that an earlier version of the app has stored, or NaN. It takes one of the 16 names.
+ * `name` is the address of a string, because `tardigrade/app` calls this as a primitive.
+ */
+export function readStored(name: usize): f64 {
   textStart();
-  textAppend(name);
+  textAppend(changetype<string>(name));
   return tardi.stored_read(tardi.stored_declare(textPtr(), textLength(), 0), NaN);
 }

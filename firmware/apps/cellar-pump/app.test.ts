@@ -52,8 +52,8 @@ test("with a float that sticks, the base stops the pump after maxOnMs", async ()
 
 test("settings outlive a power cut without a gateway; one out of range is not taken", async () => {
   const { board, clock, parts, gateway } = await flooded(0);
-  await gateway.setDesired({ drySeconds: 3, runOnSeconds: 500 });
-  expect(gateway.shadow().delta).toEqual({ runOnSeconds: 500 });
+  await gateway.setDesired({ drySeconds: 3 });
+  await expect(gateway.setDesired({ runOnSeconds: 500 })).rejects.toThrow("runOnSeconds");
   await board.cutLink();
   await board.powerCut();
   await clock.until(() => parts.pump.isOn);

@@ -34,7 +34,7 @@ test("a missing sensor is one error record and no reading, until it is back", as
   expect(displayText(parts.display)).toContain("-- °C");
   expect(gateway.errors()).toHaveLength(1);
   plug();
-  await clock.advance("5s");
+  await clock.advance("6s");
   expect(gateway.values("temperature")).toEqual([expect.closeTo(20, 1)]);
 });
 

@@ -50,7 +50,7 @@ test.each([
 );
 
 test("each wrong option throws a message that names the rule", SLOW, async () => {
-  const control = 'input, { write() {}, setDuty() {} }, { target: () => 1, effect: "raises"';
+  const control = 'input, load, { target: () => 1, effect: "raises"';
   const rows = Object.entries({
     'state("a", 1); state("a", 2)': "has this name",
     'state("b", 1, { min: 0 })': "both min and max",
@@ -71,7 +71,9 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
   });
   const tried = rows.map(([code]) => `try { ${code}; } catch (error) { console.log(String(error)); }`);
   const { gateway } = await (
-    await collectingDraft(appOf(['const input = metric("m", "");', ...tried]))
+    await collectingDraft(
+      appOf(['const input = metric("m", ""), load = { write() {}, setDuty() {} };', ...tried]),
+    )
   ).start();
   expect(gateway.logs()).toEqual(rows.map(([, message]) => expect.stringContaining(message)));
 });
