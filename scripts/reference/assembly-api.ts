@@ -43,7 +43,7 @@ const TITLES: Readonly<Record<string, string>> = {
   text: "Around a device's bytes",
 };
 
-const FIRMWARE_INTRO = `These are the exports of \`tardigrade/firmware\`. Apps in TypeScript start with [the app API](app.md), a layer over this SDK. See also [the guide](../guides/firmware-sdk.md) and [the drivers](drivers.md).
+const FIRMWARE_INTRO = `These are the exports of \`tardigrade/firmware\`. Apps in TypeScript start with [the app API](app.md), a layer over this SDK. See also [its conventions](../guides/firmware-sdk.md) and [the drivers](drivers.md).
 
 - A function that can fail returns an \`i32\`. That is 0 or a positive result on success, and the negative of an [error number](errors.md) on failure.
 - The \`.status\` of an object reports in the same way whether its options were valid.

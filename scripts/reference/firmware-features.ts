@@ -29,7 +29,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Typed commands, saved settings, filters, and two-point and PID control for apps in TypeScript",
     limits:
-      "A string setting has up to 48 bytes. SPI, UARTs and some drivers need [the SDK](guides/firmware-sdk.md).",
+      "A string setting has up to 48 bytes, and a group up to four of them. Histograms and limiters need [the SDK](guides/firmware-sdk.md).",
     ran: "emulated",
     tests: ["boards/typescript/app-api/tank.test.ts", "boards/typescript/app-api/metrics.test.ts"],
   },

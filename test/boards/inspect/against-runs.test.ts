@@ -45,7 +45,10 @@ beforeAll(() => {
   };
 });
 
-const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`);
+/** A Pico without Wi-Fi cannot run check-wifi. */
+const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
+  exclude: ["firmware/apps/check-wifi/**"],
+});
 const APPS = ["test/fixtures/apps/inspected", "test/fixtures/apps/inspected-heap", ...SHIPPED.map(dirname)];
 /** Commands that end the board, or take long. */
 const SPARED = /command (fail|memory|flash|burst)/;
@@ -171,7 +174,7 @@ test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
   }
   for (const [name, part] of Object.entries(parts)) if ("press" in part) await board.press(name);
   const numbers = Object.entries(gateway.shadow().reported).filter(([, value]) => typeof value === "number");
-  await gateway.setDesired(Object.fromEntries(numbers.map(([key, value]) => [key, Number(value) + 1])));
+  await gateway.setDesired(Object.fromEntries(numbers.map(([key, value]) => [key, Number(value) + 0.05])));
   check();
   for (const { name } of entries.filter(({ name }) => name.startsWith("command") && !SPARED.test(name))) {
     // A refusal is a run too.
