@@ -197,8 +197,8 @@ declare module "tardigrade/app" {
     /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
     readonly filters?: readonly Filter[];
     /**
-     * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a failed
-     * measurement, and the first of those is reported as PART_DATA.
+     * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a
+     * failed measurement, and the first of those is reported as PART_DATA.
      */
     readonly maxDropped?: number;
     /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */
@@ -301,7 +301,7 @@ declare module "tardigrade/app" {
   /**
    * Declares settings that are checked, changed and saved together. Users see the field `from` of the group
    * "day" as the setting `dayFrom`, and each field counts as a setting. `set()` takes any of the fields.
-   * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } }, { check: (d) => d.from < d.to })
+   * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } });
    */
   export function settingGroup<const Fields extends Record<string, Field>>(name: string, fields: Fields, options?: {
     readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean;

@@ -71,8 +71,8 @@ export function computedFrom(...values: readonly Value[]): Value {
 
 /** Works like `computedFrom`, for a value that is not just an array with an index. */
 export function loosened(value: Value): Value {
-  const any = computedFrom(value);
-  return any.objects ? { ...any, objects: any.objects | LOOSE } : any;
+  const wide = computedFrom(value);
+  return wide.objects ? { ...wide, objects: wide.objects | LOOSE } : wide;
 }
 
 export function objectsOf({ among, objects = 0n }: Value): bigint {

@@ -22,8 +22,8 @@ export interface MetricOptions {
   /** Each reading passes these in their order. A filter has a memory, so do not share one between metrics. */
   readonly filters?: readonly Filter[];
   /**
-   * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a failed
-   * measurement, and the first of those is reported as PART_DATA.
+   * How many readings in a row the filters may drop, which is 5 by default. Each further one counts as a
+   * failed measurement, and the first of those is reported as PART_DATA.
    */
   readonly maxDropped?: number;
   /** Sends a reading that differs from the last one sent by this or more. With 0, any change counts. */

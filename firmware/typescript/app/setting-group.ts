@@ -39,7 +39,7 @@ export type GroupValue<Fields> = {
 /**
  * Declares settings that are checked, changed and saved together. Users see the field `from` of the group
  * "day" as the setting `dayFrom`, and each field counts as a setting. `set()` takes any of the fields.
- * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } }, { check: (d) => d.from < d.to })
+ * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } });
  */
 export function settingGroup<const Fields extends Record<string, Field>>(
   name: string,
