@@ -239,7 +239,10 @@ describe("says what to write instead of", () => {
 
 describe("builds", () => {
   test("every example, with what it declares and uses", async () => {
-    const blink = await buildApp({ path: join(ROOT, "firmware/apps/blink/app.ts"), board: "virtual" });
+    const blink = await buildApp({
+      path: join(ROOT, "test/fixtures/apps/sdk-examples/blink/app.ts"),
+      board: "virtual",
+    });
     expect(blink.used).toEqual(["log", "pins"]);
     expect(blink.warnings).toEqual([]);
     expect(blink.wasm.length).toBeLessThan(2_000);
