@@ -36,7 +36,10 @@ export async function componentSuite({ say }: SuiteOptions): Promise<BenchRow[]>
   const rows = await breakerRows(core);
   const raft = await sizesOf(core, "Cortex-M3", RAFT);
   rows.push(sizeRow("flash of Raft for C, Cortex-M3", raft.flash));
-  const { files } = await buildAppComponent(join(ROOT, "firmware/apps/greenhouse/app.ts"), "cmake");
+  const { files } = await buildAppComponent(
+    join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
+    "cmake",
+  );
   for (const processor of ["Cortex-M3", "RV32IMC"] as const) {
     say(`greenhouse, ${processor}`);
     const { flash, ram } = await sizesOf(files, processor, ["tardi_start"]);
@@ -106,7 +109,7 @@ async function mqttComponent(folder: string, options: AppComponentOptions = {}):
 
 /** The goals are for the component itself, so they apply to the smallest app. */
 async function mqttRows(app: "blink" | "greenhouse"): Promise<BenchRow[]> {
-  const own = await mqttComponent(`firmware/apps/${app}`);
+  const own = await mqttComponent(`test/fixtures/apps/sdk-examples/${app}`);
   const goal = (kilobytes: number) => (app === "blink" ? kilobytes * 1024 : undefined);
   const rows: BenchRow[] = [];
   for (const processor of ["Cortex-M3", "RV32IMC"] as const) {

@@ -20,7 +20,7 @@ import { processorRows } from "./processor-rows.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
 import { CYCLES_RATIO_MAX, typescriptRows } from "./typescript-rows.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
 /** Rounds whose difference is measured: what is around them (link, command, answer) cancels out. */
 const KERNELS = [

@@ -67,7 +67,7 @@ test.concurrent.for(IS_DEEP ? BROKER_KINDS : (["embedded"] as const))(
     const url = `mqtts://127.0.0.1:${site.port}`;
     expect(await firstStatus(context, url, { password: "wrong" })).toBe("MQTT_LOGIN");
     const { link, statuses } = linkTo(context, url);
-    const app = await builtApp("firmware/apps/greenhouse/app.ts");
+    const app = await builtApp("test/fixtures/apps/sdk-examples/greenhouse/app.ts");
     let reads = 0;
     const board = new VirtualBoard({
       id: "pot",

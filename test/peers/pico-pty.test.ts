@@ -34,7 +34,7 @@ test("the cable of an emulated Pico is pulled: nothing is lost, nothing stored t
   let stream: ByteStream | undefined;
   const pico = new RealTimePico(
     new PicoBoard({
-      flash: flashOf(PICO, await nativeBuild("firmware/apps/greenhouse/app.ts")),
+      flash: flashOf(PICO, await nativeBuild("test/fixtures/apps/sdk-examples/greenhouse/app.ts")),
       analog: (channel, uptimeUs) => ((channel + 1) * 0.3 + (uptimeUs % 7_000_000) / 1e8) % 1,
       onUart: (uart, bytes) => {
         if (uart !== 0) return;

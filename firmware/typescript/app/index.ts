@@ -4,23 +4,37 @@
  * at the top level of these files is set only if it is used, so its first value must not depend on another.
  */
 export {
+  callHost,
+  callHostWith,
+  Detector,
+  Edges,
   every,
+  HOLD_ALL,
+  HOLD_NONE,
+  HOLD_RESTART,
+  holdUpdates,
   I2c,
   Input,
   keepOffline,
+  now,
   OneWire,
+  onHostCall,
+  onTopicsReady,
   PULL_DOWN,
   PULL_UP,
+  reportHealth,
+  Sleep,
   Spi,
   secondUart,
   sendWithin,
   setClock,
   sleep,
-  stored,
   UART_8E1,
   UART_8N2,
   UART_8O1,
   Uart,
+  waitMicroseconds,
+  wallMs,
 } from "tardigrade/firmware";
 export { Button } from "tardigrade/firmware/drivers/button";
 export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
@@ -32,6 +46,7 @@ export { I2cPart } from "./buses/i2c-part.ts";
 export { PulsePart } from "./buses/pulse-part.ts";
 export { SpiPart } from "./buses/spi-part.ts";
 export { type FrameOptions, UartPart } from "./buses/uart-part.ts";
+export { onAnyChange } from "./changes.ts";
 export {
   type Argument,
   type ArgumentValues,
@@ -47,6 +62,7 @@ export {
   twoPointControl,
 } from "./control.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
+export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
 export { Aht20 } from "./parts/aht20.ts";
 export { Bl0942, type Bl0942Options } from "./parts/bl0942.ts";
@@ -70,6 +86,7 @@ export { Rc522 } from "./parts/rc522.ts";
 export { Sht3x } from "./parts/sht3x.ts";
 export { Analog, Output, type OutputOptions, Pwm, Relay } from "./pins.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
+export { type Field, type GroupValue, settingGroup, type WrittenField } from "./setting-group.ts";
 export {
   type BooleanOptions,
   type ChoiceOptions,
@@ -77,7 +94,10 @@ export {
   type ParseOptions,
   type State,
   type StateOptions,
+  type StoredOptions,
   setting,
   state,
   type ValueOptions,
 } from "./states.ts";
+export { Storage, type Stored, stored } from "./storage.ts";
+export { publish, subscribe, subscribeBytes } from "./topics.ts";

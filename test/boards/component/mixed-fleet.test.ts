@@ -13,7 +13,7 @@ import { ended, MAIN, ROOT, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 import { BROKEN_APP, KEY, releaseOf } from "../../support/updates/releases.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const BOARDS = ["cortex-m3", "pico", "rv32imc", "virtual"];
 
 test("one release updates four kinds of board, and a bad one is rolled back on all", {

@@ -16,7 +16,7 @@ import { condaForge } from "../../support/programs.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-const APP = "firmware/apps/greenhouse/app.ts";
+const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 /** The flash beyond the program stands in for the memory that board.c shares with a test. */
 const SHARED_AT = 0x8_0000;
 const SERIES = [

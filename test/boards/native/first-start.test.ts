@@ -13,7 +13,7 @@ import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const START_MS = 700;
 
 async function blocks(): Promise<readonly Uint8Array[]> {

@@ -11,7 +11,7 @@ import type { TargetBoard } from "../../support/boards/target.ts";
 import { CONFORM, expectAllTicks } from "../../support/boards/ticks.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 
-const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
+const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const BATTERY = "test/fixtures/apps/battery/app.ts";
 /** Each as long as it may be, and of what must be escaped. */
 const SETTINGS = {

@@ -187,7 +187,9 @@ test("a policy takes the call of a policy around it as its options, but no bare 
 });
 
 test("`using` stops a virtual board", async () => {
-  const { manifest, capabilities, arenaBytes, watched } = await builtApp("firmware/apps/greenhouse/app.ts");
+  const { manifest, capabilities, arenaBytes, watched } = await builtApp(
+    "test/fixtures/apps/sdk-examples/greenhouse/app.ts",
+  );
   const time = new virtual.SimulatedClock();
   const send = vi.fn(() => true);
   {

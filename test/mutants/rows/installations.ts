@@ -303,8 +303,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a pump that has tripped says that it runs",
     file: "docs/examples/irrigation/pump/app.ts",
-    find: "if (motor.value && !motor.isOn) run(false);",
-    replace: "",
+    find: "running.set(motor.isOn);\n  const added",
+    replace: "const added",
     test: REGRESSIONS,
   },
   {

@@ -77,7 +77,10 @@ export const PLANTED_SITE: readonly PlantedBug[] = [
 
 /** Returns the first seed that finds the bug and what it violates, or undefined. */
 export async function huntInSites(bug: PlantedBug, seedsMax: number): Promise<string | undefined> {
-  const app = await buildApp({ path: join(ROOT, "firmware/apps/greenhouse/app.ts"), board: "virtual" });
+  const app = await buildApp({
+    path: join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
+    board: "virtual",
+  });
   const system = await WebAssembly.compile((await buildSystem()).wasm);
   const { capabilities } = app;
   const image = {

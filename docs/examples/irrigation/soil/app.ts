@@ -1,17 +1,16 @@
 /** A soil sensor on a battery. It sleeps between its measurements. */
-import { Analog, keepOffline, metric, Sleep } from "tardigrade/firmware";
+import { Analog, dropOutside, keepOffline, metric, round, Sleep } from "tardigrade/app";
 
 const probe = new Analog(0);
 const cell = new Analog(1);
-const moisture = metric("moisture", "%");
-const battery = metric("battery", "%");
+// A broken wire reads as 0, which must not pass for dry soil.
+const moisture = metric("moisture", "%", { filters: [round(1), dropOutside(1.1, 100)] });
+const battery = metric("battery", "%", { filters: [round(0)] });
 const power = new Sleep();
 
 function measure() {
-  const percent = Math.round(probe.scaled(0, 1000)) / 10;
-  // A broken wire reads as 0, which must not pass for dry soil.
-  if (percent > 1) moisture.record(percent);
-  battery.record(Math.round(cell.scaled(0, 100)));
+  moisture.record(probe.measure(0, 100));
+  battery.record(cell.measure(0, 100));
   power.begin(20 * 60_000);
 }
 

@@ -1,21 +1,21 @@
 /** A valve that is closed without power. It closes by itself after 30 minutes, whatever the site says. */
-import { after, cancel, HIGH, Output, onShadow, stateBool } from "tardigrade/firmware";
+import { Output, state } from "tardigrade/app";
 
 const OPEN_MS_MAX = 30 * 60_000;
 
 // The system enforces this second limit even if the app hangs.
-const coil = new Output(7, HIGH, OPEN_MS_MAX + 10_000);
-const open = stateBool("open", false).label("Valve").settable();
+const coil = new Output(7, { offLevel: "high", maxOnMs: OPEN_MS_MAX + 10_000 });
+const open = state("open", false, { label: "Valve", isSettable: true });
 
 let timer = 0;
 
 function move(isOpen: boolean) {
-  if (!isOpen) cancel(timer);
-  else if (!coil.isOn) timer = after(OPEN_MS_MAX, () => move(false));
+  if (isOpen) timer = setTimeout(() => open.set(false), OPEN_MS_MAX);
+  else clearTimeout(timer);
   coil.write(isOpen);
-  open.report(coil.isOn);
+  open.set(coil.isOn);
 }
 
 export function setup() {
-  onShadow(() => move(open.value));
+  open.onChange(move);
 }

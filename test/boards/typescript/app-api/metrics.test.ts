@@ -27,15 +27,16 @@ const [valve, fan] = [new Pwm(6, { hz: 1000 }), new Pwm(8)];
 export function setup() {
   const [input, timeoutMs] = [metrics[8], 10_000];
   const target = () => (wanted.value === 0 ? undefined : wanted.value === 1 ? NaN : wanted.value);
-  const both = { input, target, timeoutMs };
-  twoPointControl({ ...both, output: (on) => heater.write(on), effect: "raises", below: 1, above: 2 });
-  twoPointControl({ ...both, output: (on) => cooler.write(on), effect: "lowers", below: 1, above: 2, safeLevel: true });
-  pidControl({ ...both, output: (level) => valve.setDuty(level), effect: "raises", kp: 0.1, ki: 0.02 });
-  pidControl({ ...both, output: (level) => fan.setDuty(level), effect: "lowers", kp: 0.1, kd: 0.2, safeLevel: 0.5 });
+  const both = { target, timeoutMs };
+  twoPointControl(input, heater, { ...both, effect: "raises", below: 1, above: 2 });
+  twoPointControl(input, cooler, { ...both, effect: "lowers", below: 1, above: 2, safeLevel: true });
+  pidControl(input, valve, { ...both, effect: "raises", kp: 0.1, ki: 0.02 });
+  pidControl(input, fan, { ...both, effect: "lowers", kp: 0.1, kd: 0.2, safeLevel: 0.5 });
   command("feed", {
     at: { type: "number", min: 0, max: 8 },
     value: { type: "number", min: -999, max: 999, isOptional: true },
   }, ({ at, value }) => metrics[at].record(value === 999 ? NaN : value));
+  command("value", {}, () => input.value ?? -1);
 }`),
 );
 
@@ -106,12 +107,24 @@ test("outputs are safe at the start, after a failure, and when no reading passes
   expect(levels()).toEqual(SAFE);
   await feed(15, 15, FAILED);
   expect(levels()).toEqual(SAFE);
-  await feed(15, ...Array(8).fill(500));
+  await feed(15, ...Array(5).fill(500));
+  await clock.advance("3s");
   expect([levels(), gateway.errors()]).toEqual([{ ...OFF, heater: 1, valve: 0.6 }, []]);
   await clock.advance("1.1s");
   expect([levels(), gateway.errors()[0]]).toEqual([SAFE, "PART_MISSING"]);
   await feed(15);
   expect(levels()).toEqual({ ...OFF, heater: 1, valve: 0.5 });
+});
+
+test("the sixth dropped reading in a row is a failure, which is reported once", async () => {
+  const { feed, levels, gateway } = await start();
+  const five = Array(5).fill(500);
+  await feed(14, ...five, 15, ...five);
+  expect([await gateway.command("value"), levels().heater, gateway.errors()]).toEqual([15, 1, []]);
+  await feed(500);
+  expect([await gateway.command("value"), levels()]).toEqual([-1, SAFE]);
+  await feed(...five, 16);
+  expect([await gateway.command("value"), levels().heater, gateway.errors()]).toEqual([16, 1, ["PART_DATA"]]);
 });
 
 test.each([0, 1])(
