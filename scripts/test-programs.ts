@@ -22,6 +22,7 @@ export const PROGRAMS = {
     { name: "avrdude", proof: "/usr/bin/avrdude" },
     { name: "arduino-core-avr", proof: AVR_BOOT_LOADERS, isData: true },
   ],
+  bearssl: [{ name: "libbearssl-dev", proof: "/usr/include/bearssl/bearssl.h" }],
   chromium: [
     { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
     { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },

@@ -26,6 +26,8 @@ export interface ServerCertificateOptions {
   /** Which server: mqtt or http. */
   readonly server: string;
   readonly files: CertificateFiles;
+  /** A file with a second key and its certificate, for clients that offer only RSA. */
+  readonly rsaFile?: string;
   readonly clientCertificateRequired: boolean;
   /** The name that people type, where it is known. */
   readonly host?: string;
@@ -40,25 +42,26 @@ export class ServerCertificate {
   readonly #alerts = new Map<string, string>();
   #monitor: Pick<ErrorMonitor, "raise" | "clear"> | undefined;
   #stamps: string;
-  #current: Identification;
+  #current: Identification & Pick<ServerTls, "rsa">;
   #unfit: { readonly sinceMs: number; readonly error: PemError } | undefined;
   #stop: Dispose;
 
   /** Throws PemError. */
   constructor(options: ServerCertificateOptions) {
     this.#options = options;
-    this.#stamps = stampsOf(options.files);
+    this.#stamps = stampsOf(options);
     this.#current = this.#read();
     this.#stop = this.#arm();
   }
 
   get tls(): ServerTls {
     const current = this.#current;
-    const { cert, key, ca } = current;
+    const { cert, key, rsa, ca } = current;
     const { clientCertificateRequired } = this.#options;
     return {
       cert,
       key,
+      rsa,
       ...(ca === undefined ? {} : { ca }),
       clientCertificateRequired,
       onRenewed: (listener) => {
@@ -82,7 +85,7 @@ export class ServerCertificate {
 
   /** Takes up files that have changed. */
   look(): void {
-    const stamps = stampsOf(this.#options.files);
+    const stamps = stampsOf(this.#options);
     if (stamps !== this.#stamps || this.#unfit !== undefined) {
       const isNews = stamps !== this.#stamps;
       this.#stamps = stamps;
@@ -118,8 +121,8 @@ export class ServerCertificate {
     }
   }
 
-  #read(): Identification {
-    const { files, host, clock, logger, server } = this.#options;
+  #read(): Identification & Pick<ServerTls, "rsa"> {
+    const { files, rsaFile, host, clock, logger, server } = this.#options;
     const found = readIdentification(files, {
       nowMs: clock.wallMs(),
       ...(host === undefined ? {} : { host }),
@@ -127,7 +130,8 @@ export class ServerCertificate {
     const until = dateOf(found.leaf.validToDate.getTime());
     logger.info("certificate loaded", { server, name: nameOf(found.leaf), until });
     for (const { message, advice } of found.warnings) logger.warn(`${message}. ${advice}`, { server });
-    return found;
+    if (rsaFile === undefined) return found;
+    return { ...found, rsa: readIdentification({ cert: rsaFile, key: rsaFile }, { nowMs: clock.wallMs() }) };
   }
 
   #notifyAlerts(): void {
@@ -172,8 +176,8 @@ interface Condition {
 }
 
 /** Changes whenever a file does, also behind a link as certbot's are. */
-function stampsOf({ cert, key, ca, passphraseFile }: CertificateFiles): string {
-  return [cert, key, ca, passphraseFile]
+function stampsOf({ files, rsaFile }: ServerCertificateOptions): string {
+  return [files.cert, files.key, files.ca, files.passphraseFile, rsaFile]
     .map((path) => {
       if (path === undefined) return "";
       try {

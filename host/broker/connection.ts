@@ -14,6 +14,7 @@ import { Client, RECEIVE_MAX } from "./client.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { Framer } from "./framer.ts";
 import type { Identity } from "./identity.ts";
+import type { FailedConnection } from "./listener.ts";
 import { type ChunkPool, Outbox } from "./outbox.ts";
 import { type PropertyRow, writeConnack, writeDisconnect } from "./packet-writer.ts";
 import { type Connect, readConnect, readDisconnect, TYPE, type Version } from "./packets.ts";
@@ -49,6 +50,8 @@ const OLD_CODES: Readonly<Record<number, number>> = {
 };
 const OLD_NOT_AUTHORIZED = 5;
 const WITH_WILL = 4;
+/** The first byte of a TLS handshake (RFC 8446, 5.1). No MQTT packet begins with it. */
+const TLS_HANDSHAKE = 0x16;
 
 /** When a client's packets have taken this long, the other clients come first. */
 const TURN_MS = 100;
@@ -69,6 +72,7 @@ export interface ConnectionHost {
   connected(connection: Connection): void;
   closed(connection: Connection): void;
   refused(refusal: Refusal): void;
+  failed(failed: FailedConnection): void;
   /** There is something to flush at the end of this turn. */
   written(connection: Connection): void;
   /** Bytes held of packets that are not whole, over all connections; false when that is too much. */
@@ -81,6 +85,8 @@ export class Connection {
   readonly #outbox: Outbox;
   readonly #framer: Framer;
   readonly #address: string;
+  readonly #port: number | undefined;
+  #firstByte: number | undefined;
   #connect: Connect | undefined;
   #client: Client | undefined;
   #who: Identity | undefined;
@@ -97,11 +103,12 @@ export class Connection {
   /** A subscriber that should catch up first. */
   #slow: { readonly session: Session; readonly untilMs: number } | undefined;
 
-  constructor(socket: ClientSocket, host: ConnectionHost) {
+  constructor(socket: ClientSocket, host: ConnectionHost, port?: number) {
     this.#socket = socket;
     this.#host = host;
     socket.setNoDelay(true);
     this.#address = socket.remoteAddress ?? "unknown";
+    this.#port = port;
     this.#heardMs = heartbeatClock(host.clock).monotonicMs();
     this.#drainedMs = this.#heardMs;
     this.#outbox = new Outbox(socket, host.chunks, () => host.written(this));
@@ -183,6 +190,7 @@ export class Connection {
     const { router, clock } = this.#host;
     this.#heardMs = heartbeatClock(clock).monotonicMs();
     router.behind = undefined;
+    this.#firstByte ??= chunk?.[0];
     try {
       if (chunk === undefined) this.#framer.resume();
       else this.#framer.feed(chunk);
@@ -235,9 +243,20 @@ export class Connection {
   #fail(error: unknown): void {
     this.#host.meter.count("tardigrade_broker_client_errors_total");
     const reason = error instanceof ProtocolError ? error.reason : REASON.unspecified;
+    if (this.#connect === undefined)
+      this.#report(this.#firstByte === TLS_HANDSHAKE ? "tls-unexpected" : "bad-connect");
     if (this.#connect === undefined && reason === REASON.versionUnsupported) this.#refuse(4, reason);
     // [MQTT-4.13.1-1].
     else this.close(reason);
+  }
+
+  #report(reason: FailedConnection["reason"]): void {
+    this.#host.failed({
+      reason,
+      address: this.#address,
+      port: this.#port,
+      clientId: this.#connect?.clientId,
+    });
   }
 
   #take(first: number, bytes: Buffer, at: number, end: number): void {
@@ -265,12 +284,22 @@ export class Connection {
   async #admit(connect: Connect): Promise<void> {
     const { version, clientId, username, password, properties } = connect;
     const host = this.#host;
-    const refusal = refusalOf(connect);
-    if (refusal !== undefined) return this.#refuse(version, refusal);
-    if (!host.hasRoom()) return this.#refuse(version, REASON.busy);
+    const refusal = refusalOf(connect) ?? (host.hasRoom() ? undefined : REASON.busy);
+    if (refusal !== undefined) {
+      this.#report(refusal === REASON.busy ? "too-many-clients" : "bad-connect");
+      return this.#refuse(version, refusal);
+    }
     const id = clientId === "" ? host.newClientId() : clientId;
     const address = this.#address;
-    const login = { clientId: id, username, password, address, commonName: commonNameOf(this.#socket) };
+    const login = {
+      clientId: id,
+      username,
+      password,
+      address,
+      commonName: commonNameOf(this.#socket),
+      port: this.#port,
+      willTopic: connect.will?.topic,
+    };
     const principal = await principalOf(() => host.authenticate(login));
     if (this.#isClosed) return;
     if (isErrorCode(principal)) {

@@ -4,8 +4,6 @@
  * folder, retained messages and sessions outlive the process (journal.ts).
  */
 
-import { createServer, type Server, type Socket } from "node:net";
-import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import { systemClock } from "../io/clock.ts";
 import { heartbeatClock } from "../io/heartbeat-clock.ts";
@@ -24,10 +22,11 @@ import type {
   Random,
   Refusal,
 } from "../io/seams.ts";
-import { type ServerTls, tlsServer } from "../io/tls/server-options.ts";
+import type { ServerTls } from "../io/tls/server-options.ts";
 import { type ClientSocket, StreamSocket } from "./client-socket.ts";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import type { PayloadOf } from "./lazy-retained.ts";
+import { type FailedConnection, type ListenerOptions, openListener } from "./listener.ts";
 import { ChunkPool } from "./outbox.ts";
 import { type BrokerStorage, openJournal } from "./restore.ts";
 import { Router } from "./router.ts";
@@ -42,6 +41,9 @@ export interface EmbeddedBrokerOptions<P> {
   readonly authenticate: (login: BrokerLogin) => P | ErrorCode | Promise<P | ErrorCode>;
   /** TLS 1.2 or later; with `ca`, clients may show certificates. */
   readonly tls?: ServerTls;
+  /** Further ports. All ports share the broker's limits. */
+  readonly listeners?: readonly ListenerOptions[];
+  readonly onFailedConnection?: (failed: FailedConnection) => void;
   readonly limits?: Partial<EmbeddedBrokerLimits>;
   /** Storage of retained messages and sessions; without it they end with the process. */
   readonly storage?: BrokerStorage;
@@ -135,12 +137,11 @@ export async function openEmbeddedBroker<P>(options: EmbeddedBrokerOptions<P>): 
   }
   if (options.port === undefined) return server;
   try {
-    await server.listen(host, options.port);
+    await server.listen([{ host, port: options.port, tls: options.tls }, ...(options.listeners ?? [])]);
   } catch (error) {
-    await router.store.close();
+    await server.close();
     throw error;
   }
-  logger.info("embedded broker is listening", { host, port: server.port });
   return server;
 }
 
@@ -155,13 +156,13 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   isDamaged = false;
   readonly #options: EmbeddedBrokerOptions<P>;
   readonly #random: Random;
-  readonly #server: Server;
+  readonly #listeners: { close(): Promise<void> }[] = [];
   readonly #system: SystemTopics;
   readonly #refusedListeners = new Set<(refusal: Refusal) => void>();
   readonly #connections = new Set<Connection>();
   readonly #byClient = new Map<string, Connection>();
   /** Undefined as soon as it serves. */
-  #waiting: ClientSocket[] | undefined;
+  #waiting: { readonly socket: ClientSocket; readonly port: number | undefined }[] | undefined;
   /** Have written in this turn. */
   readonly #dirty: Connection[] = [];
   #heldBytes = 0;
@@ -171,7 +172,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     options: EmbeddedBrokerOptions<P>,
     { clock, random }: { readonly clock: Clock; readonly random: Random },
   ) {
-    const { meter, logger, tls, version } = options;
+    const { meter, logger, version } = options;
     this.#options = options;
     this.#random = random;
     this.clock = clock;
@@ -182,14 +183,22 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     this.router = new Router({ rules: this.rules, clock, meter, logger, limits: this.limits, onRouted });
     this.#system = new SystemTopics(this.router, { clock, version, clientCount: () => this.clientCount() });
     this.#waiting = options.isHeld ? [] : undefined;
-    const handle = (socket: Socket): void => this.#take(socket);
-    this.#server = tls === undefined ? createServer(handle) : tlsServer(tls, handle);
-    // A failed handshake is the client's trouble.
-    this.#server.on("tlsClientError", () => meter.count("tardigrade_broker_client_errors_total"));
   }
 
-  async listen(host: string, port: number): Promise<void> {
-    this.port = await listen(this.#server, host, port);
+  async listen(all: readonly ListenerOptions[]): Promise<void> {
+    for (const options of all) {
+      const listener = await openListener(
+        options,
+        (socket, port) => this.#take(socket, port),
+        (failed) => {
+          this.meter.count("tardigrade_broker_client_errors_total");
+          if (failed !== undefined) this.failed(failed);
+        },
+      );
+      this.#listeners.push(listener);
+      this.port ||= listener.port;
+      this.#options.logger.info("embedded broker is listening", { host: options.host, port: listener.port });
+    }
     this.#look();
   }
 
@@ -202,7 +211,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     this.router.relay?.begin();
     const held = this.#waiting ?? [];
     this.#waiting = undefined;
-    for (const socket of held) if (!socket.destroyed) this.#serve(socket);
+    for (const { socket, port } of held) if (!socket.destroyed) this.#serve(socket, port);
   }
 
   get journal(): Broker["journal"] {
@@ -286,8 +295,8 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
 
   async close(): Promise<void> {
     this.#stopLooking();
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const socket of this.#waiting ?? []) socket.destroy();
+    const closed = Promise.all(this.#listeners.map((listener) => listener.close()));
+    for (const { socket } of this.#waiting ?? []) socket.destroy();
     for (const connection of [...this.#connections]) connection.close(REASON.shuttingDown, "stopped");
     this.router.wills.close();
     this.router.relay?.close();
@@ -327,6 +336,10 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     this.meter.gauge("tardigrade_broker_clients", this.#byClient.size);
   }
 
+  failed(failed: FailedConnection): void {
+    this.#options.onFailedConnection?.(failed);
+  }
+
   refused(refusal: Refusal): void {
     for (const listener of this.#refusedListeners) listener(refusal);
   }
@@ -345,17 +358,17 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     return changeBytes <= 0 || this.#heldBytes <= this.limits.partialBytesMax;
   }
 
-  #take(socket: ClientSocket): void {
+  #take(socket: ClientSocket, port?: number): void {
     // A socket that never says who it is takes room as well.
     const count = this.#waiting?.length ?? this.#connections.size;
     if (count >= 2 * this.limits.clientsMax) return void socket.destroy();
-    if (this.#waiting === undefined) return this.#serve(socket);
+    if (this.#waiting === undefined) return this.#serve(socket, port);
     socket.on("error", ignore);
-    this.#waiting.push(socket);
+    this.#waiting.push({ socket, port });
   }
 
-  #serve(socket: ClientSocket): void {
-    this.#connections.add(new Connection(socket, this));
+  #serve(socket: ClientSocket, port: number | undefined): void {
+    this.#connections.add(new Connection(socket, this, port));
   }
 
   #look(): void {
@@ -373,22 +386,6 @@ function toBuffer(payload: Uint8Array | string): Buffer {
   return typeof payload === "string"
     ? Buffer.from(payload)
     : Buffer.from(payload.buffer, payload.byteOffset, payload.length);
-}
-
-function listen(server: Server, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once("error", (cause: NodeJS.ErrnoException) => {
-      const inUse = cause.code === "EADDRINUSE";
-      const message = inUse
-        ? `Port ${port} on ${host} is in use; stop what listens there or choose another port.`
-        : `The broker cannot listen on ${host}:${port}: ${cause.message}.`;
-      reject(new TardigradeError(inUse ? "PORT_IN_USE" : "BROKER_UNREACHABLE", message, { cause }));
-    });
-    server.listen(port, host, () => {
-      const address = server.address();
-      resolve(typeof address === "object" && address !== null ? address.port : port);
-    });
-  });
 }
 
 function ignore(): void {}

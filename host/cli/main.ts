@@ -288,6 +288,11 @@ function addGateway(program: Command): void {
     .option("--site <name>", "name of the site", "home")
     .option("--admin <name>", "name of the first user", "admin")
     .option("--name <host...>", "DNS names or addresses for the certificate, besides this machine's own")
+    .option(
+      "--plain-port <port>",
+      "further MQTT port without TLS, only for third-party devices",
+      integer(1, 65535),
+    )
     .option("--data <folder>", "data folder", "data")
     .option("--config <file>", "configuration file to write (default: ./tardigrade.yaml)")
     .option("--json", "print the result as JSON")

@@ -53,6 +53,7 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
     add(["cluster", "tls"], "cluster.tls needs cert and key, or neither");
   const mqttPassword = mqtt.password ?? mqtt.passwordEnv;
   checkLogins(config, add);
+  checkListeners(config, add);
   checkAutomationNeeds(config, add);
   for (const [name, { tls }] of [
     ["mqtt", mqtt],
@@ -122,6 +123,30 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
     taken.push(...(section.claims?.(value) ?? []));
   }
   return problems;
+}
+
+function checkListeners({ mqtt, http }: Config, add: (path: Path, message: string) => void): void {
+  for (const key of ["allow", "listeners"] as const)
+    if (mqtt.mode === "external" && mqtt[key] !== undefined)
+      add(["mqtt", key], `mqtt.${key} is for the embedded broker; configure the external broker itself`);
+  const taken = new Map([
+    [mqtt.port, "mqtt.port"],
+    [http.port, "http.port"],
+  ]);
+  for (const [index, { port, tls }] of mqtt.listeners?.entries() ?? []) {
+    const path = ["mqtt", "listeners", index];
+    if (taken.has(port))
+      add(
+        [...path, "port"],
+        `${dotted(path)}.port ${port} is the same as ${taken.get(port)}; choose another`,
+      );
+    taken.set(port, `${dotted(path)}.port`);
+    if (tls && mqtt.tls === undefined)
+      add(
+        [...path, "tls"],
+        `${dotted(path)}.tls needs mqtt.tls; give mqtt.port TLS, and list the unencrypted port here`,
+      );
+  }
 }
 
 function checkLogins({ mqtt, cluster }: Config, add: (path: Path, message: string) => void): void {

@@ -22,6 +22,7 @@ import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
 import { FEATURE_SCHEMAS } from "./feature-sections.ts";
 import { Authority } from "./sections/authority.ts";
 import { Discovery, VirtualAddress } from "./sections/discovery.ts";
+import { allowedLogins, Listeners } from "./sections/listeners.ts";
 import { Backup, Prometheus } from "./sections/outputs.ts";
 import { ProxySection } from "./sections/proxy.ts";
 import { WIFI_PORT } from "./sections/wifi-port.ts";
@@ -83,6 +84,8 @@ const Mqtt = section(
     token: LOGIN_KEYS.token,
     tokenEnv: LOGIN_KEYS.tokenEnv,
     tls: Type.Optional(MqttTls),
+    allow: allowedLogins("Log-ins that mqtt.port allows (default: all)"),
+    listeners: Type.Optional(Listeners),
     proxy: LOGIN_KEYS.proxy,
     proxyEnv: LOGIN_KEYS.proxyEnv,
   },

@@ -322,6 +322,9 @@ export interface BrokerLogin {
   readonly address: string;
   /** Common name of a certificate that our authority signed. */
   readonly commonName: string | undefined;
+  /** The broker's port to which the client connected. A simulated client has none. */
+  readonly port?: number | undefined;
+  readonly willTopic?: string | undefined;
 }
 
 /** P is whoever the caller takes a client for. */

@@ -12,6 +12,7 @@ import { FEATURE_SECTIONS } from "../config/feature-sections.ts";
 import type { Config } from "../config/load.ts";
 import { valueAt } from "../config/overrides.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
+import { furtherListeners } from "../config/sections/listeners.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeProblem } from "../io/machine/node-version.ts";
 import { detectPlatform } from "../io/machine/platform.ts";
@@ -41,6 +42,9 @@ export async function examine(config: Config, source: string, warning?: string):
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
       : await checkBroker("MQTT broker", config.mqtt),
+    ...(await Promise.all(
+      furtherListeners(config.mqtt).map(({ host, port }) => checkPort("MQTT listener", host, port)),
+    )),
     ...findWeaknesses(config),
     ...findUnsafeSteps(config),
     ...(await examineRules(config)),

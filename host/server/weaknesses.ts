@@ -1,6 +1,8 @@
 /** Lists for `tardi doctor` where a configuration is less secure than the one of `tardi gateway init`. */
+
 import { isLoopback } from "../api/access.ts";
 import type { Config } from "../config/load.ts";
+import { furtherListeners } from "../config/sections/listeners.ts";
 import { type Finding, finding } from "./finding.ts";
 
 const USE_TLS = "Add `authority: {}` and give it `tls: { cert: auto, key: auto }`; see docs/guides/tls.md.";
@@ -20,6 +22,7 @@ export function findWeaknesses(config: Config): readonly Finding[] {
   return [
     ...checkSharedLogin(mqtt),
     ...checkResponses(mqtt),
+    ...checkListeners(mqtt),
     ...servers
       .filter(([, { host, tls }]) => tls === undefined && !isLoopback(host))
       .map(([name]) =>
@@ -74,8 +77,19 @@ function checkSharedLogin({ mode, username, role }: Config["mqtt"]): readonly Fi
   ];
 }
 
-function checkResponses({ mode, host, privateResponses }: Config["mqtt"]): readonly Finding[] {
-  if (mode !== "embedded" || isLoopback(host) || privateResponses) return [];
+function checkListeners(mqtt: Config["mqtt"]): readonly Finding[] {
+  return furtherListeners(mqtt).flatMap(({ host, port, hasTls, allow }) => {
+    const exposed = allow.filter((kind) => kind !== "devices");
+    if (hasTls || isLoopback(host) || exposed.length === 0) return [];
+    const problem = `port ${port} has no TLS, so anybody on the network can read these log-ins: ${exposed.join(", ")}`;
+    return finding("MQTT listener encryption", "warning", problem, "Give this listener `allow: [devices]`.");
+  });
+}
+
+function checkResponses(mqtt: Config["mqtt"]): readonly Finding[] {
+  const { mode, privateResponses } = mqtt;
+  const forUsers = [mqtt, ...furtherListeners(mqtt).filter(({ allow }) => allow.includes("users"))];
+  if (mode !== "embedded" || forUsers.every(({ host }) => isLoopback(host)) || privateResponses) return [];
   const problem = "users can read each other's MQTT requests and responses, as far as their role goes";
   return [finding("MQTT responses", "warning", problem, "Set `mqtt.privateResponses: true`.")];
 }

@@ -68,7 +68,8 @@ function adapt(given: Config, { data, hasSerialPorts, hasExternalBroker, leftOut
   };
   if (given.firmata.length > 0) leftOut.add("firmata");
   if (mqtt.mode === "external" && !hasExternalBroker) leftOut.add("mqtt.mode");
-  if (mqtt.tls !== undefined) leftOut.add("mqtt.tls");
+  for (const key of ["tls", "allow", "listeners"] as const)
+    if (mqtt[key] !== undefined) leftOut.add(`mqtt.${key}`);
   for (const key of LEFT_OUT) {
     if (config[key] !== undefined) leftOut.add(key);
     delete config[key];

@@ -182,7 +182,9 @@ test("a gateway survives its devices, its users and its uplink", LONG, async () 
       modbusAnswers += 1;
     }),
   );
-  const gateway = await prepare(`mqtt: ${JSON.stringify({ port, ...LOGIN })}
+  const devicePort = await freePort();
+  const listeners = [{ port: devicePort, tls: false }];
+  const gateway = await prepare(`mqtt: ${JSON.stringify({ port, listeners, ...LOGIN })}
 forward: { url: "${uplink.url}", preset: fleet, requests: operator }
 sparkplug: { url: "${sparkplug.url}", group: g, node: n, primaryHost: h }
 serial: [{ port: "tcp://127.0.0.1:${serial.port}", device: cable }]
@@ -197,6 +199,7 @@ modbus:
     username: "own",
     password: await credentials.addDevice("own", ["homeassistant/#", "tasmota/#", "found/#"]),
   };
+  const plug = { username: "plug", password: await credentials.addDevice("plug", ["raw/#"]) };
   await credentials.addDevice("radio", []);
   const running = await gateway.start();
   await until(
@@ -241,6 +244,16 @@ modbus:
           return packets(mutator, "client", protocolVersion, connect);
         });
         await Promise.all(all.map((bytes) => sendAndEnd(port, bytes)));
+        return all.flat().length;
+      },
+      "a listener for devices": async (mutator) => {
+        const all = times(10, (at) => {
+          const protocolVersion = mutator.pick([4, 5] as const);
+          const { username, password } = at % 2 === 0 ? plug : LOGIN;
+          const login = { clientId: `plug${at}`, username, password: Buffer.from(password) };
+          return packets(mutator, "client", protocolVersion, { cmd: "connect", protocolVersion, ...login });
+        });
+        await Promise.all(all.map((bytes) => sendAndEnd(devicePort, bytes)));
         return all.flat().length;
       },
       HTTP: httpEntrance(gateway.httpPort, gateway.token, routesOf(await gateway.get("/openapi.json"))),

@@ -11,7 +11,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { connect, type MqttClient } from "mqtt";
+import { connect, connectAsync, type MqttClient } from "mqtt";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { ask } from "../support/gateway/api-rig.ts";
@@ -131,6 +131,16 @@ test("a device gets a password, is discovered, and is then read", async () => {
   await plug.publishAsync("tele/plug/LWT", "Online", { retain: true, qos: 1 });
   await press("Devices");
   await sees("Found: plug");
+  const mistyped = {
+    username: "plug",
+    password: "not-its-password",
+    clientId: MARKUP + "W".repeat(99),
+    reconnectPeriod: 0,
+  };
+  await expect(connectAsync(`mqtt://127.0.0.1:${mqtt}`, mistyped)).rejects.toThrow();
+  await sees("plug at 127.0.0.1: The password or token is wrong");
+  await sees(MARKUP);
+  await look("refused");
   await press("Read Tasmota");
   await logIn("ana");
   await sees("being read");

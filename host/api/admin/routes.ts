@@ -111,7 +111,7 @@ const ROWS = [
     at: "GET /api/discovery",
     id: "discoverDevices",
     summary:
-      "Lists third-party devices that publish on the broker but are not read; the search begins with the first call",
+      "Lists third-party devices that publish on the broker but are not read, and clients that were turned away; the search begins with the first call",
     response: schemas.Discovery,
     handle: ({ admin }) => admin.discovery(),
   }),

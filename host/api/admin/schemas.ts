@@ -1,6 +1,8 @@
 /** What the routes for admins take and return, and the service behind them. */
+
 import { type Static, Type } from "typebox";
 import { ROLES } from "../../gateway/access/access-file.ts";
+import { LOGIN_KINDS } from "../../gateway/access/principal.ts";
 import { FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
 import type { AsJson } from "../../gateway/operations/operation.ts";
 import { Count, fields, oneOf, TimeMs } from "../../gateway/operations/schema-parts.ts";
@@ -77,6 +79,19 @@ export const AlertEdit = fields({
 });
 
 export const NewFamily = fields({ family: oneOf(FAMILIES) });
+const RefusedClient = Type.Object({
+  address: Type.String(),
+  port: Count,
+  name: Type.String({ description: "User name, or empty if no user or device has it" }),
+  clientId: Type.String(),
+  reason: Type.String({ description: "Stable code, such as tls-expected or wrong-password" }),
+  cause: Type.String(),
+  advice: Type.String(),
+  count: Count,
+  lastMs: Type.Number(),
+});
+export type RefusedClient = Static<typeof RefusedClient>;
+
 export const Discovery = Type.Object({
   broker: Type.Optional(
     Type.Object(
@@ -84,6 +99,18 @@ export const Discovery = Type.Object({
       { description: "Absent with an external broker, where no devices are searched" },
     ),
   ),
+  listeners: Type.Array(
+    Type.Object({
+      host: Type.String(),
+      port: Count,
+      hasTls: Type.Boolean(),
+      allow: Type.Array(oneOf(LOGIN_KINDS)),
+    }),
+    { description: "Further ports of the embedded broker" },
+  ),
+  refused: Type.Array(RefusedClient, {
+    description: "Clients that this node's broker turned away, the most recent first",
+  }),
   families: Type.Array(
     Type.Object({ family: oneOf(FAMILIES), isRead: Type.Boolean(), unread: Type.Array(Type.String()) }),
   ),

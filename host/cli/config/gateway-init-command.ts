@@ -9,7 +9,15 @@ export async function gatewayInitCommand(
   const made = await initGateway(options);
   if (options.json) return printJson(made);
   const { config: path, authority, names, admin, password } = made;
-  print(`Wrote ${path}. The gateway will accept only TLS, and only with a log-in.`);
+  if (options.plainPort === undefined) {
+    print(`Wrote ${path}. The gateway will accept only TLS, and only with a log-in.`);
+    print("For third-party devices that have no TLS, remove the # before listeners in that file.");
+  } else {
+    print(`Wrote ${path}. Everybody needs a log-in, and people and boards must use TLS.`);
+    print(
+      `Port ${options.plainPort} has no TLS, and accepts only third-party devices that were added with --topic.`,
+    );
+  }
   print(`Its certificate is valid for ${names.join(", ")}, and renews itself.`);
   print(`Boards, browsers and commands must trust ${authority}`);
   print(`User ${admin} has the role admin.`);

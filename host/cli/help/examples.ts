@@ -62,6 +62,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   rollout: ["tardi rollout list", "tardi rollout revert 1"],
   "gateway init": [
     "tardi gateway init --site plant --admin ana",
+    "tardi gateway init --plain-port 1883",
     "tardi gateway init --name gateway.example.com",
   ],
   "gateway run": ["tardi gateway run --config /etc/tardigrade/tardigrade.yaml"],

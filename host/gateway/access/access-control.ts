@@ -169,6 +169,11 @@ export class AccessControl {
     return credentialsOf(this.#options.access()).devices.has(id);
   }
 
+  /** Whether the device was granted topics, as every third-party device is. */
+  hasTopics(id: string): boolean {
+    return (credentialsOf(this.#options.access()).devices.get(id)?.topics.length ?? 0) > 0;
+  }
+
   /** The hash of a device's password, from which its key for Wi-Fi is made. */
   deviceHash(id: string): string | undefined {
     return credentialsOf(this.#options.access()).devices.get(id)?.hash;

@@ -92,7 +92,7 @@ export function topicRules(
     !topic.startsWith(root) ||
     [brokersTopic(site), `${prefix}${id}${DOWN}`, `${prefix}${id}/availability`].includes(topic);
   const hears = (client: BrokerClient, topic: string, to: string | undefined): boolean => {
-    if (to === NODES_ONLY) return false;
+    if (to === NODES_ONLY || isBoardTopicBarred(client, topic)) return false;
     const start = topic.startsWith(request) ? request : topic.startsWith(response) ? response : undefined;
     if (start === undefined)
       return client.principal.kind !== "user" || !topic.endsWith(DOWN) || !topic.startsWith(root);
@@ -114,6 +114,7 @@ export function topicRules(
       // A broker believes its own topics: what is published there can end other clients' connections (MQTT
       // 3.1.1, 4.7.2).
       if (topic.startsWith("$")) return "TOPIC_INVALID";
+      if (isBoardTopicBarred(client, topic)) return "TOPIC_FOREIGN";
       if (isSharedDevice(client) && !topic.startsWith(root)) return isCommand(topic) ? "FORBIDDEN" : "route";
       if (!topic.startsWith(prefix))
         return topic.startsWith(root) ? "TOPIC_INVALID" : elsewhere(client, topic);
@@ -127,6 +128,7 @@ export function topicRules(
     },
     subscribe: (client, filter) => {
       const { principal } = client;
+      if (isBoardTopicBarred(client, filter)) return "TOPIC_FOREIGN";
       if (isSharedDevice(client)) return sharedDeviceReads(client, filter) ? undefined : "FORBIDDEN";
       if (principal.kind === "anonymous") return undefined;
       if (principal.kind === "device") {
@@ -145,6 +147,10 @@ export function topicRules(
       isSharedDevice(client) ? sharedDeviceReads(client, topic) : hears(client, topic, to),
     name: nameOf,
   };
+}
+
+function isBoardTopicBarred({ principal }: BrokerClient, topic: string): boolean {
+  return principal.kind === "device" && principal.isNoBoard === true && topic.startsWith(`${TOPIC_ROOT}/`);
 }
 
 function isSharedDevice({ principal }: BrokerClient): boolean {

@@ -19,7 +19,13 @@ export type Principal =
       readonly device: string;
       readonly topics: readonly string[];
       readonly credential: string;
+      /** The device came through a listener that allows no boards, so it has no topics below tardi/. */
+      readonly isNoBoard?: boolean;
     };
+
+/** The kinds of log-in that a listener of the broker can allow. */
+export const LOGIN_KINDS = ["users", "boards", "devices", "shared"] as const;
+export type LoginKind = (typeof LOGIN_KINDS)[number];
 
 export const ANONYMOUS: Principal = { kind: "anonymous", credential: "none" };
 

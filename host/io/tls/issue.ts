@@ -1,5 +1,6 @@
-/** Writes X.509 certificates (RFC 5280) with P-256 keys, which Node can read and sign but not make. */
+/** Writes X.509 certificates (RFC 5280), which Node can read but not make. The signing key is always P-256. */
 import {
+  createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
   hash,
@@ -21,6 +22,8 @@ export interface CertificateRequest {
   readonly name: string;
   readonly fromMs: number;
   readonly untilMs: number;
+  /** The private key to certify, as PEM. The default is a new P-256 key. */
+  readonly key?: string | undefined;
   readonly isAuthority?: boolean;
   /** A server's certificate names its hosts, and is signed by an authority. Any other signs itself. */
   readonly server?: { readonly hosts: readonly string[]; readonly authority: Issued };
@@ -48,9 +51,21 @@ const OBJECTS = {
 /** Each has the number of unused bits, and then the bits. */
 const [SIGNS_CERTIFICATES, SIGNS_HANDSHAKES] = [Buffer.of(2, 0x04), Buffer.of(7, 0x80)];
 
+export type KeyKind = "ecdsa" | "rsa";
+
+/** Returns a private key as PEM. Tasmota accepts RSA keys of at most 2,048 bits. */
+export function generateKey(kind: KeyKind): string {
+  const { privateKey } =
+    kind === "rsa"
+      ? generateKeyPairSync("rsa", { modulusLength: 2048 })
+      : generateKeyPairSync("ec", { namedCurve: "P-256" });
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
 export function issueCertificate(request: CertificateRequest): Issued {
   const { name, fromMs, untilMs, server } = request;
-  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const privateKey = createPrivateKey(request.key ?? generateKey("ecdsa"));
+  const publicKey = createPublicKey(privateKey);
   const algorithm = der(SEQUENCE, objectId("ecdsaWithSha256"));
   const extensions = extensionsOf(request, publicKey);
   const signed = der(

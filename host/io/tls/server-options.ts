@@ -1,11 +1,13 @@
 /** TLS of the servers: the same for the broker and for HTTP. */
 import type { Socket } from "node:net";
-import { createServer, type Server, TLSSocket, type TlsOptions } from "node:tls";
+import { createServer, DEFAULT_CIPHERS, type Server, TLSSocket, type TlsOptions } from "node:tls";
 
 export interface ServerTls {
   /** PEM. */
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
+  /** A second certificate, for clients that offer only RSA. */
+  readonly rsa?: { readonly cert: string; readonly key: string } | undefined;
   /** Authority whose certificates name users and devices. Without it no client certificate is asked for. */
   readonly ca?: string | Buffer;
   /** Refuses clients without a certificate; with `false` (the default) it may log in otherwise. */
@@ -15,11 +17,15 @@ export interface ServerTls {
 }
 
 const HANDSHAKE_MS = 10_000;
+/** Node prefers RSA, which costs a board more memory. RSA key exchange has no forward secrecy. */
+const ECDSA_FIRST = `${DEFAULT_CIPHERS}:+aRSA:!kRSA`;
 
-export function tlsOptions({ cert, key, ca, clientCertificateRequired }: ServerTls): TlsOptions {
+export function tlsOptions({ cert, key, rsa, ca, clientCertificateRequired }: ServerTls): TlsOptions {
   return {
-    cert,
-    key,
+    ...(rsa === undefined
+      ? { cert, key }
+      : { cert: [cert, rsa.cert], key: [key, rsa.key], ciphers: ECDSA_FIRST }),
+    honorCipherOrder: true,
     minVersion: "TLSv1.2",
     handshakeTimeout: HANDSHAKE_MS,
     ...(ca === undefined

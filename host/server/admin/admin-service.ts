@@ -7,6 +7,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { AdminService } from "../../api/admin/schemas.ts";
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
+import { furtherListeners } from "../../config/sections/listeners.ts";
 import { FAMILIES } from "../../gateway/links/plain/family-names.ts";
 import type { Broker } from "../../io/seams.ts";
 import type { OpenNode } from "../node/open-node.ts";
@@ -20,7 +21,7 @@ export function adminService(
   config: Config,
   place: ConfigPlace,
   broker: Broker,
-  { clock, devices }: Pick<OpenNode, "clock" | "devices">,
+  { clock, devices, refused }: Pick<OpenNode, "clock" | "devices" | "refused">,
 ): AdminService {
   const { mqtt, plain, site } = config;
   const data = resolve(config.data);
@@ -34,6 +35,8 @@ export function adminService(
       const found = await search?.look();
       return {
         ...(search && { broker: { host: mqtt.host, port: mqtt.port, hasTls: mqtt.tls !== undefined } }),
+        listeners: furtherListeners(mqtt),
+        refused: refused.list(),
         families: FAMILIES.map((family) => ({
           family,
           isRead: plain.families.includes(family),

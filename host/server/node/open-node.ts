@@ -21,6 +21,7 @@ import { createLogger } from "../../observe/logger.ts";
 import type { Metrics } from "../../observe/metrics.ts";
 import { createMetrics } from "../../observe/metrics.ts";
 import { memoryState } from "../../store/memory-state.ts";
+import { RefusedClients } from "../access/refused-clients.ts";
 import { distrust } from "../data/checked-lmdb.ts";
 import { useStartReserve } from "../data/disk-space.ts";
 import { mustNotBeRestoring, setMark } from "../data/folder-marks.ts";
@@ -59,6 +60,7 @@ export interface OpenNode extends NodeBase {
   /** The devices as the gateway knows them, against which saved rules are checked. */
   readonly devices: DeviceRows;
   readonly broker: Broker;
+  readonly refused: RefusedClients;
   readonly state: OpenedState;
   /** It is undefined for a gateway that runs alone. */
   readonly shared: SiteAccess | undefined;
@@ -97,7 +99,8 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   await takeDataFolder(data, base);
   const { access, certificates, token } = await openCredentials(config, base);
   const shared = await siteAccess(config, parts, closers);
-  const broker = await openBroker(config, { ...parts, ...access, shared, tls: certificates.mqtt });
+  const refused = new RefusedClients(base.clock, logger);
+  const broker = await openBroker(config, { ...parts, ...access, shared, refused, tls: certificates.mqtt });
   closers.unshift(() => broker.close());
   const state: OpenedState =
     config.store.state === "memory"
@@ -178,6 +181,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
     gateway,
     devices,
     broker,
+    refused,
     state,
     shared,
     access,

@@ -12,7 +12,7 @@ export function adminOptions(
   config: Config,
   place: ConfigPlace,
   broker: Broker,
-  node: Pick<OpenNode, "clock" | "devices">,
+  node: Pick<OpenNode, "clock" | "devices" | "refused">,
 ): Pick<ApiOptions, "config" | "admin"> {
   let service: Promise<AdminService> | undefined;
   return {

@@ -8,11 +8,11 @@ import { hostname, networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
-import { HOST_NAME } from "../../config/sections/authority.ts";
+import { AUTO_TLS, HOST_NAME } from "../../config/sections/authority.ts";
 import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
-import { FOR_EVER_MS, type Issued, issueCertificate } from "../../io/tls/issue.ts";
+import { FOR_EVER_MS, generateKey, type Issued, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
 
 const DAY_MS = 86_400_000;
 /**
@@ -28,7 +28,16 @@ const ADDRESSES_MAX = 8;
 export const authorityPath = (data: string): string => resolve(data, "authority.pem");
 /** Each of these has a private key and its certificate. */
 const authorityKeyPath = (data: string): string => resolve(data, "authority.key");
-export const serverKeyPath = (data: string): string => resolve(data, "authority-server.key");
+export const serverKeyPath = (data: string, kind: KeyKind = "ecdsa"): string =>
+  resolve(data, kind === "rsa" ? "authority-server-rsa.key" : "authority-server.key");
+/** Devices may pin the gateway's keys. So each is also in a file that is synced, and that no renewal writes. */
+const lastingKeyPath = (data: string, kind: KeyKind): string => resolve(data, `gateway-${kind}.key`);
+
+/** Returns the file with the broker's RSA key and certificate, if it has one. */
+export function rsaFileOf(config: Config): string | undefined {
+  const path = serverKeyPath(config.data, "rsa");
+  return keyKindsOf(config).includes("rsa") && pairIn(path) !== undefined ? path : undefined;
+}
 
 /** Returns the authority's private key and certificate, if this folder has them. */
 export function readAuthority(data: string): string | undefined {
@@ -50,6 +59,7 @@ export async function prepareAuthority(config: Config, nowMs: number): Promise<v
     await keepAuthority(data, key + cert);
   }
   try {
+    for (const kind of keyKindsOf(config)) await keepServerKey(data, kind);
     renewIfDue(config, nowMs);
   } catch (error) {
     // The gateway runs with the certificate that it has, and raises an alert.
@@ -59,7 +69,7 @@ export async function prepareAuthority(config: Config, nowMs: number): Promise<v
 
 /** Throws CERTIFICATE_INVALID, and the errors of the disk. */
 export function renewIfDue(config: Config, nowMs: number): void {
-  const { data, site } = config;
+  const { data } = config;
   const authority = pairIn(authorityKeyPath(data));
   if (authority === undefined)
     throw new TardigradeError(
@@ -68,23 +78,32 @@ export function renewIfDue(config: Config, nowMs: number): void {
     );
   if (readText(authorityPath(data)) !== authority.cert)
     replaceWithoutSync(authorityPath(data), authority.cert);
+  for (const kind of keyKindsOf(config)) renewOne(config, kind, authority, nowMs);
+}
+
+function renewOne(config: Config, kind: KeyKind, authority: Pair, nowMs: number): void {
+  const { data, site } = config;
   const hosts = hostsOf(config);
-  const current = pairIn(serverKeyPath(data))?.parsed;
+  const key = serverKeyOf(data, kind);
+  const current = pairIn(serverKeyPath(data, kind))?.parsed;
   const issuedMs =
     current === undefined ? BELIEVED_FROM_MS.certificate : current.validToDate.getTime() - VALID_MS;
   const trustedMs = nowMs < BELIEVED_FROM_MS.certificate ? issuedMs : nowMs;
   const named = current?.subjectAltName?.split(", ") ?? [];
   const isGood =
-    current?.verify(authority.parsed.publicKey) && hosts.every((host) => named.includes(`DNS:${host}`));
+    current?.verify(authority.parsed.publicKey) &&
+    current.checkPrivateKey(createPrivateKey(key)) &&
+    hosts.every((host) => named.includes(`DNS:${host}`));
   if (isGood && Math.abs(trustedMs - issuedMs) < RENEW_MS) return;
-  const { key, cert } = issueCertificate({
+  const { cert } = issueCertificate({
     name: site,
+    key,
     fromMs: trustedMs - VALID_MS,
     untilMs: trustedMs + VALID_MS,
     server: { hosts, authority },
   });
   // If a power cut loses this file, it is issued again.
-  replaceWithoutSync(serverKeyPath(data), key + cert + authority.cert);
+  replaceWithoutSync(serverKeyPath(data, kind), key + cert + authority.cert);
 }
 
 /** The names and IPv4 addresses by which clients may reach this machine. */
@@ -104,7 +123,35 @@ export function hostsOf({ authority, http }: Config): string[] {
   );
 }
 
-function pairIn(path: string): (Issued & { readonly parsed: X509Certificate }) | undefined {
+function keyKindsOf({ authority, mqtt }: Config): readonly KeyKind[] {
+  const isForBroker = authority !== undefined && mqtt.mode === "embedded" && mqtt.tls?.cert === AUTO_TLS.cert;
+  return isForBroker ? ["ecdsa", "rsa"] : ["ecdsa"];
+}
+
+async function keepServerKey(data: string, kind: KeyKind): Promise<void> {
+  const path = lastingKeyPath(data, kind);
+  if (privateKeyIn(path) === undefined)
+    await changeText(path, async () => ({ text: serverKeyOf(data, kind), result: undefined }));
+}
+
+function serverKeyOf(data: string, kind: KeyKind): string {
+  return (
+    privateKeyIn(lastingKeyPath(data, kind)) ?? privateKeyIn(serverKeyPath(data, kind)) ?? generateKey(kind)
+  );
+}
+
+function privateKeyIn(path: string): string | undefined {
+  const text = readText(path) ?? "";
+  try {
+    return createPrivateKey(text).export({ type: "pkcs8", format: "pem" }).toString();
+  } catch {
+    return undefined;
+  }
+}
+
+type Pair = Issued & { readonly parsed: X509Certificate };
+
+function pairIn(path: string): Pair | undefined {
   const key = readText(path) ?? "";
   try {
     const parsed = new X509Certificate(key);

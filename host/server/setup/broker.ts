@@ -5,18 +5,20 @@ import { bridgeTopic } from "../../../protocols/topic.ts";
 import { bearerCheck, isLoopback } from "../../api/access.ts";
 import { openEmbeddedBroker } from "../../broker/embedded-broker.ts";
 import type { Config } from "../../config/load.ts";
+import { furtherListeners } from "../../config/sections/listeners.ts";
 import type { Core } from "../../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../../core/policy/backoff.ts";
 import type { AccessControl } from "../../gateway/access/access-control.ts";
 import { topicRules } from "../../gateway/access/acl.ts";
 import type { Audit } from "../../gateway/access/audit.ts";
 import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.ts";
-import { brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
+import { type BrokerLoginOptions, brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
 import { readCarried } from "../../gateway/ingest/carried-journal.ts";
 import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
+import type { RefusedClients } from "../access/refused-clients.ts";
 import type { Closers } from "../node/closers.ts";
 import type { Machine } from "../node/machine.ts";
 import { packageVersion } from "../process/package-version.ts";
@@ -43,6 +45,7 @@ export async function openBroker(
     readonly closers: Closers;
     readonly access: AccessControl;
     readonly audit: Audit;
+    readonly refused: RefusedClients;
     readonly tls: ServerTls | undefined;
     readonly onFatal: (error: Error) => void;
   },
@@ -65,8 +68,18 @@ export async function openBroker(
     });
   }
   const isPassword = password === undefined ? () => false : bearerCheck(password);
-  const asked = {
+  const listeners = furtherListeners(mqtt);
+  const asked: BrokerLoginOptions = {
     access,
+    allowedAt: (port) => listeners.find((one) => one.port === port)?.allow ?? mqtt.allow,
+    onRefused: ({ address, port, clientId, username: name }, reason) =>
+      parts.refused.add({
+        reason,
+        address,
+        port,
+        clientId,
+        name: name === username || access.isName(name) ? name : undefined,
+      }),
     required: !isLoopback(mqtt.host),
     ...(username === undefined
       ? {}
@@ -89,6 +102,12 @@ export async function openBroker(
       },
     ),
     authenticate: auditedLogin(brokerLogin(asked), parts),
+    listeners: listeners.map(({ host, port, hasTls }) => ({
+      host,
+      port,
+      tls: hasTls ? parts.tls : undefined,
+    })),
+    onFailedConnection: (failed) => parts.refused.add(failed),
     onRouted: auditCommands(audit),
     ...(parts.tls === undefined ? {} : { tls: parts.tls }),
     isHeld: true,

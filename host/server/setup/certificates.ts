@@ -14,7 +14,7 @@ import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
-import { renewIfDue, serverKeyPath } from "./authority.ts";
+import { renewIfDue, rsaFileOf, serverKeyPath } from "./authority.ts";
 
 type TlsConfig = NonNullable<Config["http"]["tls"]>;
 
@@ -44,7 +44,15 @@ export function openCertificates(
   const opened = serversOf(config).map(({ name, tls, ...more }) => {
     try {
       const clientCertificateRequired = tls.clientCertificates === "required";
-      const options = { server: name, files: tls, clientCertificateRequired, ...more, ...parts };
+      const rsaFile = name === "mqtt" ? rsaFileOf(config) : undefined;
+      const options = {
+        server: name,
+        ...(rsaFile && { rsaFile }),
+        files: tls,
+        clientCertificateRequired,
+        ...more,
+        ...parts,
+      };
       return { name, certificate: new ServerCertificate(options) };
     } catch (error) {
       if (!(error instanceof PemError)) throw error;

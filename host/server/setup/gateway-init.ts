@@ -15,6 +15,7 @@ export interface GatewayInitOptions {
   readonly admin: string;
   readonly data: string;
   readonly name?: readonly string[];
+  readonly plainPort?: number;
   readonly config?: string;
 }
 
@@ -27,7 +28,7 @@ export interface InitializedGateway {
   readonly password: string | undefined;
 }
 
-function configText({ site, data, name = [] }: GatewayInitOptions, host: string): string {
+function configText({ site, data, name = [], plainPort }: GatewayInitOptions, host: string): string {
   return `site: ${JSON.stringify(site)}
 data: ${JSON.stringify(data)}
 # The gateway issues and renews its own certificate, for this machine's names and addresses and for these.
@@ -37,6 +38,8 @@ mqtt:
   host: ${host}
   port: 8883
   tls: { cert: auto, key: auto }
+  # Third-party devices without TLS can use a further port, each with its own password and topics.
+  ${plainPort === undefined ? "# " : ""}listeners: [{ port: ${plainPort ?? 1883}, tls: false, allow: [devices] }]
   # A response reaches only the log-in that sent the request.
   privateResponses: true
 http:

@@ -1,9 +1,11 @@
 /** How to connect a device, and the devices that publish on the broker but are not read yet. */
+
 import { useState } from "preact/hooks";
 import type { Discovery } from "../../api/admin/schemas.ts";
 import type { Family } from "../../gateway/links/plain/family-names.ts";
 import { useAction } from "../action.ts";
 import { Failure } from "../fields.tsx";
+import { counted, dateTimeText } from "../format.ts";
 import { useAnswer } from "../forms/parts.tsx";
 import { ApiError, ask, useStore } from "../store.ts";
 
@@ -26,15 +28,17 @@ export function Connect() {
         <div class="columns">
           <Steps {...answer} />
           <Families {...answer} />
+          {answer.refused.length > 0 && <Refused {...answer} />}
         </div>
       )}
     </>
   );
 }
 
-function Steps({ broker }: Discovery) {
+function Steps({ broker, listeners }: Discovery) {
   const { session } = useStore();
   const host = /^(0\.0\.0\.0|::)$/.test(broker?.host ?? "") ? location.hostname : broker?.host;
+  const plain = listeners.find(({ hasTls, allow }) => !hasTls && allow.includes("devices"));
   const access = "#/setup?part=access";
   return (
     <section class="panel" aria-labelledby="connect">
@@ -62,6 +66,7 @@ function Steps({ broker }: Discovery) {
               In the device's MQTT settings, enter that log-in, the host <code>{host}</code> and the port{" "}
               <code>{broker.port}</code>
               {broker.hasTls && ", with TLS"}.
+              {plain && ` Another vendor's device that has no TLS can use the port ${plain.port}.`}
             </>
           ) : (
             "Connect the device to the external broker that this gateway uses."
@@ -74,6 +79,31 @@ function Steps({ broker }: Discovery) {
       <p class="quiet">
         To try the dashboard with simulated boards, run <code>tardi start</code> in place of this gateway.
       </p>
+    </section>
+  );
+}
+
+function Refused({ refused }: Discovery) {
+  return (
+    <section class="panel" aria-labelledby="refused">
+      <h2 id="refused">Clients that were turned away</h2>
+      <ul class="rows">
+        {refused.map(({ address, port, name, clientId, reason, cause, advice, count, lastMs }) => (
+          <li key={`${address} ${port} ${reason} ${name}`}>
+            <span class="grow">
+              <strong>
+                {name || "A client"} at {address}:
+              </strong>{" "}
+              {cause}{" "}
+              {advice.split("`").map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>))}
+              <small>
+                {counted(count, "attempt")} on port {port}, last at {dateTimeText(lastMs)}
+                {clientId && `, with the client id ${clientId}`}
+              </small>
+            </span>
+          </li>
+        ))}
+      </ul>
     </section>
   );
 }

@@ -33,6 +33,13 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
       username,
       password,
       role,
+      allow: mqtt.allow,
+      // A listener on one address of this machine was not meant for every network of the new node.
+      listeners: mqtt.listeners
+        ?.filter(({ tls }) => !tls || (isAuto(mqtt) && mqtt.tls?.ca === undefined))
+        .map((one) =>
+          ["0.0.0.0", "::"].includes(one.host ?? mqtt.host) ? one : { ...one, host: "127.0.0.1" },
+        ),
       privateResponses: mqtt.privateResponses,
     },
     authority: config.authority,

@@ -53,7 +53,7 @@ export function siteInForce({ versions }: SiteVersions): SiteVersion | undefined
 /** Keys that each box has of its own, and all that stands below them. */
 const OWN = [
   ...["site", "data", "cluster", "serial", "wifi", "store.segmentMb", "store.state"],
-  ...["mqtt.mode", "mqtt.host", "mqtt.port", "mqtt.tls"],
+  ...["mqtt.mode", "mqtt.host", "mqtt.port", "mqtt.tls", "mqtt.allow", "mqtt.listeners"],
   ...["http.host", "http.port", "http.token", "http.tokenFile", "http.tokenEnv", "http.tls"],
   ...["http.publicUrl", "http.trustedProxies", "http.corsOrigins"],
   ...Object.values(FEATURE_SECTIONS).flatMap(({ nodeKeys = [] }) => nodeKeys),
