@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The command line: what each command takes, and the one place where errors become words and exit codes. */
+
 import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../boards/definitions/targets.ts";
@@ -8,6 +9,7 @@ import { packageVersion } from "../server/process/package-version.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access/access-options.ts";
+import { addAuthority } from "./access/authority-options.ts";
 import { addAlerts } from "./alerts/alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./boards/check-options.ts";
@@ -401,6 +403,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addRollout(program);
   addEnrol(program);
   addAccess(program);
+  addAuthority(program);
   addAudit(program);
   addExport(program);
   addPlugin(program);

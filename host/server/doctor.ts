@@ -23,6 +23,7 @@ import { withoutSecrets } from "../io/yaml/secrets.ts";
 import { readStoredDevices } from "./data/stored-devices.ts";
 import { type Finding, finding } from "./finding.ts";
 import { doubtsOf } from "./settings/rule-warnings.ts";
+import { findSplit } from "./setup/authority.ts";
 import { checkCertificates } from "./setup/certificates.ts";
 import { findUnsafeSteps } from "./unsafe-steps.ts";
 import { examineUplink } from "./uplink/examine.ts";
@@ -51,6 +52,7 @@ export async function examine(config: Config, source: string, warning?: string):
     await checkPort("HTTP port", config.http.host, config.http.port),
     ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
+    ...checkAuthority(config),
     ...checkClientCertificates(config),
     ...checkCertificates(config, systemClock().wallMs()).map(({ server, state, detail, advice }) =>
       finding(`${server.toUpperCase()} certificate`, state, detail, advice),
@@ -98,6 +100,15 @@ function checkPlatform(data: string): Finding {
 function checkNode(): Finding {
   const problem = nodeProblem(process.versions.node);
   return finding("Node", problem === "" ? "ok" : "failed", `v${process.versions.node}`, problem);
+}
+
+function checkAuthority({ authority, data }: Config): readonly Finding[] {
+  try {
+    const split = authority && findSplit(data);
+    return split ? [finding("certificate authority", "warning", split.message, split.advice)] : [];
+  } catch (error) {
+    return [finding("certificate authority", "failed", (error as Error).message)];
+  }
 }
 
 function checkClientCertificates({ mqtt, forward, sparkplug }: Config): readonly Finding[] {

@@ -27,6 +27,8 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "key new": ["file for the private key"],
   release: [APP],
   update: [TARGET, "a release file, or the id of a release that `tardi rollout` lists"],
+  "authority switch": ["an id that `tardi authority list` shows"],
+  "authority export": ["ids that `tardi authority list` shows"],
   "config get": ["a setting or a section, such as mqtt.port or mqtt"],
   "config set": ["a setting, such as mqtt.port", "its new value", "further pairs of key and value"],
   "config apply": ["tag of the devices", SETTINGS],

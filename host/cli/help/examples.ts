@@ -65,6 +65,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi gateway init --plain-port 1883",
     "tardi gateway init --name gateway.example.com",
   ],
+  authority: ["tardi authority rotate", "tardi authority switch 3fa81c07b2d9"],
   "gateway run": ["tardi gateway run --config /etc/tardigrade/tardigrade.yaml"],
   "config get": ["tardi config get mqtt.port"],
   "config set": [

@@ -34,6 +34,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     gateway: "run a gateway",
     config: "show, change and roll back settings",
     cluster: "add, remove and inspect the nodes of a site",
+    authority: "rotate the site's certificate authority",
     fleet: "run a server for many sites",
     backup: "back up a gateway's data",
     restore: "restore a backup",

@@ -1,4 +1,4 @@
-/** Writes X.509 certificates (RFC 5280), which Node can read but not make. The signing key is always P-256. */
+/** Writes X.509 certificates (RFC 5280), which Node can read but not make. The signing key is P-256. */
 import {
   createPrivateKey,
   createPublicKey,

@@ -22,6 +22,7 @@ export const MEMBER_PROTOCOLS = [
   "tardigrade-copies",
   "tardigrade-status",
   "tardigrade-brokers",
+  "tardigrade-authority",
 ] as const;
 export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
 /** Of a box that is none yet. */
@@ -105,6 +106,8 @@ export class MemberPort {
   card = (): string => "{}";
   /** Whether the key is that of a removed node which may still hand over its log. */
   isLeaving = (_fingerprint: string): boolean => false;
+  /** Whether the key is that of a node which may have the private key of the certificate authority. */
+  mayHaveAuthority = (_fingerprint: string): boolean => false;
   readonly #guestListeners = new Map<unknown, (stream: ByteStream, guest: Guest) => void>();
 
   private constructor(known: Known, logger: Logger | undefined) {
@@ -180,6 +183,7 @@ export class MemberPort {
   }
 
   #admits(fingerprint: string, protocol: unknown): boolean {
+    if (protocol === "tardigrade-authority") return this.mayHaveAuthority(fingerprint);
     return (
       this.#known.isMember(fingerprint) || (protocol === "tardigrade-copies" && this.isLeaving(fingerprint))
     );

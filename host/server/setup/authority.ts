@@ -2,7 +2,8 @@
  * A site's own certificate authority, in the data folder. It never expires, so boards that trust it need
  * nothing when the gateway renews its certificate or gets another address.
  */
-import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
+
+import { createPrivateKey } from "node:crypto";
 import { existsSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { resolve } from "node:path";
@@ -12,7 +13,22 @@ import { AUTO_TLS, HOST_NAME } from "../../config/sections/authority.ts";
 import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
-import { FOR_EVER_MS, generateKey, type Issued, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
+import { generateKey, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
+import { inState } from "../authority/authorities.ts";
+import {
+  authoritiesPath,
+  authorityKeyPath,
+  authorityPath,
+  createAuthority,
+  type Pair,
+  pairIn,
+  pairOf,
+  readAuthorities,
+  serverKeyPath,
+  settleAuthorities,
+  signerIn,
+  writeTrusted,
+} from "../authority/files.ts";
 
 const DAY_MS = 86_400_000;
 /**
@@ -24,13 +40,7 @@ const RENEW_MS = VALID_MS / 2;
 /** A board has little memory for a certificate, and a machine with containers has many addresses. */
 const ADDRESSES_MAX = 8;
 
-/** The authority's certificate, which boards and browsers get. */
-export const authorityPath = (data: string): string => resolve(data, "authority.pem");
-/** Each of these has a private key and its certificate. */
-const authorityKeyPath = (data: string): string => resolve(data, "authority.key");
-export const serverKeyPath = (data: string, kind: KeyKind = "ecdsa"): string =>
-  resolve(data, kind === "rsa" ? "authority-server-rsa.key" : "authority-server.key");
-/** Devices may pin the gateway's keys. So each is also in a file that is synced, and that no renewal writes. */
+/** Devices may pin the gateway's keys. So each is also in a synced file that no renewal writes. */
 const lastingKeyPath = (data: string, kind: KeyKind): string => resolve(data, `gateway-${kind}.key`);
 
 /** Returns the file with the broker's RSA key and certificate, if it has one. */
@@ -53,12 +63,10 @@ export function keepAuthority(data: string, pem: string): Promise<boolean> {
 export async function prepareAuthority(config: Config, nowMs: number): Promise<void> {
   const { data, site, authority } = config;
   if (authority === undefined) return;
-  if (!existsSync(authorityKeyPath(data)) && !existsSync(authorityPath(data))) {
-    const name = `Tardigrade ${site} ${randomBytes(4).toString("hex")}`;
-    const { key, cert } = issueCertificate({ name, fromMs: 0, untilMs: FOR_EVER_MS, isAuthority: true });
-    await keepAuthority(data, key + cert);
-  }
+  if (![authorityKeyPath, authorityPath, authoritiesPath].some((pathIn) => existsSync(pathIn(data))))
+    await keepAuthority(data, createAuthority(site).pem);
   try {
+    await settleAuthorities(data);
     for (const kind of keyKindsOf(config)) await keepServerKey(data, kind);
     renewIfDue(config, nowMs);
   } catch (error) {
@@ -70,15 +78,26 @@ export async function prepareAuthority(config: Config, nowMs: number): Promise<v
 /** Throws CERTIFICATE_INVALID, and the errors of the disk. */
 export function renewIfDue(config: Config, nowMs: number): void {
   const { data } = config;
-  const authority = pairIn(authorityKeyPath(data));
+  const all = readAuthorities(data);
+  const authority = pairOf(signerIn(data, all)?.pem);
   if (authority === undefined)
     throw new TardigradeError(
       "CERTIFICATE_INVALID",
       `${authorityKeyPath(data)} is missing or damaged. Copy it from a backup or from another node. Or delete it and authority.pem and restart, which creates a new authority that every board must be given.`,
     );
-  if (readText(authorityPath(data)) !== authority.cert)
-    replaceWithoutSync(authorityPath(data), authority.cert);
+  writeTrusted(data, all);
   for (const kind of keyKindsOf(config)) renewOne(config, kind, authority, nowMs);
+}
+
+/** Returns a warning if the site's nodes use different authorities. Throws CERTIFICATE_INVALID. */
+export function findSplit(data: string): { readonly message: string; readonly advice: string } | undefined {
+  if (inState(readAuthorities(data), "in use").length < 2) return undefined;
+  return {
+    message:
+      "The site's nodes use different certificate authorities, so a board that trusts only one cannot fail over.",
+    advice:
+      "Give the boards the present authority.pem, which has all of them. Then choose one with `tardi authority switch`.",
+  };
 }
 
 function renewOne(config: Config, kind: KeyKind, authority: Pair, nowMs: number): void {
@@ -144,20 +163,6 @@ function privateKeyIn(path: string): string | undefined {
   const text = readText(path) ?? "";
   try {
     return createPrivateKey(text).export({ type: "pkcs8", format: "pem" }).toString();
-  } catch {
-    return undefined;
-  }
-}
-
-type Pair = Issued & { readonly parsed: X509Certificate };
-
-function pairIn(path: string): Pair | undefined {
-  const key = readText(path) ?? "";
-  try {
-    const parsed = new X509Certificate(key);
-    return parsed.checkPrivateKey(createPrivateKey(key))
-      ? { key, cert: parsed.toString(), parsed }
-      : undefined;
   } catch {
     return undefined;
   }

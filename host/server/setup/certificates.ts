@@ -14,7 +14,8 @@ import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
-import { renewIfDue, rsaFileOf, serverKeyPath } from "./authority.ts";
+import { serverKeyPath } from "../authority/files.ts";
+import { findSplit, renewIfDue, rsaFileOf } from "./authority.ts";
 
 type TlsConfig = NonNullable<Config["http"]["tls"]>;
 
@@ -65,6 +66,9 @@ export function openCertificates(
     try {
       if (config.authority !== undefined) renewIfDue(config, parts.clock.wallMs());
       alerts?.clear("authority");
+      const split = config.authority && findSplit(config.data);
+      if (split === undefined) alerts?.clear("authorities");
+      else alerts?.raise("authorities", { code: "CERTIFICATE_INVALID", ...split });
     } catch (error) {
       alerts?.raise("authority", {
         code: "CERTIFICATE_INVALID",

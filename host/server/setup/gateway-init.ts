@@ -7,8 +7,9 @@ import { loginName } from "../../gateway/access/password.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
+import { authorityPath } from "../authority/files.ts";
 import { writePrivately } from "../data/private-files.ts";
-import { authorityPath, hostsOf, prepareAuthority } from "./authority.ts";
+import { hostsOf, prepareAuthority } from "./authority.ts";
 
 export interface GatewayInitOptions {
   readonly site: string;

@@ -93,7 +93,8 @@ export async function takeUp(
   if (hasOldCredentials) await setCredentialsAside(data);
   if (admission.authority !== undefined && !(await keepAuthority(data, admission.authority)))
     note(
-      `Warning: this node has another certificate authority than its site, so the site's boards will not trust it. To change that, copy authority.key from another node's data folder into ${data}.`,
+      "Warning: this node has another certificate authority than its site, so the site's boards will not trust it. " +
+        "When it runs, the nodes will share both. To end with one, see `tardi authority list` and docs/guides/authority.md.",
     );
   await writeMembership(data, {
     ...{ version: 1, site, gateway, node, port, isFirst: false, members },

@@ -30,6 +30,7 @@ import {
 } from "./membership-file.ts";
 import { Removal } from "./removal.ts";
 import { shareSettings } from "./settings/follow.ts";
+import { shareAuthority } from "./shared-authority.ts";
 import { shareUsers } from "./shared-users.ts";
 import type { NodeGateway, SiteAccess } from "./site-access.ts";
 import { keepVoters } from "./voter-keeper.ts";
@@ -149,6 +150,7 @@ export async function openSiteBox(
         (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),
       );
       stops.push(users.close, shareSettings(data, { ...parts, box: gateway, isFirst: membership.isFirst }));
+      stops.push(await shareAuthority(data, port, parts));
     }
     stops.push(keepVoters(parts, random));
     if (membership.host === undefined) stops.push(tellMoves(parts, port));

@@ -1,5 +1,6 @@
 // @module-tag slow
-/** The embedded broker's ports: whom each admits, which keys it shows, and what it says of those it refuses. */
+/** The embedded broker's ports: whom each admits, which keys it shows, and whom it reports. */
+
 import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
@@ -17,9 +18,16 @@ import {
   REFUSED_CLIENTS_MAX,
   RefusedClients,
 } from "../../../host/server/access/refused-clients.ts";
+import { merge, USED_RANK } from "../../../host/server/authority/authorities.ts";
+import {
+  authorityPath,
+  changeAuthorities,
+  createAuthority,
+  serverKeyPath,
+} from "../../../host/server/authority/files.ts";
 import { systemMachine } from "../../../host/server/node/machine.ts";
 import { openNode } from "../../../host/server/node/open-node.ts";
-import { authorityPath, prepareAuthority, serverKeyPath } from "../../../host/server/setup/authority.ts";
+import { prepareAuthority } from "../../../host/server/setup/authority.ts";
 import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
 import { findWeaknesses } from "../../../host/server/weaknesses.ts";
 import { scratchFolder } from "../../support/command-line.ts";
@@ -166,6 +174,15 @@ test("ECDSA is preferred, and both keys outlast a renewal and the loss of either
   expect(await all()).toEqual(
     before.map((one) => ({ ...one, serialNumber: expect.not.stringMatching(one.serialNumber) })),
   );
+});
+
+test("another node's authority raises an alert, and this node's clients still connect", async () => {
+  await changeAuthorities(data, (all) =>
+    merge(all, { trusted: [{ ...createAuthority("home"), rank: USED_RANK }] }),
+  );
+  node.certificates.look();
+  expect(node.gateway.errorMonitor.alerts().map(({ id }) => id)).toContain("authorities");
+  expect(await outcome(main, "pot")).toBe("ok");
 });
 
 test("the list and the log are bounded, and hold only printable text", () => {

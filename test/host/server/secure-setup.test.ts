@@ -3,25 +3,23 @@
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.
  */
-import { generate } from "mqtt-packet";
+
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
+import { generate } from "mqtt-packet";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { authorityOf } from "../../../boards/flashers/wifi-console.ts";
 import { configOf } from "../../../host/config/config-file.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
+import { authorityPath, serverKeyPath } from "../../../host/server/authority/files.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
-import {
-  authorityPath,
-  prepareAuthority,
-  renewIfDue,
-  serverKeyPath,
-} from "../../../host/server/setup/authority.ts";
+import { prepareAuthority, renewIfDue } from "../../../host/server/setup/authority.ts";
 import { findWeaknesses } from "../../../host/server/weaknesses.ts";
-import { scratchFolder } from "../../support/command-line.ts";
+import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { linuxBoard } from "../../support/component/networked.ts";
 import { run } from "../../support/processes.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
@@ -200,8 +198,9 @@ test("a wrong clock, a new name and a lost file each end in a certificate that f
   expect(() => renewIfDue(config, nowMs)).toThrow("Copy it from a backup");
 });
 
-test("a node that joins has TLS under the same authority", async () => {
+test("a node that joins has TLS under the same authority, and a board follows its rotation", async () => {
   const { node, password, ca } = await initialized("first");
+  const pot = { site: "farm", password: await new Credentials(node.data).addDevice("pot", []) };
   const second = new SiteNode(root, "second", await freePorts(3));
   onTestFinished(async () => void (await Promise.all([node.stop(), second.stop()])));
   await node.start();
@@ -221,6 +220,21 @@ test("a node that joins has TLS under the same authority", async () => {
     async () => (await connectAsync(`mqtts://127.0.0.1:${second.ports[0]}`, login)).endAsync(),
     { timeout: 120_000, interval: 2000 },
   );
+  const connects = async (trusted: string): Promise<boolean> => {
+    const board = await linuxBoard({ ...pot, ca: trusted, brokers: `mqtts://127.0.0.1:${second.ports[0]}` });
+    await until("the board has tried", () => board.statuses().length > 0, PATIENCE).finally(board.close);
+    return board.statuses()[0] === "connected";
+  };
+  const next = await dialogue(`--data ${node.data}`).prints("authority rotate", /`tardi (.*)`/);
+  const both = authorityOf(readFileSync(authorityPath(node.data), "utf8"), "authority.pem");
+  await expect.poll(() => connects(ca), { timeout: 120_000, interval: 2000 }).toBe(true);
+  expect(await connects(both)).toBe(true);
+  const { issuer } = certificateOf(second.data);
+  const last = await dialogue().prints(next, /`tardi (.*)`/);
+  await until("the other node has switched", () => certificateOf(second.data).issuer !== issuer, PATIENCE);
+  await dialogue().prints(last, "in use");
+  const onlyNew = readFileSync(authorityPath(node.data), "utf8");
+  expect([await connects(both), await connects(onlyNew), await connects(ca)]).toEqual([true, true, false]);
 });
 
 test("the command overwrites nothing, and leaves no configuration when it is refused", async () => {

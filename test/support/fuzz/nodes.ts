@@ -1,9 +1,11 @@
 /** The test plays the node "b" of a site with that node's key, and sends wrong frames to the node "a". */
+
 import { connect } from "node:tls";
 import { encodeRange, encodeRequest } from "../../../host/cluster/service/protocol.ts";
 import { encodeHello, FRAME_HEADER_BYTES, putFrame } from "../../../host/cluster/transport/frame.ts";
 import { encodeFrame, type Frame } from "../../../host/gateway/copies/frames.ts";
 import { JOIN_PROTOCOL, REMOVAL_PROTOCOL } from "../../../host/io/tls/member-port.ts";
+import { createAuthority } from "../../../host/server/authority/files.ts";
 import { openIdentity } from "../../../host/server/site/membership-file.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { cbor } from "./messages.ts";
@@ -36,6 +38,7 @@ const COPIES: readonly Frame[] = [
   { kind: "pullTime", askedMs: 1 },
   { kind: "time", askedMs: 1, wallMs: 1 },
 ];
+const AUTHORITY = createAuthority("home");
 const STORE = [
   encodeRequest("get", Buffer.from("fuzz")),
   encodeRequest("status"),
@@ -132,6 +135,10 @@ export async function nodeEntrances(port: number, data: string): Promise<Entranc
           ...times(10, () => mutator.bytes(mutator.pick(STORE))),
         ].map(framed),
       ),
+    "certificate authorities": (mutator) => {
+      const list = { format: 1, trusted: [{ ...AUTHORITY }], replaced: [AUTHORITY.id], retired: [] };
+      return send("tardigrade-authority", [Buffer.from(`${mutator.json(list)}\n`)]);
+    },
     "joining and leaving": (mutator) =>
       send(mutator.pick([JOIN_PROTOCOL, REMOVAL_PROTOCOL, "tardigrade-status"]), [
         Buffer.from(`${mutator.json({ version: 1, secret: "x", gateway: "c", port: 1 })}\n`),
