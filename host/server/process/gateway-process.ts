@@ -2,11 +2,13 @@
  * The life of a gateway process: it serves until it gets a signal, restarts the gateway when the settings or
  * the membership change, and exits with 1 when the log has failed.
  */
+
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { systemClock } from "../../io/clock.ts";
 import { leaveLocks } from "../../io/machine/lock-file.ts";
+import { collectGarbageNow } from "../../io/machine/small-heap.ts";
 import { note, progress } from "../../terminal/output.ts";
 import { whenSiteChanged } from "../node/site-change.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
@@ -18,6 +20,8 @@ import { endWithStarter } from "./lifeline.ts";
 import { becomeCommand } from "./restart-in-place.ts";
 import { type Supervised, systemd } from "./systemd.ts";
 
+/** By then the devices have connected, and the code that they need is loaded. */
+const LOADED_MS = 15_000;
 interface GatewayRunOptions extends ConfigPlace {
   readonly announce?: boolean;
 }
@@ -78,6 +82,7 @@ async function serve(
     process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
   supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
   hangups.reload = running.reload;
+  systemClock().alarm(LOADED_MS, collectGarbageNow, { background: true });
   const changed = whenSiteChanged(config.data, wasAlone, systemClock());
   const followed = settings.follow(running);
   const how = await Promise.race([
