@@ -9,6 +9,8 @@ import { V8_FLAGS } from "./test/support/v8-flags.ts";
 const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", TARDIGRADE_TIER, NODE_V8_COVERAGE } = process.env;
 // The tests leave the user's home folder alone.
 process.env.TARDIGRADE_CACHE ??= `${import.meta.dirname}/build/firmware-cache`;
+// No test may reach the gateway at which the user has logged in.
+process.env.TARDIGRADE_LOGIN = `${import.meta.dirname}/build/no-login.json`;
 /** scripts/test.ts lists the files that it has chosen. */
 const files: readonly TestFile[] = TARDIGRADE_FILES
   ? JSON.parse(readFileSync(TARDIGRADE_FILES, "utf8"))

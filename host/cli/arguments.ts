@@ -42,7 +42,13 @@ export function seconds(text: string): number {
 }
 
 /** Returns the options that another command needs to reach the same site. It hides a password in the URL. */
-export function siteOptionsOf({ url, site, username }: BridgeOptions): StepOptions {
+export function siteOptionsOf({
+  url,
+  site,
+  username,
+  foundBy,
+}: BridgeOptions & { readonly foundBy?: StepOptions }): StepOptions {
+  if (foundBy !== undefined) return foundBy;
   return {
     url:
       url === `mqtt://127.0.0.1:${MQTT_PORT}` ? undefined : url.replace(/(\/\/[^:/]*):.*@/, "$1:PASSWORD@"),

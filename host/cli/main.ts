@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-/** The command line: what each command takes, and the one place where errors become words and exit codes. */
 import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../boards/definitions/targets.ts";
@@ -21,6 +20,8 @@ import { addGossip } from "./gossip/gossip-options.ts";
 import { layOutHelp } from "./help/layout.ts";
 import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
+/** The command line: what each command takes, and the one place where errors become words and exit codes. */
+import { addLogin } from "./login/login-options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
@@ -396,6 +397,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addRollout(program);
   addEnrol(program);
   addAccess(program);
+  addLogin(program);
   addAudit(program);
   addExport(program);
   addPlugin(program);

@@ -116,7 +116,7 @@ export class BridgeClient {
       if (cause instanceof TardigradeError) throw cause;
       const { detail, advice, isRefused } = loginProblem(cause, options);
       if (isRefused) {
-        const message = `${detail}. Give --username, and its password in TARDIGRADE_MQTT_PASSWORD.`;
+        const message = `${detail}. Give --username, and its password in TARDIGRADE_MQTT_PASSWORD. \`tardi login\` remembers both, and in the gateway's folder \`tardi token local\` replaces them.`;
         throw new TardigradeError("UNAUTHORIZED", message, { cause });
       }
       throw new TardigradeError(

@@ -1,19 +1,18 @@
 /** Finds tardigrade.yaml (or .yml): the named file, else the one here, else the defaults. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { isTimeZone } from "../core/time-zone.ts";
 import { parseTree } from "../io/yaml/tree.ts";
 import { knownIn } from "../server/setup/access.ts";
+import { configFilesHere } from "./file-names.ts";
 import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";
 import { choicesAt } from "./platform-defaults.ts";
 import { effective, latest } from "./versions.ts";
 import { readVersions } from "./versions-file.ts";
-
-export const CONFIG_FILES = ["tardigrade.yaml", "tardigrade.yml"] as const;
 
 export interface ConfigPlace {
   readonly config?: string;
@@ -111,7 +110,7 @@ export function timeZoneOf(options: ConfigPlace): string | undefined {
 }
 
 export function readConfigText(path: string | undefined): { readonly text: string; readonly source: string } {
-  const here = CONFIG_FILES.filter((name) => existsSync(name));
+  const here = configFilesHere();
   if (path === undefined && here.length > 1) {
     const message = `This folder has both ${here.join(" and ")}: remove one, or choose one with --config.`;
     throw new TardigradeError("CONFIG_INVALID", message);

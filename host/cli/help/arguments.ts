@@ -14,6 +14,7 @@ const INVITATION = "the invitation that `tardi cluster invite` prints";
 /** Each key is a command's path, and its list describes that command's arguments in order. */
 export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   init: ["folder for the project"],
+  login: ["URL of the gateway's MQTT broker"],
   dev: [APP],
   run: [APP],
   build: [APP],

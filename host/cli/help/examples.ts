@@ -79,6 +79,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   backup: ["tardi backup today.tar.gz"],
   restore: ["tardi restore today.tar.gz --data restored"],
   devices: ["tardi devices --url mqtts://gateway.example:8883 --username ana"],
+  login: ["tardi login mqtts://gateway.example:8883 --site plant --username ana"],
   "device add": ["tardi device add lamp-01", "tardi device add plug --topic 'tele/plug/#'"],
   "device tag": ["tardi device tag greenhouse-2 valve-01 valve-02"],
   "device inspect": ["tardi device inspect zigbee2mqtt-door", "tardi device inspect"],

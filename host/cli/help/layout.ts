@@ -64,6 +64,8 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     recovery: "show and configure automatic restarts",
   },
   "Control access:": {
+    login: "remember a gateway for later commands",
+    logout: "forget that gateway",
     user: "manage users",
     token: "manage API tokens",
     enrol: "accept or revoke boards",

@@ -200,7 +200,7 @@ async function findUrl(command: Command): Promise<void> {
   if (find === undefined) {
     if (seed !== undefined)
       command.error("error: --seed needs --find, which gives the fingerprints of the nodes to look for.");
-    return;
+    return (await import("../login/find-gateway.ts")).findGateway(command);
   }
   const { url, site } = await (await import("../../server/site/find-nodes.ts")).findBroker(find, seed);
   command.setOptionValue("url", url);
@@ -209,7 +209,18 @@ async function findUrl(command: Command): Promise<void> {
 
 export function withSite(command: Command): Command {
   return command
-    .option("--url <url>", "URL of the MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
+    .option(
+      "--url <url>",
+      "URL of the MQTT broker; not needed in a gateway's folder, or after `tardi login`",
+      brokerUrl,
+      `mqtt://127.0.0.1:${MQTT_PORT}`,
+    )
+    .addOption(
+      new Option(
+        "--config <file>",
+        "configuration file (default: ./tardigrade.yaml, if it exists)",
+      ).conflicts(["url", "find"]),
+    )
     .addOption(
       new Option(
         "--find <fingerprints>",

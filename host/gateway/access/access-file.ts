@@ -116,7 +116,10 @@ export function withToken(access: AccessFile, token: Token): AccessFile {
 }
 
 export function withDevice(access: AccessFile, device: DeviceCredential): AccessFile {
-  if (!isDeviceId(device.id)) throw refused(`"${device.id.slice(0, 40)}" is not a valid device id`);
+  if (!isDeviceId(device.id))
+    throw refused(
+      `"${device.id.slice(0, 40)}" is not a valid device id: use lower-case letters, digits and hyphens`,
+    );
   if (access.devices.some(({ id }) => id === device.id)) {
     throw refused(`there is a device ${device.id} already; revoke it first`);
   }

@@ -2,6 +2,7 @@
  * Changes the users, tokens and device passwords in a data folder, and records each change in the audit log.
  * A running gateway reads the files again within half a second.
  */
+import { join } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import {
   type AccessFile,
@@ -22,11 +23,13 @@ import { hasSomebody, WAYS_IN, type WayIn } from "../../gateway/access/authentic
 import { newPassword } from "../../gateway/access/password.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
+import { replacePrivateFile } from "../../io/machine/durable-files.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../setup/access.ts";
 import { readMembership } from "../site/membership-file.ts";
 import { auditCommand } from "./local-actor.ts";
+import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
 
 const DAY_MS = 86_400_000;
 /** The errors that are audited. If the disk has failed, the audit log cannot be written either. */
@@ -99,6 +102,15 @@ export class Credentials {
     const token = { id, name, role, hash: secrets.hash(secret), createdMs, ...expires };
     await this.#change("token add", `${id} ${name} ${role}`, (access) => withToken(access, token));
     return { id, token: `tardi_${id}_${secret}`, ...expires };
+  }
+
+  /** Replaces the token of this folder's commands. Those of a site's other nodes stay. */
+  async renewLocalToken(): Promise<void> {
+    const former = readLocalToken(this.#data);
+    const { token } = await this.addToken(LOCAL_TOKEN, "admin", undefined);
+    await replacePrivateFile(join(this.#data, LOCAL_TOKEN), Buffer.from(`${token}\n`));
+    for (const { id } of this.read().tokens)
+      if (former?.startsWith(`tardi_${id}_`)) await this.revoke("token", id);
   }
 
   /** Returns the device's password. */

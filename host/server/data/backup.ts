@@ -17,6 +17,7 @@ import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
+import { LOCAL_TOKEN } from "../access/local-token.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
 import { START_RESERVE } from "./disk-space.ts";
 import { keepPrivate } from "./private-files.ts";
@@ -47,6 +48,7 @@ export function isLeftOut(path: string): boolean {
     path === MEMBER_FOLDER ||
     path === DOWNLOAD_FOLDER ||
     path === START_RESERVE ||
+    path === LOCAL_TOKEN ||
     // A restored run would repeat the steps that it has taken since.
     path === RUNS_FOLDER ||
     isLock(path) ||

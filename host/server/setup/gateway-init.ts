@@ -1,7 +1,7 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
 import { existsSync, unlinkSync, writeFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { CONFIG_FILES } from "../../config/config-file.ts";
+import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { loginName } from "../../gateway/access/password.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -74,5 +74,6 @@ export async function initGateway(options: GatewayInitOptions): Promise<Initiali
     unlinkSync(path);
     throw error;
   });
+  await credentials.renewLocalToken();
   return { config: path, authority: authorityPath(data), names: hostsOf(config), admin, password };
 }

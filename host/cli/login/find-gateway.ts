@@ -1,0 +1,56 @@
+/**
+ * Chooses the gateway of a command that has no --url: that of --config, the one that runs in this folder, or
+ * the remembered one. A saved password goes only to the address with which it was saved.
+ */
+
+import type { Command } from "commander";
+import type { BridgeOptions } from "../../client/bridge-client.ts";
+import { readLogin } from "../../client/saved-login.ts";
+import { configFilesHere } from "../../config/file-names.ts";
+import { note } from "../../terminal/output.ts";
+
+export async function findGateway(command: Command): Promise<void> {
+  if (command.getOptionValueSource("url") !== "default") return;
+  const given = command.opts<{ site: string; username?: string; config?: string }>();
+  const site = command.getOptionValueSource("site") === "default" ? undefined : given.site;
+  const found = await gatewayFor(given.config, site);
+  if (found === undefined) return;
+  const { username, password, ...address } = found;
+  // A password in the environment belongs to the user that the command names, or is a token.
+  const isOwnLogin =
+    (given.username ?? username) !== username || process.env.TARDIGRADE_MQTT_PASSWORD !== undefined;
+  const values = { ...address, ...(site && { site }), ...(!isOwnLogin && { username, password }) };
+  const foundBy = { config: given.config, site, username: given.username };
+  for (const [name, value] of Object.entries({ ...values, foundBy }))
+    if (value !== undefined) command.setOptionValue(name, value);
+}
+
+async function gatewayFor(
+  config: string | undefined,
+  site: string | undefined,
+): Promise<BridgeOptions | undefined> {
+  const fits = (found: BridgeOptions): boolean => (site ?? found.site) === found.site;
+  // Loading the configuration's schema takes a moment, so that waits until there is a file.
+  if (config !== undefined || configFilesHere().length > 0) {
+    const { gatewayOfFolder, stateOfFolder } = await import("../../server/access/folder-gateway.ts");
+    if (config !== undefined) return withSavedLogin(gatewayOfFolder({ config }));
+    const state = stateOfFolder();
+    if (state === "stopped") return undefined;
+    if (state === "running")
+      try {
+        return [withSavedLogin(gatewayOfFolder({}))].find(fits);
+      } catch (error) {
+        return void note(`The configuration in this folder is not used: ${(error as Error).message}`);
+      }
+  }
+  const login = readLogin();
+  if (login === undefined || !fits(login)) return undefined;
+  note(`Site ${login.site} at ${login.url}`);
+  return login;
+}
+
+/** A folder has no log-in for an external broker, but the user may have one. */
+function withSavedLogin(found: BridgeOptions): BridgeOptions {
+  const login = found.password === undefined ? readLogin() : undefined;
+  return login?.url === found.url ? { ...login, site: found.site } : found;
+}

@@ -1,0 +1,53 @@
+/** Reads from a gateway's configuration and data folder how a command on the same machine reaches it. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { BridgeOptions } from "../../client/bridge-client.ts";
+import { type ConfigPlace, dataOf, openConfig } from "../../config/config-file.ts";
+import { ANY_ENVIRONMENT } from "../../config/load.ts";
+import { effective, inForce } from "../../config/versions.ts";
+import { readVersions } from "../../config/versions-file.ts";
+import type { ClientTls } from "../../io/tls/client-options.ts";
+import { certificatesIn } from "../../io/tls/pem.ts";
+import { authorityPath } from "../setup/authority.ts";
+import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
+
+/**
+ * `unused` is a folder in which no gateway has run, such as a firmware project or a copy of a site's files.
+ */
+export function stateOfFolder(): "running" | "stopped" | "unused" {
+  try {
+    const data = dataOf({});
+    return existsSync(join(data, "lock")) ? "running" : existsSync(data) ? "stopped" : "unused";
+  } catch {
+    // A mistake in the file must neither stop a command, nor send it to the remembered gateway.
+    return "stopped";
+  }
+}
+
+/** Throws CONFIG_INVALID and FILE_UNREADABLE. */
+export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
+  const file = openConfig(place, ANY_ENVIRONMENT);
+  const { site, mqtt } = file.load(effective(inForce(readVersions(file.data)))).config;
+  // The gateway's own log-in at another broker is not for people.
+  if (mqtt.mode !== "embedded") return { site, url: mqtt.url.replace(/\/\/.*@/, "//") };
+  const host = ["0.0.0.0", "::"].includes(mqtt.host) ? "127.0.0.1" : mqtt.host;
+  const token = readLocalToken(file.data);
+  return {
+    site,
+    url: `${mqtt.tls ? "mqtts" : "mqtt"}://${host.includes(":") ? `[${host}]` : host}:${mqtt.port}`,
+    ...(mqtt.tls && { tls: trustOf(mqtt.tls.cert, file.data) }),
+    ...(token !== undefined && { username: LOCAL_TOKEN, password: token }),
+  };
+}
+
+/**
+ * The command connects to an address that the certificate may lack, so it expects one of the certificate's
+ * names.
+ */
+function trustOf(cert: string, data: string): ClientTls {
+  if (cert === "auto") return { ca: authorityPath(data), serverName: "localhost" };
+  const names = certificatesIn(cert).map(({ subjectAltName }) => subjectAltName);
+  const [, name] = /DNS:([^,]+)/.exec(names.join()) ?? [];
+  return { ca: cert, ...(name && { serverName: name.replace("*", "gateway") }) };
+}
