@@ -2,9 +2,11 @@
  * The routes behind the dashboard's setup. They are not operations, because an operation is also offered over
  * MQTT, where secrets and backups must not travel.
  */
+
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
 import { NoFields, Nothing } from "../../gateway/operations/schema-parts.ts";
 import type { Identity } from "../identity.ts";
 import { doc, failures } from "../route-docs.ts";
@@ -16,6 +18,7 @@ interface Call<Body> {
   /** The part `:id` of the path. */
   readonly id: string;
   readonly who: string;
+  readonly caller: Principal;
   /** Throws if this credential would turn authentication on without leaving anybody an admin. */
   requireAdminFirst(role: string): void;
 }
@@ -45,9 +48,9 @@ const ROWS = [
     id: "addUser",
     summary: "Adds a user, and turns authentication on",
     body: schemas.NewUser,
-    handle: ({ admin, body, requireAdminFirst }) => {
+    handle: ({ admin, body, caller, requireAdminFirst }) => {
       requireAdminFirst(body.role);
-      return admin.addUser(body);
+      return admin.addUser(body, caller);
     },
   }),
   row({
@@ -55,7 +58,7 @@ const ROWS = [
     id: "changeUser",
     summary: "Changes a user's role or password",
     body: schemas.UserChange,
-    handle: ({ admin, id, body }) => admin.changeUser(id, body),
+    handle: ({ admin, id, body, caller }) => admin.changeUser(id, body, caller),
   }),
   row({
     at: "DELETE /api/users/:id",
@@ -68,9 +71,9 @@ const ROWS = [
     id: "addToken",
     summary: "Creates an API token",
     body: schemas.NewToken,
-    handle: ({ admin, body, requireAdminFirst }) => {
+    handle: ({ admin, body, caller, requireAdminFirst }) => {
       requireAdminFirst(body.role);
-      return admin.addToken(body);
+      return admin.addToken(body, caller);
     },
   }),
   row({
@@ -84,7 +87,7 @@ const ROWS = [
     id: "addDevicePassword",
     summary: "Creates a device's password for the broker",
     body: schemas.NewDevice,
-    handle: ({ admin, body }) => admin.addDevice(body),
+    handle: ({ admin, body, caller }) => admin.addDevice(body, caller),
   }),
   row({
     at: "DELETE /api/device-passwords/:id",
@@ -160,6 +163,7 @@ export function addAdminRoutes(
     admin: await admin(),
     body: Object(request.body),
     id: Object(request.params).id,
+    caller: identity.of(request) ?? ANONYMOUS,
     who: identity.nameOf(request),
     requireAdminFirst: (role) => {
       if (role !== "admin" && !identity.isRequired)

@@ -1,6 +1,8 @@
 /** What the routes for admins take and return, and the service behind them. */
+
 import { type Static, Type } from "typebox";
 import { ROLES } from "../../gateway/access/access-file.ts";
+import type { Principal } from "../../gateway/access/principal.ts";
 import { FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
 import type { AsJson } from "../../gateway/operations/operation.ts";
 import { Count, fields, oneOf, TimeMs } from "../../gateway/operations/schema-parts.ts";
@@ -12,6 +14,7 @@ const Role = Type.Unsafe<(typeof ROLES)[number]>({
 });
 const Password = text("At least 12 characters", 512);
 const createdMs = TimeMs("When it was created");
+const shownTo = Type.Optional(Type.String({ description: "The person who chose or saw the secret" }));
 const AnyObject = Type.Unsafe<Readonly<Record<string, unknown>>>({ type: "object" });
 
 export const Named = fields({ id: text("Name of the user, or id of the token or device") });
@@ -38,17 +41,20 @@ export const NewDevice = fields({
 });
 
 export const Access = Type.Object({
-  users: Type.Array(Type.Object({ name: Type.String(), role: Role, createdMs })),
+  users: Type.Array(Type.Object({ name: Type.String(), role: Role, createdMs, shownTo })),
   tokens: Type.Array(
     Type.Object({
       id: Type.String(),
       name: Type.String(),
       role: Role,
       createdMs,
+      shownTo,
       expiresMs: Type.Optional(TimeMs("When it expires")),
     }),
   ),
-  devices: Type.Array(Type.Object({ id: Type.String(), topics: Type.Array(Type.String()), createdMs })),
+  devices: Type.Array(
+    Type.Object({ id: Type.String(), topics: Type.Array(Type.String()), createdMs, shownTo }),
+  ),
 });
 
 export const Changed = Type.Object({
@@ -57,7 +63,9 @@ export const Changed = Type.Object({
   ),
   unconfirmed: Type.Array(Type.String(), { description: "Nodes that may not have the change yet" }),
   warnings: Type.Optional(
-    Type.Array(Type.String(), { description: "What may be wrong with the saved rule" }),
+    Type.Array(Type.String(), {
+      description: "What may be wrong with the saved rule, or what a revoked user can still use",
+    }),
   ),
 });
 
@@ -118,10 +126,10 @@ export type Discovery = Static<typeof Discovery>;
 
 export interface AccessService {
   access(): Access;
-  addUser(user: Static<typeof NewUser>): Promise<Changed>;
-  changeUser(name: string, change: Static<typeof UserChange>): Promise<Changed>;
-  addToken(token: Static<typeof NewToken>): Promise<Changed>;
-  addDevice(device: Static<typeof NewDevice>): Promise<Changed>;
+  addUser(user: Static<typeof NewUser>, caller: Principal): Promise<Changed>;
+  changeUser(name: string, change: Static<typeof UserChange>, caller: Principal): Promise<Changed>;
+  addToken(token: Static<typeof NewToken>, caller: Principal): Promise<Changed>;
+  addDevice(device: Static<typeof NewDevice>, caller: Principal): Promise<Changed>;
   revoke(kind: "user" | "token" | "device", id: string): Promise<Changed>;
 }
 

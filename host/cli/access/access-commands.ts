@@ -1,7 +1,9 @@
 /** `tardi user|token|device …` and `tardi access`. A secret is printed when it is made and never again. */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ROLES, type Role } from "../../gateway/access/access-file.ts";
 import type { WayIn } from "../../gateway/access/authentication.ts";
+import { secretsKnownTo } from "../../gateway/access/known-secrets.ts";
 import { loginName } from "../../gateway/access/password.ts";
 import { systemClock } from "../../io/clock.ts";
 import { type CredentialKind, Credentials } from "../../server/access/credentials.ts";
@@ -136,13 +138,30 @@ export async function accessOpen(options: AccessOptions): Promise<void> {
   );
 }
 
-export async function revoke(what: CredentialKind, name: string, options: AccessOptions): Promise<void> {
+/** With `all`, a user's revocation includes each log-in whose secret they have seen. */
+export async function revoke(
+  what: CredentialKind,
+  name: string,
+  options: AccessOptions & { readonly all?: boolean },
+): Promise<void> {
   const known = what === "user" ? (loginName(name) ?? "") : name;
-  await credentials(options).revoke(what, known);
-  if (!options.json)
+  const access = credentials(options).read();
+  const secrets = what === "user" ? secretsKnownTo(access, known) : [];
+  const isFollowUp = options.all && secrets.length > 0 && !access.users.some((user) => user.name === known);
+  if (!isFollowUp) await credentials(options).revoke(what, known);
+  if (options.all) for (const { kind, id } of secrets) await credentials(options).revoke(kind, id);
+  if (!options.json) {
     print(`The ${what} ${known} is revoked. Its open connections are closed within three seconds.`);
+    if (secrets.length > 0) print(options.all ? "These are revoked too:" : `${known} may still know these:`);
+    for (const { description } of secrets) print(`  ${description}`);
+    if (secrets.length > 0 && !options.all)
+      print(
+        "Give new passwords to the users and devices that must stay. Then repeat this command with --all to revoke the rest.",
+      );
+  }
   const unconfirmed = await confirmInSite(options, `the ${what}`);
-  if (options.json) printJson({ revoked: known, ...(unconfirmed && { unconfirmed }) });
+  const others = secrets.length > 0 && { [options.all ? "alsoRevoked" : "stillKnown"]: secrets };
+  if (options.json) printJson({ revoked: known, ...others, ...(unconfirmed && { unconfirmed }) });
 }
 
 /**
@@ -168,12 +187,13 @@ export function list(what: CredentialKind, options: AccessOptions): void {
   const rows = {
     user: () => access.users.map(({ name, role, createdMs }) => ({ name, role, created: since(createdMs) })),
     token: () =>
-      access.tokens.map(({ id, name, role, createdMs, expiresMs }) => ({
+      access.tokens.map(({ id, name, role, createdMs, expiresMs, shownTo }) => ({
         id,
         name,
         role,
         created: since(createdMs),
         expires: left(expiresMs),
+        creator: shownTo ?? "unknown",
       })),
     device: () =>
       access.devices.map(({ id, topics, createdMs }) => ({

@@ -87,9 +87,14 @@ export function addAccess(program: Command): void {
     folder(command.command("list").description(`list every ${what} that can log in`)).action(
       async (options) => (await commands()).list(what, await located(options)),
     );
-    folder(command.command(`revoke <${what === ("token" as string) ? "id" : "name"}>`))
+    const revoke = folder(command.command(`revoke <${what === ("token" as string) ? "id" : "name"}>`))
       .description(`revoke a ${what}'s access immediately`)
       .action(async (name, options) => (await commands()).revoke(what, name, await located(options)));
+    if (what === "user")
+      revoke.option(
+        "--all",
+        "also revoke each token, user and device password whose secret this person has seen",
+      );
   }
 }
 

@@ -19,7 +19,12 @@ export const DEVICES_MAX = 100_000;
 export const DEVICE_TOPICS_MAX = 8;
 const NAME = /^[a-z0-9][a-z0-9._-]{0,30}$/;
 
-export interface User {
+interface Shown {
+  /** The person who chose the secret, or saw it when it was made. Versions up to 0.4.0 did not note that. */
+  readonly shownTo?: string;
+}
+
+export interface User extends Shown {
   readonly name: string;
   readonly role: Role;
   readonly password?: HashedPassword;
@@ -28,7 +33,7 @@ export interface User {
   readonly createdMs: number;
 }
 
-export interface Token {
+export interface Token extends Shown {
   /** Public part, by which it is found and revoked. */
   readonly id: string;
   readonly name: string;
@@ -39,7 +44,7 @@ export interface Token {
   readonly expiresMs?: number;
 }
 
-export interface DeviceCredential {
+export interface DeviceCredential extends Shown {
   readonly id: string;
   readonly hash: string;
   readonly mosquitto: string;
@@ -141,7 +146,7 @@ export function withDevice(access: AccessFile, device: DeviceCredential): Access
 export function withPassword(
   access: AccessFile,
   name: string,
-  password: Pick<User, "password" | "mosquitto">,
+  password: Pick<User, "password" | "mosquitto" | "shownTo">,
 ): AccessFile {
   return withChanged(access, name, ({ mosquitto: _old, ...kept }) => ({ ...kept, ...password }));
 }
@@ -160,7 +165,7 @@ function withChanged(access: AccessFile, name: string, edit: (user: User) => Use
 export function withNewKey(
   access: AccessFile,
   id: string,
-  key: Pick<DeviceCredential, "hash" | "mosquitto">,
+  key: Pick<DeviceCredential, "hash" | "mosquitto" | "shownTo">,
 ): AccessFile {
   if (!access.devices.some((known) => known.id === id)) throw unknown("device", id);
   return {

@@ -28,7 +28,7 @@ import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../setup/access.ts";
 import { readMembership } from "../site/membership-file.ts";
-import { auditCommand } from "./local-actor.ts";
+import { auditCommand, personHere } from "./local-actor.ts";
 import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
 
 const DAY_MS = 86_400_000;
@@ -45,14 +45,17 @@ export interface CredentialCounts {
 
 export class Credentials {
   readonly #data: string;
+  readonly #shownTo: string;
   readonly #onAuditFailure: ((error: Error) => void) | undefined;
 
   /**
    * A change counts even if its audit entry cannot be written, because its password must be shown. Without
    * `onAuditFailure` no entry is written, which is for the HTTP API, as that audits every request.
+   * `shownTo` is the person who gets the new secrets.
    */
-  constructor(data: string, onAuditFailure?: (error: Error) => void) {
+  constructor(data: string, onAuditFailure?: (error: Error) => void, shownTo = personHere()) {
     this.#data = data;
+    this.#shownTo = shownTo;
     this.#onAuditFailure = onAuditFailure;
   }
 
@@ -73,7 +76,7 @@ export class Credentials {
   /** Returns the generated password, if none was `chosen`. */
   async addUser(name: string, role: Role, chosen: string | undefined): Promise<string | undefined> {
     const { made, ...password } = await userSecret(chosen);
-    const user = { name, role, ...password, createdMs: systemClock().wallMs() };
+    const user = { name, role, ...password, shownTo: this.#shownTo, createdMs: systemClock().wallMs() };
     await this.#change("user add", `${name} ${role}`, (access) => withUser(access, user));
     return made;
   }
@@ -81,7 +84,9 @@ export class Credentials {
   /** Returns the generated password, if none was `chosen`. Everything that the old one opened is closed. */
   async setPassword(name: string, chosen: string | undefined): Promise<string | undefined> {
     const { made, ...password } = await userSecret(chosen);
-    await this.#change("user password", name, (access) => withPassword(access, name, password));
+    await this.#change("user password", name, (access) =>
+      withPassword(access, name, { ...password, shownTo: this.#shownTo }),
+    );
     return made;
   }
 
@@ -99,7 +104,15 @@ export class Credentials {
     const id = secrets.id();
     const createdMs = systemClock().wallMs();
     const expires = days === undefined ? {} : { expiresMs: createdMs + days * DAY_MS };
-    const token = { id, name, role, hash: secrets.hash(secret), createdMs, ...expires };
+    const token = {
+      id,
+      name,
+      role,
+      hash: secrets.hash(secret),
+      shownTo: this.#shownTo,
+      createdMs,
+      ...expires,
+    };
     await this.#change("token add", `${id} ${name} ${role}`, (access) => withToken(access, token));
     return { id, token: `tardi_${id}_${secret}`, ...expires };
   }
@@ -116,7 +129,7 @@ export class Credentials {
   /** Returns the device's password. */
   async addDevice(id: string, topics: readonly string[]): Promise<string> {
     const { password, ...hashes } = deviceSecret();
-    const device = { id, ...hashes, topics, createdMs: systemClock().wallMs() };
+    const device = { id, ...hashes, topics, shownTo: this.#shownTo, createdMs: systemClock().wallMs() };
     await this.#change("device add", id, (access) => withDevice(access, device));
     return password;
   }
@@ -124,7 +137,9 @@ export class Credentials {
   /** Returns the device's new password. The connection that was opened with the old one ends. */
   async rekeyDevice(id: string): Promise<string> {
     const { password, ...hashes } = deviceSecret();
-    await this.#change("device rekey", id, (access) => withNewKey(access, id, hashes));
+    await this.#change("device rekey", id, (access) =>
+      withNewKey(access, id, { ...hashes, shownTo: this.#shownTo }),
+    );
     return password;
   }
 

@@ -23,6 +23,11 @@ export function whoIsHere(): string {
   return SUDO_USER === undefined ? account : `${SUDO_USER} as ${account}`;
 }
 
+/** Returns the account of the person at this terminal, which may be their user name at the gateway too. */
+export function personHere(): string {
+  return (process.env.SUDO_USER ?? accountName()).toLowerCase();
+}
+
 /** Containers run as numbers that have no name. */
 function accountName(): string {
   try {

@@ -42,13 +42,25 @@ function FirstAdmin() {
 function Lists() {
   const { answer, failure, reload } = useAnswer<AccessList>("api/access");
   if (answer === undefined) return <Failure text={failure} />;
-  const users = answer.users.map(({ name, role }) => ({ id: name, name, about: role, editable: { role } }));
-  const tokens = answer.tokens.map(({ id, name, role, expiresMs }) => ({
+  const users = answer.users.map(({ name, role, shownTo }) => ({
+    shownTo,
+    id: name,
+    name,
+    about: role,
+    editable: { role },
+  }));
+  const tokens = answer.tokens.map(({ id, name, role, expiresMs, shownTo }) => ({
+    shownTo,
     id,
     name,
     about: `${role} · ${id} · ${expiryText(expiresMs)}`,
   }));
-  const devices = answer.devices.map(({ id, topics }) => ({ id, name: id, about: topics.join(", ") }));
+  const devices = answer.devices.map(({ id, topics, shownTo }) => ({
+    shownTo,
+    id,
+    name: id,
+    about: topics.join(", "),
+  }));
   return (
     <>
       <Credentials one="user" path="api/users" rows={users} reload={reload} />
@@ -67,6 +79,7 @@ interface Row {
   readonly id: string;
   readonly name: string;
   readonly about: string;
+  readonly shownTo: string | undefined;
   readonly editable?: Values;
 }
 
@@ -112,11 +125,15 @@ function Credentials({ one, path, rows, reload }: CredentialsProps) {
         )}
       </div>
       <ul class="rows">
-        {rows.map(({ id, name, about, editable }) => (
+        {rows.map(({ id, name, about, shownTo, editable }) => (
           <li key={id}>
             <span class="grow">
               <strong>{name}</strong>
-              <small>{about}</small>
+              <small>
+                {[about, shownTo && shownTo !== "anonymous" && `set by ${shownTo}`]
+                  .filter(Boolean)
+                  .join(" · ")}
+              </small>
             </span>
             {editable && (
               <button type="button" aria-label={`Edit ${name}`} onClick={() => setOpenId(id)}>

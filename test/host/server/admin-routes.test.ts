@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
-import { scratchFolder } from "../../support/command-line.ts";
+import { scratchFolder, tardi } from "../../support/command-line.ts";
 import { ended, running } from "../../support/processes.ts";
 
 const [folder, port] = [scratchFolder(), await freePort()];
@@ -65,4 +65,31 @@ test.for<[string, object?]>([
   ["PATCH /api/users/first", { role: "admin" }],
 ])("an operator may not %s", async ([line, body]) => {
   expect((await request(line, body, operator)).status).toBe(403);
+});
+
+test("removing a person names all that they have seen, also through a token, and --all revokes it", async () => {
+  await credentials.addUser("leaver", "admin", undefined);
+  await credentials.addToken("leaver-laptop", "viewer", undefined);
+  await credentials.addToken("leavers", "viewer", undefined);
+  const theirs = await new Credentials(data, undefined, "leaver").addToken("script", "admin", undefined);
+  await expect
+    .poll(async () => (await request("GET /api/access", undefined, theirs)).status, { timeout: 60_000 })
+    .toBe(200);
+  await request("POST /api/tokens", { name: "spare", role: "admin" }, theirs);
+  await request("POST /api/users", { name: "intern", role: "viewer", password: "a long password" }, theirs);
+  for (const id of ["plug", "lamp"]) await request("POST /api/device-passwords", { id }, theirs);
+  expect((await request("DELETE /api/users/leaver")).text.replace(/ \(.*?\)/g, "")).toContain(
+    "leaver may still know the token leaver-laptop, the token script, the token spare, the password of the user intern, the password of the device plug, the password of the device lamp.",
+  );
+  await credentials.rekeyDevice("lamp");
+  expect(await tardi(`user revoke leaver --all --data ${data}`)).toContain("These are revoked too:");
+  const { users, tokens, devices } = credentials.read();
+  expect([...users, ...tokens].map(({ name }) => name)).toEqual([
+    "first",
+    "second",
+    "setup",
+    "shift",
+    "leavers",
+  ]);
+  expect(devices).toMatchObject([{ id: "lamp" }]);
 });
