@@ -73,7 +73,7 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
   expect(sdkWarningsOf(board)).toEqual([]);
   put("idf/tools/cmake/version.cmake", "set(IDF_VERSION_MAJOR 6)\nset(IDF_VERSION_MINOR 2)");
   await fails(`build ${APP} --board esp32-c3`, /oops\s+You have ESP-IDF 6.2.*only with 5.5 and 6.0/s);
-}, 120_000);
+});
 
 test("the same app gets a project for a Pico W, once each missing tool is installed", async () => {
   useOwnTools();
@@ -95,4 +95,4 @@ test("the same app gets a project for a Pico W, once each missing tool is instal
   expect(read("lamp/firmware/pico-w/tardigrade/CMakeLists.txt")).toContain("tardi-loaded-app.c");
   const release = `release ${APP} --board pico-w --key ${folder}/release.key --out ${folder}/release.wasm`;
   await prints(release, /cortex-m0: \d+ bytes/);
-}, 120_000);
+});
