@@ -23,6 +23,7 @@ import { addGossip } from "./gossip/gossip-options.ts";
 import { layOutHelp } from "./help/layout.ts";
 import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
+import { addLogin } from "./login/login-options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
@@ -404,6 +405,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addEnrol(program);
   addAccess(program);
   addAuthority(program);
+  addLogin(program);
   addAudit(program);
   addExport(program);
   addPlugin(program);

@@ -12,6 +12,7 @@ import type { Member } from "../../../host/cluster/members/member.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { Credentials } from "../../../host/server/access/credentials.ts";
+import { gatewayOfFolder } from "../../../host/server/access/folder-gateway.ts";
 import {
   LINES_MAX,
   LOG_PERIOD_MS,
@@ -234,4 +235,10 @@ test("tardi doctor warns of users without TLS, and a joining node gets the liste
   ]);
   const { allow, listeners } = config.mqtt;
   expect(settingsFor(config, { address: `${host}:7300` } as Member).mqtt).toMatchObject({ allow, listeners });
+});
+
+test("commands in the gateway's folder use a port that allows users", () => {
+  const file = join(root, "tardigrade.yaml");
+  writeFileSync(file, "mqtt: { allow: [boards], listeners: [{ port: 1884, tls: false, allow: [users] }] }");
+  expect(gatewayOfFolder({ config: file, data }).url).toBe("mqtt://127.0.0.1:1884");
 });
