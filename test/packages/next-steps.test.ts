@@ -217,6 +217,14 @@ journey("a new gateway runs, and so does its restored backup", SETUP, async (use
   expect((await user.run("tardi device list --data 'new data'")).text).toContain("lamp-01");
 });
 
+journey("a rotation ends with one authority", ["host/cli/access/authority-commands.ts"], async (user) => {
+  await user.run("tardi gateway init --config 'my site.yaml' --data 'my data' --json");
+  const rotated = await user.run("tardi authority rotate --config 'my site.yaml'");
+  const switched = await user.run(rotated.steps[0]);
+  expect(switched.text).toContain("replaced");
+  expect((await user.run(switched.steps[0])).text).not.toContain("replaced");
+});
+
 /** Writes a configuration with free ports into the user's folder, and returns the broker's URL. */
 async function configure(user: User, settings = "site: farm"): Promise<string> {
   const [mqtt, http] = await freePorts(2);

@@ -31,7 +31,7 @@ export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
   const file = openConfig(place, ANY_ENVIRONMENT);
   const { site, mqtt } = file.load(effective(inForce(readVersions(file.data)))).config;
   // The gateway's own log-in at another broker is not for people.
-  if (mqtt.mode !== "embedded") return { site, url: mqtt.url.replace(/\/\/.*@/, "//") };
+  if (mqtt.mode !== "embedded") return { site, url: (mqtt.url ?? "").replace(/\/\/.*@/, "//") };
   const main = { ...mqtt, hasTls: mqtt.tls !== undefined };
   const listener =
     [main, ...furtherListeners(mqtt)].find(({ allow }) => allow?.includes("users") ?? true) ?? main;
@@ -40,7 +40,7 @@ export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
   return {
     site,
     url: `${listener.hasTls ? "mqtts" : "mqtt"}://${host.includes(":") ? `[${host}]` : host}:${listener.port}`,
-    ...(listener.hasTls && mqtt.tls && { tls: trustOf(mqtt.tls.cert, file.data) }),
+    ...(listener.hasTls && mqtt.tls?.cert && { tls: trustOf(mqtt.tls.cert, file.data) }),
     ...(token !== undefined && { username: LOCAL_TOKEN, password: token }),
   };
 }

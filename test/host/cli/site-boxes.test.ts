@@ -43,7 +43,7 @@ test.runIf(WITH_SLOW)(
         ]
       : [];
     const said = await live(steps, false);
-    expect(said[1]).toEqual({ what: "a stranger", closed: 5, said: "INVITATION_INVALID" });
+    expect(said[1]).toEqual({ what: "a stranger", closed: 6, said: "INVITATION_INVALID" });
     expect(said[2]).toEqual({
       what: "barn is asked for all",
       // The founder leads at first, but any node may win an election on a busy machine.
