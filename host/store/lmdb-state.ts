@@ -9,9 +9,11 @@
  * The package is native and optional, so it is loaded when a store is opened. Each commit also updates
  * the checksums of state-sums.ts, which lmdb-check.ts verifies.
  */
+
 import type { RootDatabase } from "lmdb";
 import { TardigradeError } from "../../protocols/error.ts";
 import { isSystemError } from "../io/machine/system-errors.ts";
+import { keyBytes } from "./key-bytes.ts";
 import { Overlay } from "./overlay.ts";
 import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
 import { StateSums, SUMS_KEY } from "./state-sums.ts";
@@ -129,9 +131,8 @@ class LmdbState implements StateStore {
 
   range(options: Parameters<StateReader["range"]>[0]): Iterable<readonly [string, Uint8Array]> {
     this.#mustBeOpen();
-    // A TextEncoder allocates memory for each key, which took half of a short search.
-    const from = Buffer.from(options.from);
-    const to = Buffer.from(options.to);
+    const from = keyBytes(options.from);
+    const to = keyBytes(options.to);
     if (compareBytes(from, to) >= 0) return [];
     // LMDB's reversed range excludes its end and includes its start: it begins below `to` and is cut at
     // `from` here.
@@ -262,7 +263,7 @@ class LmdbState implements StateStore {
   }
 
   #keyOf(key: string): Uint8Array {
-    const bytes = Buffer.from(key);
+    const bytes = keyBytes(key);
     if (bytes.length === 0 || bytes.length > LMDB_KEY_BYTES_MAX) {
       throw new RangeError(`a key must have 1 to ${LMDB_KEY_BYTES_MAX} bytes, this one has ${bytes.length}`);
     }
