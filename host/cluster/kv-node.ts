@@ -1,6 +1,6 @@
 /**
  * One node of the replicated key-value store: the machine, run by the driver, with what the machine leaves
- * to its host. While it leads it gives the log its time, by which leases end; and it knows where the other
+ * to its host. While it leads it keeps the leases (lease-keeper.ts), and it knows where the other
  * nodes are, which stands in the store itself, under keys that begin with `$` and that clients may read and
  * not write.
  *
@@ -28,6 +28,7 @@ import { KvMachine, type KvMachineOptions } from "./kv/machine.ts";
 import type { KvItem, KvRange, KvRangeOptions } from "./kv/read.ts";
 import type { KvResult, KvResults } from "./kv/result.ts";
 import type { Watcher, WatchOptions } from "./kv/watch.ts";
+import { LeaseKeeper } from "./lease-keeper.ts";
 import type { OpenReplica, Replica } from "./replica.ts";
 import type { PeerTransport } from "./transport/peer-transport.ts";
 
@@ -48,7 +49,7 @@ export interface KvNodeOptions
   readonly behind?: Pick<WriteBehindOptions, "keysMax" | "delayMs">;
   /** Addresses of nodes, until the store has them; a leader writes the missing ones there. */
   readonly nodes?: ReadonlyMap<number, NodeAddresses>;
-  /** How often a leader gives the log its time, while there are leases. */
+  /** How often a leader looks for leases that are late. */
   readonly leaseTickMs?: number;
   /** In place of `protocol`. The node then writes nothing of its own: no time, address or identity. */
   readonly replica?: OpenReplica;
@@ -89,9 +90,8 @@ export class KvNode {
   #ownWatcher: Watcher;
   readonly #disposers: Dispose[];
   #tickAlarm: Dispose = () => undefined;
-  /** The log's time, and this clock's, at this leader's first tick. */
-  #base: { readonly logMs: number; readonly clockMs: number } | undefined;
-  #isTicking = false;
+  /** It is present while this node leads. */
+  #leases: LeaseKeeper | undefined;
 
   /** Throws what KvMachine.open() and the driver throw. */
   constructor(options: KvNodeOptions) {
@@ -128,7 +128,7 @@ export class KvNode {
     this.#applyIdentities();
     this.#disposers = [
       ...(this.replica === undefined ? this.#trustOthers() : []),
-      () => this.#tickAlarm(),
+      () => this.#leading(false),
       () => this.#ownWatcher.close(),
       // Nobody is refused by a node that knows nothing any more.
       () => this.#transport.setGate(() => true),
@@ -157,13 +157,13 @@ export class KvNode {
 
   /** A command of kv/command.ts. Throws as ConsensusDriver.propose(). */
   propose(command: Uint8Array, listener: ProposalListener<KvResults>): void {
-    this.#driver.propose(command, listener);
+    if (this.#leases?.takes(command, listener) !== true) this.#driver.propose(command, listener);
   }
 
   /** Proposes and waits. Rejects as propose() throws, or as its listener is told. */
   execute(command: Uint8Array): Promise<KvResult> {
     return new Promise((resolve, reject) => {
-      this.#driver.propose(command, {
+      this.propose(command, {
         applied: (results, slot) => resolve(results.at(slot)),
         failed: reject,
       });
@@ -281,15 +281,17 @@ export class KvNode {
     this.#driver.setPeers(new Map([...peers].map(([id, address]) => [id, parseAddress(address)])));
   }
 
-  // ---- the log's time
+  // ---- the leader's work
 
   #leading(leading: boolean): void {
     this.#tickAlarm();
-    this.#base = undefined;
+    this.#leases?.close();
+    this.#leases = undefined;
     if (!leading) return;
+    this.#leases = new LeaseKeeper({ driver: this.#driver, machine: this.#machine, clock: this.#clock });
     this.#armTick();
     // Leases do not age until the new leader's first tick.
-    this.#tick();
+    this.#leases.look();
     this.#identities.write();
     for (const [id, addresses] of this.#nodes) {
       if (this.#machine.get(`${CLIENTS}${id}`) !== undefined) continue;
@@ -304,30 +306,9 @@ export class KvNode {
       () => {
         this.#armTick();
         this.#identities.write();
-        this.#tick();
+        this.#leases?.look();
       },
       { background: true },
-    );
-  }
-
-  #tick(): void {
-    if (this.#isTicking || this.#machine.meta.leases === 0 || !this.isLeader) return;
-    // The time that the leaders before have given goes on; it may stand a little, and never jumps ahead.
-    // A new leader may apply their last ticks only after it has sent its first, above all after a power cut.
-    const clockMs = this.#clock.monotonicMs();
-    const logMs = this.#machine.timeMs;
-    if (this.#base === undefined || logMs > this.#base.logMs + clockMs - this.#base.clockMs)
-      this.#base = { logMs, clockMs };
-    const timeMs = Math.floor(this.#base.logMs + clockMs - this.#base.clockMs);
-    this.#isTicking = true;
-    this.execute(encodeCommand({ op: "tick", timeMs })).then(
-      (result) => {
-        this.#isTicking = false;
-        if (result.code === "OK" && result.more) this.#tick();
-      },
-      () => {
-        this.#isTicking = false;
-      },
     );
   }
 }

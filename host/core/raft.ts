@@ -72,6 +72,7 @@ const APPLIED = 16;
 const FIRST = 24;
 const LAST = 32;
 const SAVED = 40;
+const HEARTBEAT_AT = 88;
 const VOTE = 196;
 const LEADER = 200;
 const OUTBOX_DROPPED = 264;
@@ -352,6 +353,10 @@ export class Raft implements Disposable {
   /** 0: none known. */
   get leader(): number {
     return this.#u32(LEADER);
+  }
+  /** From this time on, a leader's flush() sends the next heartbeat. */
+  get heartbeatDueMs(): number {
+    return this.#u64(HEARTBEAT_AT) / 1000;
   }
   get commit(): number {
     return this.#u64(COMMIT);

@@ -111,6 +111,7 @@ const OWNERSHIP: Kinds<DeviceOwnershipOptions> = {
   formerLease: "number",
   onLease: "function",
   lookMs: "number",
+  isWatched: "boolean",
   devices: "function",
   local: "function",
   release: "function",

@@ -21,7 +21,7 @@ import { keepPrivate } from "./data/private-files.ts";
 import { openReplicaState, REPLACE_NODE } from "./data/replica-state.ts";
 import { type Machine, systemMachine } from "./node/machine.ts";
 
-/** Leases change the state several times a second. The log has those changes, so the state can wait. */
+/** Leases can change the state several times a second. The log has those changes, so the state can wait. */
 const STATE_BEHIND_MS = 60_000;
 
 export interface ClusterNodeOptions {

@@ -19,6 +19,7 @@
  * of it has come there, which is before whatever its client publishes next.
  */
 
+import { untilBeatMs } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ByteStream, Clock, Delivery, Dispose, Logger, Meter, Random } from "../../io/seams.ts";
 import type { LinkableBroker } from "../embedded-broker.ts";
@@ -320,7 +321,8 @@ export class Mesh implements Relay {
 
   #tick(): void {
     const { clock, meter } = this.#options;
-    this.#stop = heartbeatClock(clock).alarm(TICK_MS, () => this.#tick(), { background: true });
+    const beats = heartbeatClock(clock);
+    this.#stop = beats.alarm(untilBeatMs(beats, TICK_MS), () => this.#tick(), { background: true });
     this.#ticks += 1;
     this.#followMembers();
     for (const [filter, count] of this.#filters) {

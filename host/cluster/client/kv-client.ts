@@ -36,7 +36,7 @@ interface Watched {
 }
 
 /** How requests reach the cluster: by one node, or by all (pbft/quorum-requests.ts). */
-type Sender = Pick<Requests, "send" | "close">;
+type Sender = Pick<Requests, "send" | "close"> & { readonly followsLeader?: boolean };
 
 export class KvClient {
   readonly #requests: Sender;
@@ -48,6 +48,11 @@ export class KvClient {
 
   constructor(way: RequestsOptions | Sender) {
     this.#requests = "send" in way ? way : new Requests(way);
+  }
+
+  /** Whether this client is connected to the leader, and learns of elections from a node in its process. */
+  get followsLeader(): boolean {
+    return this.#requests.followsLeader === true;
   }
 
   async put(

@@ -6,7 +6,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { EtcdLogin, EtcdTls } from "../../io/http/etcd.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
-import type { Clock, Network, Random } from "../../io/seams.ts";
+import type { Clock, Dispose, Network, Random } from "../../io/seams.ts";
 import { readClusterKey } from "../../io/tls/cluster-keys.ts";
 import { QuorumRequests } from "../pbft/quorum-requests.ts";
 import { EtcdStore } from "./etcd-store.ts";
@@ -19,6 +19,8 @@ const RETRY = { baseMs: 10, capMs: 80 } as const;
 interface ClientParts {
   /** Returns the address of the leader, if the caller knows it. */
   readonly leader?: () => string | undefined;
+  /** Calls its listener when the leader has changed. */
+  readonly onLeader?: (listener: () => void) => Dispose;
   readonly clock?: Clock;
   readonly random?: Random;
 }
@@ -28,12 +30,13 @@ export function openClient(
   endpoints: readonly string[],
   timeoutMs = 10_000,
   network: Network = nodeNetwork(),
-  { leader, clock = systemClock(), random = systemRandom() }: ClientParts = {},
+  { leader, onLeader, clock = systemClock(), random = systemRandom() }: ClientParts = {},
 ): KvClient {
   return new KvClient({
     endpoints,
     timeoutMs,
     leader,
+    onLeader,
     clock,
     open: streamChannels(network),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),

@@ -33,6 +33,8 @@ export interface RequestsOptions {
    * moves at once, instead of waiting for a dead leader's connection to time out.
    */
   readonly leader?: (() => string | undefined) | undefined;
+  /** Calls its listener when the result of `leader` may have changed. */
+  readonly onLeader?: ((listener: () => void) => Dispose) | undefined;
   readonly logger?: Logger;
 }
 
@@ -62,6 +64,7 @@ const ELSEWHERE: ReadonlySet<ErrorCode> = new Set(["RAFT_NOT_LEADER", "RAFT_NO_L
 const LATER: ReadonlySet<ErrorCode> = new Set([
   ...["RAFT_LOG_FULL", "RAFT_TRANSFERRING", "RAFT_NOT_READY", "QUEUE_FULL"],
 ] as ErrorCode[]);
+/** The shortest time between two looks, so that many deadlines in a row are handled together. */
 const LOOK_MS = 100;
 /** A connection that carries only watches is probed after this many times `silenceMs` without an answer. */
 const PROBE_SILENCES = 2;
@@ -75,6 +78,8 @@ export class Requests {
   #channel: KvChannel | undefined;
   #channelAlarm: Dispose = () => undefined;
   #lookAlarm: Dispose | undefined;
+  #lookMs = Number.POSITIVE_INFINITY;
+  readonly #stopFollowing: Dispose | undefined;
   #state: "idle" | "connecting" | "up" | "waiting" | "closed" = "idle";
   #attempt = 0;
   #endpoint = 0;
@@ -87,6 +92,11 @@ export class Requests {
   #waitMs = 0;
   #nextId = 1;
   #heardMs = 0;
+  /** The id of the connected node, and the id of the leader that its last response named. */
+  #nodeId: number | undefined;
+  #namedLeaderId = 0;
+  /** The node has sent something since the last request. */
+  #hasAnswered = false;
 
   constructor(options: RequestsOptions) {
     if (options.endpoints.length === 0)
@@ -94,11 +104,19 @@ export class Requests {
     this.#options = options;
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#silenceMs = options.silenceMs ?? 2_000;
+    this.#knownLeader = options.leader?.();
+    this.#stopFollowing = options.onLeader?.(() => this.#followLeader());
   }
 
   /** Requests that are not answered. */
   get pending(): number {
     return this.#underWay.size + this.#waiting.length;
+  }
+
+  /** Whether this client is connected to the leader, and will be told when another node leads. */
+  get followsLeader(): boolean {
+    const isAtLeader = this.#state === "up" && this.#nodeId === this.#namedLeaderId;
+    return isAtLeader && this.#options.leader?.() !== undefined;
   }
 
   /**
@@ -125,6 +143,7 @@ export class Requests {
     this.#drop();
     this.#state = "closed";
     this.#lookAlarm?.();
+    this.#stopFollowing?.();
     const all = [...this.#underWay.values(), ...this.#waiting];
     this.#underWay.clear();
     this.#waiting = [];
@@ -132,8 +151,7 @@ export class Requests {
   }
 
   #put(request: Request): void {
-    // Keeps the process alive while something is asked; the others are in the background.
-    this.#lookAlarm ??= this.#options.clock.alarm(LOOK_MS, () => this.#look());
+    this.#lookBy(Math.min(request.deadlineMs, this.#options.clock.monotonicMs() + this.#silenceMs));
     if (this.#state === "up") this.#transmit(request);
     else {
       this.#waiting.push(request);
@@ -144,7 +162,10 @@ export class Requests {
   #transmit(request: Request): void {
     const id = this.#nextId;
     this.#nextId = (this.#nextId % 0xffff_ffff) + 1;
-    if (this.#underWay.size === 0) this.#heardMs = this.#options.clock.monotonicMs();
+    // The silence of a watch is no fault, so it counts only from the first request that follows it.
+    if (this.#underWay.size === 0 || (this.#hasAnswered && !this.#isAsked))
+      this.#heardMs = this.#options.clock.monotonicMs();
+    this.#hasAnswered = false;
     this.#underWay.set(id, request);
     putU32(request.bytes, 0, id);
     this.#channel?.send(request.bytes);
@@ -177,6 +198,7 @@ export class Requests {
     this.#channel = channel;
     channel.onResponse((response) => {
       if (attempt === this.#attempt) this.#answered(response);
+      if (this.pending === 0) this.#stopLooking();
     });
     channel.onClose(() => {
       if (attempt === this.#attempt) this.#failed();
@@ -215,6 +237,7 @@ export class Requests {
     this.#drop();
     this.#endpoint += 1;
     this.#backOff();
+    if (this.pending === 0) this.#stopLooking();
   }
 
   #backOff(): void {
@@ -240,12 +263,16 @@ export class Requests {
       return;
     }
     const number = u16At(response, 6);
+    this.#namedLeaderId = u32At(response, 8);
     if (this.#state === "connecting") {
+      this.#nodeId =
+        response.length >= RESPONSE_HEAD_BYTES + 4 ? u32At(response, RESPONSE_HEAD_BYTES) : undefined;
       if (response[4] === KIND.hello && number === 0) this.#welcomed();
       else this.#failed();
       return;
     }
     this.#heardMs = this.#options.clock.monotonicMs();
+    this.#hasAnswered = true;
     const id = u32At(response, 0);
     const request = this.#underWay.get(id);
     if (request === undefined) return;
@@ -311,7 +338,7 @@ export class Requests {
 
   /** A watch asks nothing, so it would never notice a dead connection. Any answer of the node will do. */
   #probe(nowMs: number): void {
-    if (nowMs - this.#heardMs <= PROBE_SILENCES * this.#silenceMs) return;
+    if (nowMs - this.#heardMs < PROBE_SILENCES * this.#silenceMs) return;
     const cancelNoWatch = encodeRequest("cancel", new Uint8Array(4));
     this.send(cancelNoWatch, { isRepeatable: false }).catch(() => undefined);
     this.#heardMs = nowMs;
@@ -322,14 +349,38 @@ export class Requests {
     if (leader === undefined || leader === this.#knownLeader) return;
     const isElected = this.#knownLeader !== undefined;
     this.#knownLeader = leader;
-    if (!isElected || this.pending === 0 || (this.#address === leader && this.#state !== "waiting")) return;
+    if (!isElected || (this.#address === leader && this.#state !== "waiting")) return;
     this.#drop();
     this.#leader = leader;
-    this.#connect();
+    if (this.pending > 0) this.#connect();
+    else this.#state = "idle";
   }
 
-  /** Now and then: whose time is over, and whether the connection is silent. */
+  /** Whether the node owes an answer. It owes none to a watch that has begun. */
+  get #isAsked(): boolean {
+    for (const { hasBegun } of this.#underWay.values()) if (!hasBegun) return true;
+    return false;
+  }
+
+  /** This alarm keeps the process alive while a request is open. */
+  #lookBy(dueMs: number): void {
+    if (dueMs >= this.#lookMs) return;
+    const { clock } = this.#options;
+    this.#lookAlarm?.();
+    this.#lookMs = dueMs;
+    this.#lookAlarm = clock.alarm(Math.max(LOOK_MS, Math.ceil(dueMs - clock.monotonicMs())), () =>
+      this.#look(),
+    );
+  }
+
+  #stopLooking(): void {
+    this.#lookAlarm?.();
+    this.#lookMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** Fails the requests whose time is over, and gives up a silent connection. */
   #look(): void {
+    this.#stopLooking();
     const nowMs = this.#options.clock.monotonicMs();
     for (const [id, request] of this.#underWay) {
       if (request.deadlineMs > nowMs) continue;
@@ -340,13 +391,15 @@ export class Requests {
     if (late.length > 0) this.#waiting = this.#waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
     for (const { reject } of late) reject(timedOut());
     this.#followLeader();
-    const isAsked = [...this.#underWay.values()].some(({ hasBegun }) => !hasBegun);
-    if (this.#state === "up" && isAsked && nowMs - this.#heardMs > this.#silenceMs) this.#failed();
+    const isAsked = this.#isAsked;
+    if (this.#state === "up" && isAsked && nowMs - this.#heardMs >= this.#silenceMs) this.#failed();
     else if (this.#state === "up" && this.#underWay.size > 0 && !isAsked) this.#probe(nowMs);
-    this.#lookAlarm =
-      this.pending === 0 || this.#state === "closed"
-        ? undefined
-        : this.#options.clock.alarm(LOOK_MS, () => this.#look());
+    if (this.pending === 0) return;
+    const quietMs = this.#state === "up" ? (nowMs - this.#heardMs) % this.#silenceMs : 0;
+    let dueMs = nowMs + this.#silenceMs - quietMs;
+    for (const { deadlineMs } of [...this.#underWay.values(), ...this.#waiting])
+      dueMs = Math.min(dueMs, deadlineMs);
+    this.#lookBy(dueMs);
   }
 }
 

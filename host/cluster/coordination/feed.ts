@@ -10,6 +10,7 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import type { KvEvent } from "../kv/events.ts";
@@ -17,7 +18,7 @@ import type { Change } from "./coordination.ts";
 import { rangeOf } from "./layout.ts";
 
 export interface FeedOptions {
-  readonly kv: Pick<KvClient, "range" | "watch">;
+  readonly kv: Pick<KvClient, "range" | "watch"> & { readonly followsLeader?: boolean };
   readonly clock: Clock;
   readonly backoff: Backoff;
   /** Ends in a slash. */
@@ -31,7 +32,10 @@ interface Listener {
   hasBegun: boolean;
 }
 
-/** A client notices a dead connection when it asks something, and a watch asks nothing. */
+/**
+ * A watch stays silent at a node that is cut off, and only a read reveals that. A client that follows the
+ * leader needs no such read.
+ */
 const LOOK_MS = 2_000;
 
 export class Feed {
@@ -117,11 +121,11 @@ export class Feed {
   #look(): void {
     if (this.#isClosed) return;
     this.#lookAlarm = this.#options.clock.alarm(
-      LOOK_MS,
+      untilBeatMs(this.#options.clock, LOOK_MS),
       () => {
         const { kv, prefix } = this.#options;
         const goOn = (): void => this.#look();
-        if (this.#listeners.size === 0) goOn();
+        if (this.#listeners.size === 0 || kv.followsLeader === true) goOn();
         else kv.range({ ...rangeOf(prefix), limit: 1 }).then(goOn, goOn);
       },
       { background: true },

@@ -24,6 +24,8 @@ export type ConsensusNode = Pick<
   /** `from`: whose connection brought it. */
   step(message: Uint8Array, nowMs: number, from: number): ReturnType<Raft["step"]>;
   setElectionMs?(electionMs: number): void;
+  /** When a leader's next heartbeat is due. A protocol that states it needs no ticks between heartbeats. */
+  readonly heartbeatDueMs?: number;
 };
 
 export type MessageKind = "campaign" | "answer" | "read" | "other";
@@ -32,6 +34,8 @@ export interface Consensus {
   readonly node: ConsensusNode;
   begin(nowMs: number, random: Random): void;
   readonly takesProposals: boolean;
+  /** Only the leader proposes, and once it confirms a read, no further proposal of an earlier one commits. */
+  readonly hasSoleProposer?: boolean;
   /** When it changes, the outcome of what this node has proposed may never be known here. */
   readonly proposalEpoch: number;
   /**

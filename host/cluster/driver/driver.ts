@@ -29,6 +29,10 @@ import type { ReplicatedMachine } from "./replicated-machine.ts";
 
 /** Peers learn that entries are committed with the next entries, or after so long. */
 const NEWS_MS = 1;
+/** A follower that hears its leader sleeps for this many heartbeats. An election takes at least three. */
+const RESTING_HEARTBEATS = 2;
+/** A timer may ring this much too early. */
+const EARLY_MS = 1;
 
 export class ConsensusDriver<Results> {
   readonly id: number;
@@ -39,6 +43,7 @@ export class ConsensusDriver<Results> {
   readonly #electionMs: number;
   readonly #timeout: ElectionTimeout | undefined;
   readonly #tickMs: number;
+  readonly #heartbeatMs: number;
   readonly #proposals = new Proposals<Results>();
   readonly #reads: ReadQueue;
   readonly #fitness: Fitness;
@@ -46,10 +51,13 @@ export class ConsensusDriver<Results> {
   readonly #outbox: Outbox;
   readonly #applier: Applier<Results>;
   readonly #leaderListeners = new Set<(leading: boolean, term: number) => void>();
+  readonly #newLeaderListeners = new Set<() => void>();
   readonly #memberListeners = new Set<(members: readonly RaftMember[]) => void>();
   readonly #fatalListeners = new Set<(error: Error) => void>();
   readonly #disposers: Dispose[] = [];
   #tickAlarm: Dispose = () => undefined;
+  #tickedMs = 0;
+  #knownLeader = 0;
   #awake = false;
   /** Something came for which messages may be due at once. */
   #flushDue = true;
@@ -77,6 +85,7 @@ export class ConsensusDriver<Results> {
     this.#timeout =
       quickElectionMs === undefined ? undefined : new ElectionTimeout(electionMs, quickElectionMs);
     this.#tickMs = options.tickMs ?? heartbeatMs / 3;
+    this.#heartbeatMs = heartbeatMs;
     this.#reads = new ReadQueue(random);
     this.#fitness = new Fitness({ id, log, electionMs });
     const sizes = { ...options.raft, id, electionMs, heartbeatMs };
@@ -104,7 +113,7 @@ export class ConsensusDriver<Results> {
       log.onDurable((token) => this.#durable(token)),
       log.onFatal((error) => this.#fail(error)),
     );
-    this.#armTick();
+    this.#armTick(this.#tickMs);
     this.#wake();
   }
 
@@ -131,12 +140,13 @@ export class ConsensusDriver<Results> {
   /**
    * Resolves when the machine's state may be read: it has everything that was acknowledged before the call,
    * by whomever. Rejects with RAFT_NO_LEADER when nobody answered for an election time, or RAFT_STOPPED: ask
-   * again.
+   * again. If `patienceMs` allows it, the read goes with the next heartbeat and costs no message.
    */
-  read(): Promise<void> {
+  read(patienceMs = 0): Promise<void> {
     this.#mustRun();
-    const waiting = this.#reads.add(this.#clock.monotonicMs());
-    this.#wakeToSend();
+    const isPatient = patienceMs >= this.#heartbeatMs;
+    const waiting = this.#reads.add(this.#clock.monotonicMs(), isPatient);
+    if (!isPatient) this.#wakeToSend();
     return waiting;
   }
 
@@ -178,6 +188,9 @@ export class ConsensusDriver<Results> {
   get isLeader(): boolean {
     return !this.#stopped && this.#node.role === "leader";
   }
+  get hasSoleProposer(): boolean {
+    return this.#consensus.hasSoleProposer === true;
+  }
   get leader(): number {
     return this.#node.leader;
   }
@@ -193,6 +206,11 @@ export class ConsensusDriver<Results> {
   onLeading(listener: (leading: boolean, term: number) => void): Dispose {
     this.#leaderListeners.add(listener);
     return () => this.#leaderListeners.delete(listener);
+  }
+  /** The value of `leader` has changed. */
+  onLeader(listener: () => void): Dispose {
+    this.#newLeaderListeners.add(listener);
+    return () => this.#newLeaderListeners.delete(listener);
   }
   /** A change of the members was applied here. */
   onMembers(listener: (members: readonly RaftMember[]) => void): Dispose {
@@ -230,17 +248,33 @@ export class ConsensusDriver<Results> {
       // Counted by Raft; what one peer sends must not stop what the others do.
       this.#options.logger?.debug("a peer sent an invalid Raft message", { peer: from, error });
     }
+    if (from === this.#node.leader) this.#heardLeader();
     if (kind === "answer") this.#wake();
     else this.#wakeToSend();
   }
 
-  #armTick(): void {
-    this.#tickAlarm = this.#clock.alarm(this.#tickMs, () => this.#tick());
+  /** A follower ticks when its leader's messages wake it, so its own alarm rings only if they stop. */
+  #heardLeader(): void {
+    const isDue = this.#clock.monotonicMs() - this.#tickedMs >= this.#tickMs;
+    if (isDue && this.#node.heartbeatDueMs !== undefined) this.#tick(RESTING_HEARTBEATS * this.#heartbeatMs);
   }
 
-  #tick(): void {
+  /** Returns undefined unless this node leads, and may sleep until its next heartbeat. */
+  #untilHeartbeatMs(nowMs: number): number | undefined {
+    const { role, heartbeatDueMs } = this.#node;
+    if (role !== "leader" || heartbeatDueMs === undefined) return undefined;
+    return (heartbeatDueMs > nowMs ? heartbeatDueMs - nowMs : this.#heartbeatMs) + EARLY_MS;
+  }
+
+  #armTick(inMs: number): void {
+    this.#tickAlarm();
+    this.#tickAlarm = this.#clock.alarm(inMs, () => this.#tick(this.#tickMs));
+  }
+
+  #tick(nextInMs: number): void {
     if (this.#stopped) return;
     const nowMs = this.#clock.monotonicMs();
+    this.#tickedMs = nowMs;
     const { isFit } = this.#fitness;
     const isLeading = this.#node.role === "leader";
     if (isLeading && !isFit) this.#handOver(nowMs);
@@ -249,7 +283,7 @@ export class ConsensusDriver<Results> {
     if (isLeading || isFit) this.#node.tick(nowMs, this.#options.random.u32());
     this.#reads.expire(nowMs - this.#electionMs, nowMs - this.#electionMs / 4);
     this.#applier.tick(nowMs);
-    this.#armTick();
+    this.#armTick(this.#untilHeartbeatMs(nowMs) ?? nextInMs);
     this.#wakeToSend();
   }
 
@@ -346,6 +380,10 @@ export class ConsensusDriver<Results> {
   }
 
   #watchLeadership(): void {
+    if (this.#node.leader !== this.#knownLeader) {
+      this.#knownLeader = this.#node.leader;
+      for (const listener of this.#newLeaderListeners) listener();
+    }
     const leads = this.#node.role === "leader" ? this.#node.term : 0;
     if (leads === this.#leads) return;
     const before = this.#leads;

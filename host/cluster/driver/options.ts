@@ -30,7 +30,7 @@ export interface DriverOptions<Results> {
   readonly raft?: Omit<RaftOptions, "id">;
   /** A shorter election timeout for Raft while all is calm (election-timeout.ts). Not with read leases. */
   readonly quickElectionMs?: number | undefined;
-  /** How often Raft is told the time; a third of the heartbeat by default. */
+  /** How often a node that hears no leader is told the time; a third of the heartbeat by default. */
   readonly tickMs?: number;
   /** Largest snapshot that is taken over from a leader; 256 MiB by default. */
   readonly snapshotBytesMax?: number;

@@ -17,6 +17,8 @@ export class ReadQueue {
   #next: Waiter[] = [];
   /** When the first of them was asked for. */
   #nextSinceMs = 0;
+  /** One of them cannot wait for the next tick, or that tick has come. */
+  #isDue = false;
   #out:
     | {
         readonly context: number;
@@ -33,7 +35,9 @@ export class ReadQueue {
     this.#context = (random.u32() & 0xfffff) * 2 ** 32 + 1;
   }
 
-  add(nowMs: number): Promise<void> {
+  /** A patient read is asked with the next other read, or after the next call of expire(). */
+  add(nowMs: number, isPatient = false): Promise<void> {
+    this.#isDue ||= !isPatient;
     if (this.#next.length === 0) this.#nextSinceMs = nowMs;
     return new Promise((resolve, reject) => this.#next.push({ resolve, reject }));
   }
@@ -43,7 +47,7 @@ export class ReadQueue {
    * waiting.
    */
   ask(nowMs: number, ask: (context: number) => void): void {
-    if (this.#out !== undefined || this.#next.length === 0) return;
+    if (this.#out !== undefined || this.#next.length === 0 || !this.#isDue) return;
     this.#context += 1;
     try {
       ask(this.#context);
@@ -55,6 +59,7 @@ export class ReadQueue {
       ...{ sinceMs: this.#nextSinceMs, waiters: this.#next },
     };
     this.#next = [];
+    this.#isDue = false;
   }
 
   answered(context: number, index: number): void {
@@ -83,6 +88,7 @@ export class ReadQueue {
       this.#next = [...out.waiters, ...this.#next];
       this.#nextSinceMs = out.sinceMs;
     }
+    this.#isDue = this.#next.length > 0;
     if (this.#next.length === 0 || this.#nextSinceMs >= untilMs) return;
     const waiters = this.#next;
     this.#next = [];

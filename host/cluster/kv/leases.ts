@@ -33,6 +33,11 @@ export class Lease {
     this.id = id;
     this.ttlMs = ttlMs;
   }
+
+  /** No tick has come since its grant or its last renewal. */
+  get isWaiting(): boolean {
+    return this.expiryMs === WAITING;
+  }
 }
 
 export class Leases {

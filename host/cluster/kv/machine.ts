@@ -18,6 +18,7 @@ import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import { BatchEvents } from "./events.ts";
 import type { KvMeta } from "./layout.ts";
 import { decodeMeta, META } from "./layout.ts";
+import type { Lease } from "./leases.ts";
 import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX, type KvLimits, kvLimits, LIMIT_NAMES } from "./limits.ts";
 import { type KvItem, type KvRange, type KvRangeOptions, readKey, readRange } from "./read.ts";
 import { KV_CODES, KvResults } from "./result.ts";
@@ -148,6 +149,10 @@ export class KvMachine {
 
   get(key: string): KvItem | undefined {
     return readKey(this.#store, key);
+  }
+  /** Returns undefined for an unknown lease, and while the state in memory cannot be trusted. */
+  lease(id: number): Pick<Lease, "id" | "ttlMs" | "isWaiting"> | undefined {
+    return this.#isStale ? undefined : this.#state.lease(id);
   }
   range(options: KvRangeOptions): KvRange {
     return readRange(this.#store, options);

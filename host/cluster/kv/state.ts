@@ -79,6 +79,10 @@ export class KvState {
     };
   }
 
+  lease(id: number): Lease | undefined {
+    return this.#leases.get(id);
+  }
+
   /**
    * Takes what is stored; nothing stored is the state before the log. Throws FORMAT_VERSION or STATE_CORRUPT.
    */

@@ -26,6 +26,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { type Observable, Reporter } from "../../core/policy/events.ts";
 import { argument, type PolicySeams, whole } from "../../core/policy/policy.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import { Assignment } from "./assignment.ts";
 import { LeaseLength } from "./lease-length.ts";
 import { MemberLease } from "./member-lease.ts";
@@ -48,9 +49,10 @@ import type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./
 
 export type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./ownership-options.ts";
 
-/** Each renewal is a write to the disks of the store, so a short lease gets no more than these. */
+/** Each renewal is a request to the store, so a short lease gets no more than these. */
 const QUICK_RENEWALS_MAX = 5;
 const PREFIX_CHARS_MAX = 200;
+const WATCHED_LOOKS_A_READ = 10;
 const LOOKS_DURING_HANDOVER = 5;
 /** Time for the store's answers when a member leaves: its lease ends by itself. */
 const GOODBYE_MS = 2_000;
@@ -250,8 +252,16 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     if (this.#isLookDue) return;
     const isCalm = this.#assignment.isSettled && this.#differsMs === undefined;
     this.#isResting = true;
-    await this.#sleep(isCalm ? this.#lookMs : this.#lookMs / LOOKS_DURING_HANDOVER);
+    await (isCalm ? this.#rest(lease, own.local) : this.#sleep(this.#lookMs / LOOKS_DURING_HANDOVER));
     this.#isResting = false;
+  }
+
+  /** Waits until the membership must be read again. No watch reports a change of the local devices. */
+  async #rest(lease: MemberLease, local: readonly string[]): Promise<void> {
+    for (let left = this.#options.isWatched === true ? WATCHED_LOOKS_A_READ : 1; left > 0; left -= 1) {
+      await this.#sleep(untilBeatMs(this.#seams.clock, this.#lookMs));
+      if (this.#isLookDue || this.#lease !== lease || !isSame(local, this.#local())) return;
+    }
   }
 
   async #join(): Promise<void> {

@@ -6,6 +6,9 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { PolicySeams } from "../../core/policy/policy.ts";
 import type { DeviceOwnershipOptions } from "./ownership-options.ts";
 
+/** A renewal comes early by up to this share. It is never late, because the store may hold it briefly. */
+const JITTER_SHARE = 0.1;
+
 export interface MemberLeaseOptions {
   readonly kv: DeviceOwnershipOptions["kv"];
   readonly id: number;
@@ -57,7 +60,7 @@ export class MemberLease {
     const { clock, random } = this.#seams;
     const nowMs = clock.monotonicMs();
     const inMs = Math.min(
-      (this.leaseMs / this.#options.renewals) * (0.75 + random.u32() / 2 ** 33),
+      (this.leaseMs / this.#options.renewals) * (1 - (JITTER_SHARE * random.u32()) / 2 ** 32),
       // The end is reported when it comes.
       Math.max(0, this.#untilMs - nowMs),
     );

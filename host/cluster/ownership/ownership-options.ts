@@ -53,6 +53,11 @@ export interface DeviceOwnershipOptions extends CommonOptions {
    * is read five times as often.
    */
   readonly lookMs?: number;
+  /**
+   * Set this if you watch the store's keys and call look() for each change. A settled membership is then read
+   * a tenth as often.
+   */
+  readonly isWatched?: boolean;
   /** Returns the devices that this member currently serves. Those that move away are passed to release(). */
   readonly devices?: () => Iterable<string>;
   /**

@@ -30,6 +30,7 @@ interface Save {
 }
 
 class DurableRaft implements Consensus {
+  readonly hasSoleProposer = true;
   readonly #raft: Raft;
   readonly #log: RaftLog;
   /** Given to the log and not durable yet, oldest first. */

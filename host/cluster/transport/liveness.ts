@@ -9,6 +9,8 @@
  * The receiver answers only what arrives, so a connection that carries one direction alone looks dead at both
  * ends. A slow connection looks alive as long as any bytes arrive, however many wait behind them.
  */
+
+import { untilBeatMs } from "../../io/beat.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 
 export const TICK_MS = 1_000;
@@ -24,7 +26,7 @@ export const RECEIVER_SILENT_TICKS_MAX = 60;
 export function startTicks(clock: Clock, tick: () => void): Dispose {
   const arm = (): Dispose =>
     clock.alarm(
-      TICK_MS,
+      untilBeatMs(clock, TICK_MS),
       () => {
         stop = arm();
         tick();

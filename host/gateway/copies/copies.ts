@@ -17,6 +17,7 @@
 
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import { guarded } from "../../io/boundary.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Dispose, Random } from "../../io/seams.ts";
@@ -408,9 +409,8 @@ export class Copies implements Cover {
     this.#backfill.look();
     this.#comparison.tick();
     this.#compareClocks();
-    this.#stopTick = heartbeatClock(this.#parts.clock).alarm(TICK_MS, () => this.#tick(), {
-      background: true,
-    });
+    const beats = heartbeatClock(this.#parts.clock);
+    this.#stopTick = beats.alarm(untilBeatMs(beats, TICK_MS), () => this.#tick(), { background: true });
   }
 
   #compareClocks(): void {

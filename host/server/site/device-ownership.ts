@@ -63,6 +63,7 @@ export function shareOf(
         ...leaseOf(leaseSeconds),
         ...(quickLeaseMs === undefined ? {} : { quickLeaseMs }),
         ...{ devices, local, release, meter, name: "device-ownership" },
+        isWatched: true,
         ...keptLease(data),
       },
     );

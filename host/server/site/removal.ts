@@ -22,6 +22,7 @@ import {
   leavingOf,
 } from "../../cluster/members/leaving.ts";
 import type { Member } from "../../cluster/members/member.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import type { ByteStream, Dispose } from "../../io/seams.ts";
 import { type MemberPort, REMOVAL_PROTOCOL } from "../../io/tls/member-port.ts";
 import { readRemoval, writeRemoval } from "./membership-file.ts";
@@ -128,7 +129,9 @@ export class Removal {
     for (const { gateway, untilMs } of this.#leaving)
       if (untilMs < clock.wallMs()) await endLeaving(coordination, gateway).catch(() => undefined);
     if (!this.#isClosed)
-      this.#stopLooking = clock.alarm(LOOK_MS, () => void this.#look(), { background: true });
+      this.#stopLooking = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void this.#look(), {
+        background: true,
+      });
   }
 
   /** Whether any other node says that this one has been removed. Never rejects. */

@@ -11,6 +11,7 @@ import { follow } from "../../cluster/coordination/followed.ts";
 import { type AccessEntries, accessOf, entriesOf, merge } from "../../gateway/access/access-entries.ts";
 import { EMPTY_ACCESS, parseAccess, serializeAccess } from "../../gateway/access/access-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose } from "../../io/seams.ts";
 import { accessPath } from "../setup/access.ts";
 import { memberFolder } from "./membership-file.ts";
@@ -76,7 +77,7 @@ export function shareUsers(
         logger.warn("users and device passwords could not be synchronised with the other nodes", { error });
       told = String(error);
     });
-    if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });
+    if (!isClosed) stop = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void look(), { background: true });
   };
   const stopFollowing = follow({ coordination, clock }, PREFIX, (found) => {
     site = new Map(found.map(({ key, value }) => [key.slice(PREFIX.length), text.decode(value)]));

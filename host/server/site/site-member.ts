@@ -8,7 +8,7 @@ import type { SiteAccess } from "./site-access.ts";
 import { openSiteBox, type SiteBoxParts } from "./site-node.ts";
 
 const LEASE_SECONDS = 10;
-/** The store ends a lease at one of its ticks, which come every 500 ms. This ends at the fourth. */
+/** A new leader ends a lease at one of its ticks, which come every 500 ms. This ends at the fourth. */
 const QUICK_LEASE_MS = 1_900;
 
 /** Throws MEMBER_INVALID, CONFIG_INVALID. */

@@ -104,6 +104,7 @@ export async function openSiteBox(
     const openKv = () =>
       openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores, {
         leader,
+        onLeader: (listener) => running.node.driver.onLeader(listener),
         clock,
         random,
       });

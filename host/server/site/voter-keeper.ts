@@ -2,6 +2,7 @@
 import { openClient } from "../../cluster/client/open-client.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { nextRole, votersOf } from "../../cluster/members/voters.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose, Random } from "../../io/seams.ts";
 import type { BoxParts } from "./node-parts.ts";
 
@@ -42,7 +43,7 @@ export function keepVoters(
         // It no longer leads, or a change is under way: the next look is soon.
       }
     }
-    if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });
+    if (!isClosed) stop = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void look(), { background: true });
   };
   void look();
   return () => {

@@ -108,9 +108,9 @@ export const PLANTED_DRIVER: readonly PlantedBug[] = [
     name: "the log's time is the leader's wall clock",
     edits: [
       {
-        file: "host/cluster/kv-node.ts",
-        from: "    const timeMs = Math.floor(this.#base.logMs + clockMs - this.#base.clockMs);",
-        to: "    const timeMs = Math.max(this.#base.logMs, this.#clock.wallMs());",
+        file: "host/cluster/lease-keeper.ts",
+        from: "    return Math.floor(this.#base.logMs + clockMs - this.#base.clockMs);",
+        to: "    return Math.max(this.#base.logMs, this.#clock.wallMs());",
       },
     ],
   },

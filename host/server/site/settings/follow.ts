@@ -13,6 +13,7 @@ import type { Overrides } from "../../../config/overrides.ts";
 import { masked } from "../../../config/secrets.ts";
 import { type Change, latest, VERSIONS_MAX, type Versions, withVersion } from "../../../config/versions.ts";
 import { changeVersions, readVersions } from "../../../config/versions-file.ts";
+import { untilBeatMs } from "../../../io/beat.ts";
 import type { Clock, Dispose, Logger } from "../../../io/seams.ts";
 import { NO_SITE_VERSIONS, nextStep, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
 
@@ -51,7 +52,7 @@ export function shareSettings(
       if (String(error) !== told) logger.warn("the site's settings could not be applied", { error });
       told = String(error);
     });
-    if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });
+    if (!isClosed) stop = clock.alarm(untilBeatMs(clock, LOOK_MS), () => void look(), { background: true });
   };
   const stopFollowing = follow({ coordination, clock }, KEY, (entries) => {
     found = entries.find(({ key }) => key === KEY)?.value;
