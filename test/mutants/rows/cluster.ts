@@ -115,7 +115,7 @@ export const ROWS: readonly Mutant[] = [
     file: "host/cluster/driver/driver.ts",
     find: "for (const listener of this.#newLeaderListeners) listener();",
     replace: "",
-    test: "test/host/simulation/idle-site.test.ts",
+    test: "test/host/cluster/follow-leader.test.ts",
   },
   {
     name: "a restart forgets the last will of a third-party device",
