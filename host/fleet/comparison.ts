@@ -2,6 +2,7 @@
  * Answers the questions with which a site compares its data with the database. The site leads the
  * comparison (gateway/features/forwarding/comparison), so no instance has to remember anything.
  */
+
 import {
   ADDED_MAX,
   type Answers,
@@ -11,8 +12,10 @@ import {
 } from "../gateway/features/forwarding/comparison/questions.ts";
 import { withoutCommon } from "../store/history/difference.ts";
 import type { RawPoint } from "../store/history/read.ts";
+import { isSuperseded, newsIn, versionAt } from "../store/history/replaced.ts";
 import { ClockUses, isCorrecting } from "./clocks.ts";
 import { arrayOf, type Query } from "./database.ts";
+import { hasRawHour, replacedRanges } from "./history-edits.ts";
 import { type Sorted, seriesOf } from "./messages.ts";
 import { msOf } from "./queries.ts";
 import { type RawSink, writeReadings } from "./write-readings.ts";
@@ -48,7 +51,7 @@ const STEPS: { readonly [S in Step]: (question: Question<S>, asked: Asked) => Pr
     if (row === undefined) throw new Error(`The site ${site} was deleted during its comparison.`);
     // The margin keeps the first hour from expiring during the round.
     const sinceMs = hourOf(Math.max(row.sinceMs, keptMs + 2 * HOUR_MS));
-    return { ...row, keptMs, sinceMs, isByHour: sink !== undefined };
+    return { ...row, keptMs, sinceMs, isByHour: sink !== undefined, takesEdits: true };
   },
   resent: ({ epoch, next = null }, { query, site }) =>
     run(query, `update fleet.sites set resend_from = $3 where ${IN_EPOCH} and resend_from is not null`, [
@@ -75,6 +78,10 @@ const STEPS: { readonly [S in Step]: (question: Question<S>, asked: Asked) => Pr
        where site = $1 and id = $2 and raised = ${timeOf("$3")} and cleared is null and id not like 'fleet %'`,
       [site, id, raisedMs],
     ),
+  replaced: async ({ device, metric, ranges }, { query, site }) => {
+    const series = seriesOf(site, device, metric);
+    return newsIn(ranges, (await replacedRanges(query, [series])).get(series) ?? []);
+  },
   totals: async ({ series, fromMs, toMs }, { query, site }) => {
     if (await isCorrecting(query, site)) return null;
     const numbers = arrayOf(series, ({ device, metric }) => seriesOf(site, device, metric));
@@ -134,7 +141,9 @@ async function add(question: Question<"add">, { query, site, sink, keptMs }: Ask
     throw new RangeError(`A repair can have at most ${ADDED_MAX} readings, which must lie in one hour.`);
   await query("select from fleet.sites where site = $1 for update", [site]);
   if (fromMs < keptMs || !(await hasRawHour(query, series, hourOf(fromMs)))) return 0;
-  const given = points.flatMap(([timeMs, value, copies]) =>
+  const replaced = (await replacedRanges(query, [series])).get(series) ?? [];
+  const current = points.filter(([ms]) => !isSuperseded(replaced, ms, question.version ?? versionAt(ms)));
+  const given = current.flatMap(([timeMs, value, copies]) =>
     Array.from({ length: copies }, (_, copy) => ({ timeMs, value, copy })),
   );
   const held = await query<RawPoint>(POINTS, [series, fromMs, lastMs + 1]);
@@ -155,15 +164,6 @@ async function add(question: Question<"add">, { query, site, sink, keptMs }: Ask
     [site, lastMs],
   );
   return readings.length;
-}
-
-/** Resolves with whether the table of raw readings has all that the hour's roll-up has counted. */
-async function hasRawHour(query: Query, series: string, hourMs: number): Promise<boolean> {
-  const lacking = await query(
-    `select from fleet.hourly where series = $1 and hour = ${timeOf("$2")} and count > (select count(*) from (${POINTS}) raw)`,
-    [series, hourMs, hourMs + HOUR_MS],
-  );
-  return lacking.length === 0;
 }
 
 const POINTS = `select (extract(epoch from time) * 1000)::float8 as "timeMs", value from fleet.readings

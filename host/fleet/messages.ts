@@ -2,7 +2,12 @@
 import { hash } from "node:crypto";
 import { type Static, type TProperties, Type } from "typebox";
 import { Compile } from "typebox/compile";
-import { ClockRevision, QUESTIONS, type Step } from "../gateway/features/forwarding/comparison/questions.ts";
+import {
+  ClockRevision,
+  QUESTIONS,
+  ReplacedRange,
+  type Step,
+} from "../gateway/features/forwarding/comparison/questions.ts";
 import { problemsOf } from "../gateway/operations/problems.ts";
 import { parseOutsideJson } from "../io/outside-json.ts";
 
@@ -21,6 +26,24 @@ const clock = Type.Optional(ClockRevision);
 const Figure = Type.Optional(Type.Number());
 const listOf = <P extends TProperties>(properties: P) => Type.Optional(Type.Array(Type.Object(properties)));
 const object = <P extends TProperties>(properties: P) => Type.Object({ type: Name, ...properties });
+const Hours = Type.Array(
+  Type.Object({
+    lastMs: timeMs,
+    last: Type.Number(),
+    count: Type.Integer({ minimum: 1 }),
+    min: Type.Number(),
+    max: Type.Number(),
+    sum: Type.Number(),
+  }),
+);
+const Edit = Type.Object({
+  ...ReplacedRange.properties,
+  metric: Name,
+  unit: Name,
+  replaces: Type.Boolean(),
+  hours: Hours,
+  rest: Type.Optional(Hours),
+});
 
 const SCHEMAS = {
   telemetry: object({
@@ -29,6 +52,8 @@ const SCHEMAS = {
     device,
     clock,
     isTimeEstimated: Type.Optional(Type.Boolean()),
+    storedMs: Type.Optional(timeMs),
+    edit: Type.Optional(Edit),
     readings: Type.Array(Type.Object({ metric: Name, unit: Name, timeMs, value })),
   }),
   status: object({

@@ -128,6 +128,8 @@ export const MIGRATIONS: readonly string[] = [
   `alter table fleet.sites add column added timestamptz not null default now();
    alter table fleet.alerts add column is_owed boolean not null default false;
    create index on fleet.alerts (raised) where is_owed;`,
+  `create table fleet.replaced (series bigint primary key, ranges json not null, stored_ms float8 not null);
+   alter table fleet.sites add column replaced_until timestamptz;`,
 ];
 
 /** Several instances may call it at once. Throws FORMAT_VERSION. */

@@ -198,8 +198,8 @@ export function addOperations(app: FastifyInstance, parts: OperationParts): void
         run: (operation, input, { signal }) => run(request, operation, input, signal),
       }),
     },
-    // A group's response is a stream. For many devices there are jobs.
-    OPERATIONS.filter(({ isForGroup }) => !isForGroup).map((one) => ({
+    // A group's response is a stream. For many devices there are jobs. An uplink refuses an admin's requests.
+    OPERATIONS.filter(({ isForGroup, role }) => !isForGroup && role !== "admin").map((one) => ({
       ...one,
       input: WIDER_INPUTS[one.mqtt.verb] ?? one.input,
     })),

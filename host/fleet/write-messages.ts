@@ -3,8 +3,10 @@
  * names.
  */
 
+import { isSuperseded, versionAt } from "../store/history/replaced.ts";
 import { ClockUses } from "./clocks.ts";
 import { type Query, writeRows } from "./database.ts";
+import { applyEdit, replacedRanges } from "./history-edits.ts";
 import { noticeLostCommits } from "./lost-commits.ts";
 import { uuidOf } from "./message-ids.ts";
 import { cachedSeriesOf, type Sorted, sortMessages, wordsOf } from "./messages.ts";
@@ -27,6 +29,25 @@ export interface Written {
   readonly unknown: ReadonlySet<string>;
 }
 
+interface LockedSite {
+  readonly site: string;
+  /** The time of its newest repaired reading. */
+  readonly ms: number | null;
+  /** The end of its last replaced range. */
+  readonly replacedMs: number | null;
+  readonly isNew: boolean;
+}
+
+type Fresh = Awaited<ReturnType<typeof freshMessages>>;
+
+interface Writing {
+  readonly query: Query;
+  readonly sink: RawSink | undefined;
+  readonly clocks: ClockUses;
+  readonly repairedUntilMs: ReadonlyMap<string, number>;
+  readonly replacedUntilMs: Map<string, number>;
+}
+
 export async function writeMessages(
   query: Query,
   given: readonly Sorted[],
@@ -36,12 +57,7 @@ export async function writeMessages(
   const accepted = new Set(sites.map(({ site }) => site));
   const all = given.filter(({ from }) => accepted.has(from));
   const epoch = await noticeLostCommits(query, [...accepted]);
-  const { readings, refusals } = await writeStored(
-    query,
-    all,
-    new Map(sites.map(({ site, ms }) => [site, ms ?? -1])),
-    sink,
-  );
+  const { readings, refusals } = await writeStored(query, all, sites, sink);
   await writePresent(query, all);
   await writeSites(query, [...all, ...noticesOf(refusals)]);
   return {
@@ -56,10 +72,68 @@ export async function writeMessages(
 async function writeStored(
   query: Query,
   all: readonly Sorted[],
-  repairedUntilMs: ReadonlyMap<string, number>,
+  sites: readonly LockedSite[],
   sink: RawSink | undefined,
 ): Promise<{ readonly readings: number; readonly refusals: Refusals }> {
-  const fresh = await freshMessages(query, all);
+  const clocks = new ClockUses();
+  const repairedUntilMs = new Map(sites.map(({ site, ms }) => [site, ms ?? -1]));
+  const replacedUntilMs = new Map(sites.map(({ site, replacedMs }) => [site, replacedMs ?? 0]));
+  const writing = { query, sink, clocks, repairedUntilMs, replacedUntilMs };
+  const parts = [];
+  const waiting: Fresh = [];
+  for (const one of await freshMessages(query, all)) {
+    if (one.values !== undefined && one.message.edit !== undefined) {
+      const { site, message } = one;
+      // An edit applies to the readings before it.
+      parts.push(await writeFresh(writing, waiting.splice(0), []));
+      one.values = await applyEdit(query, site, message, one.message.edit);
+      replacedUntilMs.set(site, Number.POSITIVE_INFINITY);
+    }
+    waiting.push(one);
+  }
+  parts.push(await writeFresh(writing, waiting, all));
+  for (const { from, clock: moves } of all)
+    for (const one of moves.flatMap((move) => move.clocks)) clocks.add(from, one, []);
+  await clocks.write(query);
+  return {
+    readings: parts.reduce((sum, { readings }) => sum + readings, 0),
+    refusals: new Map(parts.flatMap(({ refusals }) => [...refusals])),
+  };
+}
+
+/** Takes out the readings that were replaced after their site had stored them. */
+async function dropReplaced({ query, replacedUntilMs }: Writing, fresh: Fresh): Promise<void> {
+  const doubtful = fresh.filter(({ site, values }) =>
+    values?.some(({ timeMs }) => timeMs < (replacedUntilMs.get(site) ?? 0)),
+  );
+  const keyOf = ({ site, message }: Fresh[number], metric: string): string =>
+    cachedSeriesOf(site, message.device, metric);
+  const ranges = await replacedRanges(
+    query,
+    doubtful.flatMap((one) => one.values?.map(({ metric }) => keyOf(one, metric)) ?? []),
+  );
+  for (const one of doubtful) {
+    if (one.values === undefined) continue;
+    const { edit, storedMs } = one.message;
+    one.values = one.values.filter(
+      ({ metric, timeMs }) =>
+        !isSuperseded(
+          ranges.get(keyOf(one, metric)) ?? [],
+          timeMs,
+          edit?.version ?? versionAt(storedMs ?? timeMs),
+        ),
+    );
+  }
+}
+
+/** Writes new messages, and the newest values that the status messages in `all` have. */
+async function writeFresh(
+  writing: Writing,
+  fresh: Fresh,
+  all: readonly Sorted[],
+): Promise<{ readonly readings: number; readonly refusals: Refusals }> {
+  const { query, sink, clocks, repairedUntilMs } = writing;
+  await dropReplaced(writing, fresh);
   const known = new Map<string, Series>();
   const note = (
     site: string,
@@ -75,7 +149,6 @@ async function writeStored(
     return series;
   };
   const [readings, events]: [Reading[], object[]] = [[], []];
-  const clocks = new ClockUses();
   for (const { id, site, message, values } of fresh) {
     const first = sink ? Number.parseInt(uuidOf({ site, id }).slice(0, 8), 16) : 0;
     const timesMs = values === undefined ? [message.timeMs] : values.map(({ timeMs }) => timeMs);
@@ -98,17 +171,11 @@ async function writeStored(
   const added = await freshReadings(query, readings, repairedUntilMs);
   const refusals = await writeReadings(query, { readings: added, series: [...known.values()] }, sink);
   await writeRows(query, EVENTS, events);
-  for (const { from, clock: moves } of all)
-    for (const one of moves.flatMap((move) => move.clocks)) clocks.add(from, one, []);
-  await clocks.write(query);
   return { readings: added.length, refusals };
 }
 
-/** Resolves with the sites that are not retired, each with the time of its newest repaired reading. */
-async function lockSites(
-  query: Query,
-  all: readonly Sorted[],
-): Promise<{ site: string; ms: number | null; isNew: boolean }[]> {
+/** Resolves with the sites that are not retired. */
+async function lockSites(query: Query, all: readonly Sorted[]): Promise<LockedSite[]> {
   const names = [...new Set(all.map(({ from }) => from))];
   // A conflict locks the row, even if nothing is updated.
   await query(
@@ -117,7 +184,8 @@ async function lockSites(
     [names],
   );
   return query(
-    `select site, ${msOf("repaired_until")} as ms, is_expected as "isNew" from fleet.sites where site = any($1) and retired is null`,
+    `select site, ${msOf("repaired_until")} as ms, ${msOf("replaced_until")} as "replacedMs", is_expected as "isNew"
+     from fleet.sites where site = any($1) and retired is null`,
     [names],
   );
 }

@@ -7,6 +7,7 @@
  */
 
 import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
+import type { Total } from "../store/history/entries.ts";
 import { COPY_READINGS, copyData } from "./copy-data.ts";
 import { arrayOf, type Query, storableJson, writeRows } from "./database.ts";
 
@@ -77,8 +78,17 @@ export async function writeReadings(
   if (closing.length > 0)
     await closeHours(query, "series = any($1::text::bigint[])", [arrayOf(closing, (one) => one.series)]);
   await writeRows(query, OPEN, opening);
-  await writeRows(query, `insert into fleet.closed_hours as h ${GIVEN_HOURS} ${MERGE_CLOSED}`, others);
+  await writeRows(query, ADD_CLOSED, others);
   return refusals;
+}
+
+/** Adds to the roll-ups of a series that has no open hour. */
+export async function addHours(query: Query, series: string, totals: readonly Total[]): Promise<void> {
+  await writeRows(
+    query,
+    ADD_CLOSED,
+    totals.map((one) => ({ ...one, series, hour: Math.floor(one.lastMs / HOUR_MS) })),
+  );
 }
 
 /** Moves the open hours of the series that meet a condition to fleet.closed_hours. */
@@ -189,6 +199,7 @@ const BEGIN_HOUR = `with done as (
 const GIVEN_HOURS = `select series, to_timestamp(hour * 3600) as hour, count, sum, min, max, last, "lastMs" as last_ms
   from json_to_recordset($1::text::json)
     as r(series bigint, hour float8, count int, sum float8, min float8, max float8, last float8, "lastMs" float8)`;
+const ADD_CLOSED = `insert into fleet.closed_hours as h ${GIVEN_HOURS} ${MERGE_CLOSED}`;
 const OPEN = `with given as (${GIVEN_HOURS}),
   taken as (delete from fleet.closed_hours h using given g where h.series = g.series and h.hour = g.hour returning h.*),
   merged as (

@@ -12,6 +12,7 @@ export { fleetRules } from "./features/fleet-rules/index.ts";
 export { forwarding } from "./features/forwarding/index.ts";
 export { groups } from "./features/groups/index.ts";
 export { health } from "./features/health/index.ts";
+export { historyEdits } from "./features/history-edits/index.ts";
 export { insight } from "./features/insight/index.ts";
 export { outputs } from "./features/outputs/index.ts";
 export { ownLog } from "./features/own-log/index.ts";

@@ -49,6 +49,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["boards/declared-states.test.ts", "host/gateway/consumption-truth.test.ts"],
     },
     {
+      name: "Importing, joining and deleting history",
+      limits: "Only metrics can be changed, and not from the dashboard.",
+      ran: "simulated",
+      tests: ["host/gateway/history-edits.test.ts", "host/cli/csv-import.test.ts"],
+    },
+    {
       name: "Computed values, conditions over several values, and automations",
       limits: "In a site, no run starts without a majority. A run has no loops.",
       ran: "simulated",

@@ -273,3 +273,57 @@ test("a message that a site has stored in both formats of its log counts once", 
     await site.fleet.restore();
   }
 });
+
+test.each(["forwarded", "lost", "in another store"])(
+  "edits of the history reach the server when they are %s",
+  async (way) => {
+    const sink = way === "in another store" ? async () => new Map() : undefined;
+    const site = await new Installation(1, 1).openWith(database, sink);
+    const series = { device: METER, metric: "n" };
+    const hourMs = Date.UTC(2025, 11, 31);
+    await publishAt(
+      site,
+      [1, 2, 3, HOUR_MS + 1].map((ms) => hourMs + ms),
+    );
+    await site.finish();
+    if (way === "lost") site.uplink.setUp(false);
+    await site.simulated.request("history/delete", {
+      ...series,
+      fromMs: hourMs + 3,
+      toMs: hourMs + 9 * HOUR_MS,
+    });
+    await site.simulated.request("history/import", { ...series, rows: [[hourMs + 5, 7]] });
+    await site.simulated.request("history/import", {
+      ...series,
+      resolution: "hour",
+      rows: [[hourMs + 2 * HOUR_MS, 2, 1, 3, 10]],
+    });
+    if (way === "lost") await outliveLogs(site);
+    await site.finish();
+    // A node that has not heard of the deletion sends an old reading, in a message and as a repair.
+    const old = { metric: "n", unit: "", timeMs: hourMs + HOUR_MS + 1, value: 0.5 };
+    deliver(site, [{ type: "telemetry", id: "again", device: METER, readings: [old] }]);
+    deliver(site, [
+      {
+        type: "compare",
+        number: 1,
+        step: "add",
+        ...series,
+        unit: "",
+        isTimeEstimated: false,
+        points: [[hourMs + 3, 0.5, 1]],
+      },
+    ]);
+    await site.pass(1000);
+    const hours =
+      await site.fleet.query(`select count, sum, max from fleet.hourly join fleet.latest using (series)
+    where device = '${METER}' and hour < '2025-12-31 12:00Z' order by hour`);
+    expect(hours).toEqual([
+      { count: 3, sum: 8, max: 7 },
+      { count: 10, sum: 20, max: 3 },
+    ]);
+    const raw = (await site.fleet.readings()).filter(({ timeMs }) => timeMs < hourMs + 9 * HOUR_MS);
+    expect(raw.map(({ timeMs }) => timeMs - hourMs).sort()).toEqual(sink ? [] : [1, 2, 5]);
+    expect(site.alerts()).not.toContain("lacks");
+  },
+);

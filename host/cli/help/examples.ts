@@ -100,6 +100,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   why: ["tardi why silent pump-1"],
   report: ["tardi report tag:freezer temperature --on 2026-03", "tardi report --by month --csv"],
   consumption: ["tardi consumption meter-1 energy", "tardi consumption meter-1 water --by month --on 2026"],
+  "history import": [
+    "tardi history import week.csv --dry-run",
+    "tardi history import logger.csv --device freezer-1 --column Temp=temperature",
+  ],
+  "history join": ["tardi history join freezer-old freezer-1"],
+  "history delete": ["tardi history delete freezer-1 temperature --on 2026-03-01 --dry-run"],
   "corrections set": ["tardi corrections set meter-1 water 2026-03-01T14:30 425.31 --comment misread"],
   forecast: ["tardi forecast", "tardi forecast tank-1 level --below 10"],
   recovery: ["tardi recovery on app pump-01", "tardi recovery off link pump-01"],

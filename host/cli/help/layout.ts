@@ -49,6 +49,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     logs: "search and follow device logs",
     report: "show each metric's figures by day or month",
     consumption: "show a meter's consumption by hour, day or month",
+    history: "import, join or delete stored readings",
     corrections: "exclude or correct a meter's readings",
     export: "export readings or states to a file",
     plugin: "build and test decoders for third-party devices",

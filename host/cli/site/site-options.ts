@@ -4,6 +4,7 @@ import { Argument, type Command, Option } from "commander";
 import { isGroup } from "../../gateway/tags.ts";
 import { brokerUrl, commaList, duration, MQTT_PORT, SEED_HELP, seconds, withPassword } from "../arguments.ts";
 import { addConsumption } from "../consumption/consumption-options.ts";
+import { addHistory } from "../history/history-options.ts";
 import { addInsight } from "../insight/insight-options.ts";
 import { pastMoment } from "../moment.ts";
 import { addReport } from "../report/report-options.ts";
@@ -170,6 +171,7 @@ function addHealth(program: Command): void {
       (await import("../trace/trace-command.ts")).traceCommand(id, withPassword(options)),
     );
   addConsumption(program, withSite, withPassword);
+  addHistory(program, withSite, withPassword);
   addReport(program, withSite, withPassword);
   addInsight(program, withSite, withPassword);
   const recovery = program

@@ -10,7 +10,12 @@
 import type { Clock } from "../../io/seams.ts";
 import { mergeSlice } from "../../store/history/exchange.ts";
 import type { Resolution } from "../../store/history/history.ts";
-import type { StateStore } from "../../store/state-store.ts";
+import { newsIn, replacedOf } from "../../store/history/replaced.ts";
+import type { Series } from "../../store/history/series.ts";
+import { seriesKey } from "../../store/history/streams.ts";
+import type { StateStore, StateTransaction } from "../../store/state-store.ts";
+import { adoptReplaced, refreshNewest } from "../state/apply-history.ts";
+import type { DeviceRow } from "../state/device-row.ts";
 import type { BackfillProgress } from "../state/holes.ts";
 import { mergeRow } from "../state/merge-row.ts";
 import type { Projection } from "../state/projection.ts";
@@ -93,9 +98,10 @@ export class Backfill {
       const pass = progress.pass?.peer === peer.id ? progress.pass : begun;
       const page = await this.#ask(peer, pass.cursor);
       if (page === undefined || !(await this.#applied(peer, page))) return;
+      await this.#adoptReplaced(page);
       await projection.amend((transaction, rowOf) => {
         for (const row of page.rows) mergeRow(rowOf(row.id), { heardBy: peer.gateway, ...row });
-        for (const slice of page.slices) mergeSlice(transaction, slice);
+        mergeHistory(transaction, page, rowOf);
         // Another hole has come meanwhile, and all begins anew.
         if (projection.holes.progress !== progress) return;
         const isWhole = pass.isWhole && !peer.hasHoles;
@@ -105,6 +111,16 @@ export class Backfill {
         );
       });
     }
+  }
+
+  /** It needs its own transaction, because a rollback would lose the readings that it moves. */
+  async #adoptReplaced({ replaced = [] }: FrameOf<"state">): Promise<void> {
+    const { state, projection } = this.#parts;
+    for (const { device, metric, ranges } of replaced)
+      if (newsIn(ranges, replacedOf(state, seriesKey(device, metric))).length > 0)
+        await projection.amend((transaction, rowOf, recent) =>
+          adoptReplaced({ transaction, recent, row: rowOf(device) }, metric, ranges),
+        );
   }
 
   /** One whole state is enough; where all have holes, each may have what the others lack. */
@@ -158,5 +174,22 @@ export class Backfill {
       if (places.every(([run, place]) => (projection.runs.get(run)?.place ?? BEGINNING) >= place))
         return true;
     }
+  }
+}
+
+function mergeHistory(
+  transaction: StateTransaction,
+  { slices, replaced = [], cursor, next }: FrameOf<"state">,
+  rowOf: (device: string) => DeviceRow,
+): void {
+  const all = new Map([...slices, ...replaced].map((one) => [seriesKey(one.device, one.metric), one]));
+  for (const [series, told] of all) {
+    const isOfSeries = ({ device, metric }: Series): boolean =>
+      device === told.device && metric === told.metric;
+    const own = replacedOf(transaction, series);
+    const outdated = newsIn(own, "ranges" in told ? told.ranges : []);
+    for (const slice of slices.filter(isOfSeries)) mergeSlice(transaction, slice, outdated);
+    const isComplete = cursor.part === "raw" && !(next && isOfSeries(next));
+    if (own.length > 0 && isComplete) refreshNewest(transaction, rowOf(told.device), told.metric);
   }
 }

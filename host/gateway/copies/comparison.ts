@@ -34,9 +34,11 @@ import {
   type RawPoint,
   TIME_MS_MAX,
 } from "../../store/history/history.ts";
+import { newsIn, type Replaced, replacedOf } from "../../store/history/replaced.ts";
 import { HOUR_MS, isStateSeries, MINUTE_MS, seriesKey } from "../../store/history/streams.ts";
-import type { StateStore } from "../../store/state-store.ts";
+import type { StateReader, StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
+import { adoptReplaced } from "../state/apply-history.ts";
 import type { Projection } from "../state/projection.ts";
 import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
 import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";
@@ -88,6 +90,15 @@ type Unasked<Kind extends Question["kind"]> = Omit<FrameOf<Kind>, "id">;
 
 type Versions = Readonly<Record<"own" | "theirs", FileVersions>>;
 
+interface Differences {
+  readonly device: string;
+  readonly metric: string;
+  own: RawPoint[];
+  theirs: RawPoint[];
+  /** The ranges that the other node had replaced when it gave its first readings. */
+  replaced?: readonly Replaced[];
+}
+
 /** A round with one other node. */
 interface Round {
   readonly peer: CopyPeer;
@@ -98,7 +109,9 @@ interface Round {
   places: readonly (readonly [run: number, place: number])[];
   readonly moveCount: number;
   /** The readings of the current series that only one side has. */
-  open: { readonly device: string; readonly metric: string; own: RawPoint[]; theirs: RawPoint[] } | undefined;
+  open: Differences | undefined;
+  /** A series was left out, because only one of the nodes had replaced a range of it. */
+  hasSkipped?: true;
   added: number;
   readonly misplaced: Map<string, number>;
 }
@@ -165,7 +178,14 @@ export class Comparison {
     const head = { id: question.id, places: this.#places() };
     if (question.kind === "pullPoints") {
       const { points, nextMs } = this.#read(question.range);
-      return { kind: "points", ...head, toMs: nextMs ?? question.range.toMs, points: packPoints(points) };
+      const replaced = replacedOf(this.#parts.state, seriesKey(question.range.device, question.range.metric));
+      return {
+        kind: "points",
+        ...head,
+        replaced,
+        toMs: nextMs ?? question.range.toMs,
+        points: packPoints(points),
+      };
     }
     if (question.wantsFiles)
       return {
@@ -253,7 +273,8 @@ export class Comparison {
       cursor = page.next;
     }
     await this.#repair(round);
-    if (versions !== undefined && round.misplaced.size === 0) this.#agreed.set(peer, versions);
+    if (versions !== undefined && round.misplaced.size === 0 && !round.hasSkipped)
+      this.#agreed.set(peer, versions);
     else this.#agreed.delete(peer);
     return round;
   }
@@ -281,7 +302,9 @@ export class Comparison {
         kind: "pullPoints",
         range: { ...range, fromMs },
       });
-      const { toMs } = answer;
+      const { toMs, replaced = [] } = answer;
+      round.open.replaced ??= replaced;
+      await this.#catchUp(range, replaced);
       const own = this.#read({ device, metric, fromMs, toMs }, DIFFERENCES_MAX).points;
       const only = withoutCommon(own, unpackPoints(answer.points));
       round.open.own = round.open.own.concat(only.own).slice(-DIFFERENCES_MAX);
@@ -290,11 +313,23 @@ export class Comparison {
     }
   }
 
+  /** Empties the ranges whose replacement this node has missed, and has the backfill fetch their content. */
+  async #catchUp({ device, metric }: SeriesRange, replaced: readonly Replaced[]): Promise<void> {
+    const { state, projection } = this.#parts;
+    if (newsIn(replaced, replacedOf(state, seriesKey(device, metric))).length === 0) return;
+    await projection.amend((transaction, rowOf, recent) => {
+      adoptReplaced({ transaction, recent, row: rowOf(device) }, metric, replaced);
+      projection.holes.save(transaction, { passed: [] });
+    });
+    throw new Interrupted();
+  }
+
   /** Adds what this node lacks of the current series. */
   async #repair(round: Round): Promise<void> {
     const { history, projection, meter } = this.#parts;
     const { open, untilMs } = round;
-    if (open !== undefined && open.theirs.length > 0) {
+    if (open !== undefined && isOutdated(this.#parts.state, open)) round.hasSkipped = true;
+    else if (open !== undefined && open.theirs.length > 0) {
       const { device, metric } = open;
       // A reading that seems to be missing may stand among the newest, or in the future.
       const tail = { device, metric, fromMs: untilMs, toMs: TIME_MS_MAX };
@@ -315,6 +350,7 @@ export class Comparison {
       if (misplaced > 0) round.misplaced.set(device, (round.misplaced.get(device) ?? 0) + misplaced);
       if (readings.length > 0) {
         await projection.amend((transaction, rowOf) => {
+          if (isOutdated(transaction, open)) return;
           const uncounted = restoreCounted(transaction, seriesKey(device, metric), readings);
           history.appendAll(
             transaction,
@@ -409,6 +445,11 @@ export class Comparison {
   #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.#parts.clock.alarm(ms, resolve, { background: true }));
   }
+}
+
+/** Returns whether the other node's readings are from before a replacement. */
+function isOutdated(reader: StateReader, { device, metric, replaced = [] }: Differences): boolean {
+  return newsIn(replacedOf(reader, seriesKey(device, metric)), replaced).length > 0;
 }
 
 function covers(have: Round["places"], wanted: Round["places"]): boolean {

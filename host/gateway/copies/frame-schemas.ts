@@ -11,6 +11,7 @@ const SERIES = { device: Text, metric: Text, fromMs: Time };
 const RANGE = { ...SERIES, toMs: Time };
 const Cursor = Type.Object({ ...SERIES, part: Type.Union([Type.Literal("devices"), Resolution]) });
 const Places = Type.Array(Type.Tuple([Count, Count]));
+const Replaced = Type.Array(Type.Object({ fromMs: Count, toMs: Count, version: Count }));
 
 const SCHEMAS = {
   pullState: Type.Object({ cursor: Cursor, sinceMs: Type.Object({ raw: Time, minute: Time, hour: Time }) }),
@@ -19,6 +20,7 @@ const SCHEMAS = {
     places: Places,
     rows: Type.Array(Type.Object({ id: Text })),
     slices: Type.Array(Type.Object({ ...RANGE, resolution: Resolution })),
+    replaced: Type.Optional(Type.Array(Type.Object({ device: Text, metric: Text, ranges: Replaced }))),
     next: Type.Optional(Cursor),
   }),
   pullDigests: Type.Object({
@@ -39,7 +41,7 @@ const SCHEMAS = {
     ),
   }),
   pullPoints: Type.Object({ id: Count, range: Type.Object(RANGE) }),
-  points: Type.Object({ id: Count, places: Places, toMs: Time }),
+  points: Type.Object({ id: Count, places: Places, toMs: Time, replaced: Type.Optional(Replaced) }),
 };
 
 export type JsonKind = "pullState" | "state" | "pullDigests" | "digests" | "pullPoints" | "points";

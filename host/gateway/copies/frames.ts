@@ -20,6 +20,7 @@
 
 import { deflate, inflate } from "../../io/deflate.ts";
 import type { FileVersions } from "../../store/files/versions.ts";
+import type { Replaced } from "../../store/history/replaced.ts";
 import type { Origin } from "../ingest/record.ts";
 import type { SeriesCursor, StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { type JsonKind, readJsonFrame } from "./frame-schemas.ts";
@@ -84,6 +85,7 @@ export type Frame =
       /** The points reach this far, which may be less than was asked for. */
       readonly toMs: number;
       readonly points: Uint8Array;
+      readonly replaced?: readonly Replaced[];
     }
   | { readonly kind: "pullTime"; readonly askedMs: number }
   | { readonly kind: "time"; readonly askedMs: number; readonly wallMs: number };

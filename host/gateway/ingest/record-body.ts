@@ -18,6 +18,7 @@
  *   edit        A user's change to a device's label, tags or place, or its removal.
  *   commandKey  A command with its idempotency key (state/kept-commands.ts).
  *   forward     The packets that the site's forwarder has begun and completed (state/forwarded.ts).
+ *   history     An import into a metric's history, or the replacement of a range (history-edit.ts).
  *   line        A line of the gateway's own log (features/own-log.ts).
  *   model       The meaning of a third-party device's values. It follows each hello of the adapter.
  *   reported    A third-party device's states, if they are too large for a message of the protocol.
@@ -35,11 +36,13 @@ import type {
 import { LIMITS } from "../../../protocols/table.ts";
 import type { Outputs } from "../arbiter/decisions.ts";
 import type { DeviceModel } from "../device-model.ts";
+import type { Formulas } from "../features/automations/types.ts";
 import type { Correction } from "../features/consumption/types.ts";
 import type { GatewayLine } from "../log-search.ts";
 import type { AlertView } from "../service.ts";
 import type { VariableEdit } from "../variable-values.ts";
 import { type BootOrigin, GAP_BYTES, type Gap, helloBytes, readGap, readHello } from "./hello-bytes.ts";
+import type { HistoryEdit } from "./history-edit.ts";
 
 /** A user's change to a device. Absent fields stay as they are. */
 export interface DeviceEdit {
@@ -57,6 +60,8 @@ export interface DeviceEdit {
   readonly outputs?: Outputs;
   /** An edit that has this field has no other. */
   readonly variables?: VariableEdit;
+  /** The settings of a computed metric. An edit that has this field has no other. */
+  readonly formulas?: Formulas;
 }
 
 interface ModelRecord {
@@ -101,6 +106,7 @@ export type RecordBody =
   | { readonly type: "forward"; readonly json: string }
   | { readonly type: "run"; readonly run: number; readonly gateway: string; readonly isAfterHole?: boolean }
   | { readonly type: "joined" }
+  | { readonly type: "history"; readonly edit: HistoryEdit }
   | { readonly type: "line"; readonly line: GatewayLine }
   /** A type of a later version: kept and copied as bytes, and applied to nothing. */
   | { readonly type: "unknown"; readonly number: number; readonly bytes: Uint8Array };
@@ -124,6 +130,7 @@ const TYPES = [
   "line",
   "model",
   "reported",
+  "history",
 ] as const;
 const MESSAGE_TYPE = 1;
 export const DEVICE_TYPE = TYPES.indexOf("device");
@@ -183,6 +190,7 @@ export function tailOf(body: RecordBody): Uint8Array {
       return encoder.encode(JSON.stringify(body.alert));
     case "line":
       return encoder.encode(JSON.stringify(body.line));
+    case "history":
     case "edit":
       return encoder.encode(JSON.stringify(body.edit));
     case "device":
@@ -232,6 +240,8 @@ export function readBody(bytes: Uint8Array, view: DataView, at: number): RecordB
       return { type, alert: JSON.parse(decoder.decode(bytes.subarray(at))) as AlertView };
     case "line":
       return { type, line: JSON.parse(decoder.decode(bytes.subarray(at))) as GatewayLine };
+    case "history":
+      return { type, edit: JSON.parse(decoder.decode(bytes.subarray(at))) as HistoryEdit };
     case "edit":
       return { type, edit: JSON.parse(decoder.decode(bytes.subarray(at))) as DeviceEdit };
     case "device":

@@ -66,8 +66,8 @@ export interface Operation<
   /** One sentence without a full stop, for OpenAPI and the reference. */
   readonly summary: string;
   /**
-   * A viewer's operations only read. The others change something, and are written to the audit log. Only the
-   * broker checks for an admin, so an admin's operation has no HTTP route.
+   * A viewer's operations only read. The others change something, and are written to the audit log. An
+   * admin's operation cannot be asked for through the uplink.
    */
   readonly role: "viewer" | "operator" | "admin";
   readonly input: InputSchema;

@@ -7,6 +7,7 @@ import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
 import { parseTraceparent } from "../../../protocols/trace.ts";
 import { stampMs } from "../../core/hybrid-clock.ts";
 import type { DeviceReadings } from "../../store/history/recent.ts";
+import type { StateReader } from "../../store/state-store.ts";
 import type { Outputs } from "../arbiter/decisions.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
@@ -28,6 +29,7 @@ import {
   stampText,
   type TimedReading,
 } from "./device-row.ts";
+import { withoutReplaced } from "./edited-series.ts";
 import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
@@ -94,6 +96,16 @@ export type Applied =
       readonly isBacklog?: boolean;
     })
   | { readonly type: "outputs"; readonly offset: number; readonly row: DeviceRow; readonly outputs: Outputs }
+  /** The stored history of a metric has changed from that time on. */
+  | {
+      readonly type: "history";
+      readonly offset: number;
+      readonly row: DeviceRow;
+      readonly metric: string;
+      readonly fromMs: number;
+      /** Late readings are the cause, and not a user. */
+      readonly isNews: boolean;
+    }
   /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
   | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }
@@ -107,6 +119,7 @@ export type Applied =
 
 /** What a batch of records does beside changing rows. */
 export interface Effects {
+  readonly state: StateReader;
   readonly touched: Set<DeviceRow>;
   readonly applied: Applied[];
   /** The readings that the writer's clock has timed, and those that no correction moves. */
@@ -128,7 +141,8 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     const { offset, wallMs, context } = record;
     if (!applySequence(row, message, context?.life)) return;
     const clock = effects.interpreter.bootOf(row, message, record);
-    const readings = readingsOf(clock, message);
+    const sent = readingsOf(clock, message);
+    const readings = record.origin === undefined ? sent : withoutReplaced(effects.state, row, sent, wallMs);
     const isFixed = context?.clock === OTHER_CLOCK;
     const isBacklog = context?.isBacklog ?? message.originMs !== undefined;
     // Copies come in any order. A node's timestamps stay as high as its clock has ever been.

@@ -24,6 +24,7 @@ import {
   stampText,
 } from "./device-row.ts";
 import { enterLife, hasEnded, lifeOf } from "./lives.ts";
+import { noteMembership, takeFormulas } from "./past-settings.ts";
 import { noteLoss } from "./stated-losses.ts";
 
 /** Applies a record. A site's records can arrive out of order, so the newest timestamp of each kind wins. */
@@ -49,6 +50,8 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
     }
     case "edit": {
       if (body.edit.variables) return applyVariables(row, body.edit.variables, record, effects);
+      if (body.edit.formulas) return takeFormulas(row, [body.edit.formulas]);
+      noteMembership(row, body.edit, record.wallMs);
       const { replica, outputs } = body.edit;
       applyEdit(row, body.edit, isNews);
       takeReplica(row, replica && replicaOf(replica, stampText(stamp)));

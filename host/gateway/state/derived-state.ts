@@ -16,6 +16,7 @@ import { COMPUTED_LIFE } from "../ingest/life.ts";
 import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
 import { OTHER_CLOCK } from "../ingest/record-context.ts";
 import type { AlertView } from "../service.ts";
+import { applyHistoryEdit, isOvertaken } from "./apply-history.ts";
 import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
 import { moveOrigins } from "./boot-clocks.ts";
@@ -31,6 +32,7 @@ import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
 import { dropInheritedNumbers } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
+import { noteMembership } from "./past-settings.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { SavedRows } from "./saved-rows.ts";
 import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
@@ -56,7 +58,11 @@ export interface Outcome {
   readonly copied: readonly Applied[];
 }
 
-export type Amendment = (transaction: StateTransaction, rowOf: (device: string) => DeviceRow) => void;
+export type Amendment = (
+  transaction: StateTransaction,
+  rowOf: (device: string) => DeviceRow,
+  recent: RecentReadings,
+) => void;
 
 interface SiteEffects extends Effects {
   /** The clocks of the node that wrote the record. */
@@ -136,7 +142,7 @@ export class DerivedState {
   async amend(work: Amendment): Promise<readonly DeviceRow[]> {
     const touched = new Set<DeviceRow>();
     await this.state.checkpointIf((transaction) => {
-      work(transaction, (device) => this.#touch(device, touched));
+      work(transaction, (device) => this.#touch(device, touched), this.recent);
       for (const row of touched) this.#unsavedRows.add(row);
       return touched.size > 0;
     });
@@ -173,6 +179,7 @@ export class DerivedState {
       const readings = byClock.get(clocks) ?? [];
       byClock.set(clocks, readings);
       const effects = {
+        state: transaction,
         touched,
         readings,
         fixedReadings,
@@ -199,6 +206,7 @@ export class DerivedState {
         const effects = byRun.get(run) ?? effectsOf(transaction, record, run);
         // The earlier readings belong to the clock from before this record.
         if (record.body.type === "clock") storeReadings(transaction);
+        if (record.body.type === "history") storeReadings(transaction);
         this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
         indexLogs(transaction, record, effects);
         this.applied = record.offset;
@@ -257,6 +265,14 @@ export class DerivedState {
     this.interpreter.learn(transaction, row, record);
     const clock = record.context?.clock ?? OTHER_CLOCK;
     if (clock !== OTHER_CLOCK) effects.clocks.name(transaction, clock);
+    if (body.type === "history") {
+      // The other nodes have what this edit erases wrongly.
+      if (effects.isCopy && isOvertaken(row, body.edit, record.wallMs))
+        this.holes.save(transaction, { passed: [] });
+      const timed = { ...record, clock: clock === OTHER_CLOCK ? clock : effects.clocks.current };
+      effects.applied.push(...applyHistoryEdit({ transaction, recent: this.recent, row }, body.edit, timed));
+      return;
+    }
     if (body.type === "device") {
       const isKnown = row.helloBoot > 0;
       if (!isKnown) introduce(row, body.json, effects.isCopy);
@@ -275,7 +291,10 @@ export class DerivedState {
       if (!mayBeEarlier || record.wallMs > row.lastSeenMs) row.lastSeenMs = record.wallMs;
       if (effects.isCopy && gateway !== undefined) row.heardBy = gateway;
       else delete row.heardBy;
-      if (row.isRemoved) effects.applied.push({ type: "edited", offset: record.offset, row });
+      if (row.isRemoved) {
+        noteMembership(row, { isRemoved: false }, record.wallMs);
+        effects.applied.push({ type: "edited", offset: record.offset, row });
+      }
       row.isRemoved = false;
     }
     keepPast(transaction, record, this.#options.history.retentionMs.raw);

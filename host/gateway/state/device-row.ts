@@ -7,6 +7,7 @@ import type { Command, Hello, Telemetry, Value } from "../../../protocols/messag
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
 import type { Outputs } from "../arbiter/decisions.ts";
 import type { DeviceModel, StateModel } from "../device-model.ts";
+import type { Formulas } from "../features/automations/types.ts";
 import type { Correction } from "../features/consumption/types.ts";
 import type { DeclaredArgument } from "../features/devices/types.ts";
 import type { DeviceResources } from "../features/health/types.ts";
@@ -20,9 +21,11 @@ import type { StoredVariables } from "../variable-values.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import { addCorrections } from "./corrections.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
+import type { SeriesEdits } from "./edited-series.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
 import { type LateData, noteLateData } from "./late-data.ts";
 import { ensureLife, findLife, hasEnded, type Lives, lifeOf } from "./lives.ts";
+import type { PastMembership } from "./past-settings.ts";
 import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
@@ -101,6 +104,11 @@ export interface DeviceRow extends Lives {
   oldValues?: readonly string[];
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];
+  /** When data was last stored that was at least a few seconds old. */
+  laggedMs?: number;
+  edited?: readonly SeriesEdits[];
+  formulas?: readonly Formulas[];
+  memberships?: readonly PastMembership[];
   desired: Reported;
   /** The writer of each desired key, with which a site's nodes merge their changes. */
   replica?: DesiredReplica;

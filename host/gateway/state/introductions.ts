@@ -9,7 +9,9 @@ import { encodeRecord } from "../ingest/record.ts";
 import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
+import { noteEdit } from "./edited-series.ts";
 import { enterLife, lifeOf } from "./lives.ts";
+import { takeFormulas } from "./past-settings.ts";
 import { missingOf } from "./stored-numbers.ts";
 import { takeVariables } from "./variables.ts";
 
@@ -55,7 +57,9 @@ export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
   enterLife(row, lifeOf(told), lastSeenMs);
   // What the other gateway had stored may still come here, and counts then.
   const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : otherLives && { otherLives };
+  const { edited = [] } = row;
   Object.assign(row, told, { values, lastSeenMs }, stored);
+  for (const one of edited) noteEdit(row, one.metric, one);
   addCorrections(row, corrections);
   // Changes of the shadow may have come before any hello, in another gateway's run.
   takeReplica(row, replica);
@@ -74,6 +78,7 @@ export function takeNotes(row: DeviceRow, json: string): boolean {
   takeReplica(row, told.replica);
   takeOutputs(row, told.outputs);
   takeVariables(row, told.variables);
+  takeFormulas(row, told.formulas);
   addCorrections(row, told.corrections);
   const news = (["tags", "place", "valueLabels", "isOutOfService"] as const).filter(
     (kind) =>

@@ -5,6 +5,8 @@
 
 /** Data that is this much older than its record is late. */
 export const LATE_MS = 300_000;
+/** Data that is only this much older may still have missed the results that were computed from it. */
+const LAGGED_MS = 2000;
 /** Late data is summed up for periods of this length, and the newest two are kept. */
 export const LATE_PERIOD_MS = 900_000;
 
@@ -16,7 +18,12 @@ export interface LateData {
 }
 
 /** The result does not depend on the order of the records, so every node has the same. */
-export function noteLateData(row: { late?: readonly LateData[] }, fromMs: number, storedMs: number): void {
+export function noteLateData(
+  row: { late?: readonly LateData[]; laggedMs?: number },
+  fromMs: number,
+  storedMs: number,
+): void {
+  if (storedMs - fromMs >= LAGGED_MS) row.laggedMs = Math.max(row.laggedMs ?? 0, Math.floor(storedMs));
   if (storedMs - fromMs < LATE_MS) return;
   const { late = [] } = row;
   const period = Math.floor(storedMs / LATE_PERIOD_MS);

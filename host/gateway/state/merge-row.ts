@@ -9,7 +9,9 @@ import { originBy } from "./boot-clocks.ts";
 import { addCorrections } from "./corrections.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
+import { noteEdit } from "./edited-series.ts";
 import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
+import { takeFormulas } from "./past-settings.ts";
 import { mergeWords } from "./state-codes.ts";
 import { addNumbers } from "./stored-numbers.ts";
 import { takeVariables } from "./variables.ts";
@@ -59,6 +61,7 @@ export function mergeRow(row: DeviceRow, told: DeviceRow): void {
   const isOutdated = isErasedSince(told, row) && !isNewer(row, told, "hello");
   takeNewer(row, told);
   if (!isOutdated) addNumbers(ensureLife(row, lifeOf(told)).numbers, told.numbers);
+  for (const one of told.edited ?? []) noteEdit(row, one.metric, one);
   if (row.boots.length === 0) row.boots = told.boots;
   if (told.lastSeenMs > row.lastSeenMs)
     Object.assign(row, { lastSeenMs: told.lastSeenMs, heardBy: told.heardBy });
@@ -98,6 +101,9 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   takeReplica(row, told.replica);
   takeOutputs(row, told.outputs);
   takeVariables(row, told.variables);
+  takeFormulas(row, told.formulas);
+  if (told.memberships && (told.memberships.at(-1)?.untilMs ?? 0) > (row.memberships?.at(-1)?.untilMs ?? 0))
+    row.memberships = told.memberships;
   addCorrections(row, told.corrections);
   if (told.stateWords !== undefined) row.stateWords = mergeWords(row.stateWords, told.stateWords);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);

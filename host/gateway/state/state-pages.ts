@@ -1,7 +1,16 @@
 /** A gateway's state in pages, for another that lacks some: devices, then history from coarse to fine. */
+
 import { headerOf } from "../../store/history/chunk.ts";
 import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
-import { HOUR_MS, isStateSeries, type Resolution, seriesOfState } from "../../store/history/streams.ts";
+import { type Replaced, replacedOf } from "../../store/history/replaced.ts";
+import type { Series } from "../../store/history/series.ts";
+import {
+  HOUR_MS,
+  isStateSeries,
+  type Resolution,
+  seriesKey,
+  seriesOfState,
+} from "../../store/history/streams.ts";
 import type { StateReader } from "../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
 
@@ -11,6 +20,7 @@ const PAGE_BYTES = 64 * 1024;
 const ROW_BYTES = 2_048;
 const LOOK_BYTES = 256;
 const ENTRY_BYTES = 4;
+const RANGE_BYTES = 64;
 
 /** A place in the histories of all devices, which are sorted by device and metric. */
 export interface SeriesCursor {
@@ -32,9 +42,15 @@ export interface StateRequest {
   readonly sinceMs: Readonly<Record<Resolution, number>>;
 }
 
+export interface ReplacedSeries extends Series {
+  readonly ranges: readonly Replaced[];
+}
+
 export interface StatePage {
   readonly rows: readonly DeviceRow[];
   readonly slices: readonly HistorySlice[];
+  /** The replaced ranges of the series that the page has looked at. */
+  readonly replaced?: readonly ReplacedSeries[];
   /** Absent in the last one. */
   readonly next?: StateCursor;
 }
@@ -59,11 +75,14 @@ export function readStatePage(
     return { rows: taken, slices: [], ...(device === undefined ? end : { next: { ...cursor, device } }) };
   }
   const slices: HistorySlice[] = [];
+  const replaced: ReplacedSeries[] = [];
   let bytes = 0;
   for (const series of seriesFrom(rows, cursor, withStates && part === "raw")) {
+    const ranges = replacedOf(state, seriesKey(series.device, series.metric));
+    if (ranges.length > 0) replaced.push({ device: series.device, metric: series.metric, ranges });
     const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
     for (let fromMs = Math.max(series.fromMs, oldestMs); ; ) {
-      if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { part, ...series, fromMs } };
+      if (bytes >= PAGE_BYTES) return { rows: [], slices, replaced, next: { part, ...series, fromMs } };
       const slice = readSlice(state, { ...series, resolution: part, fromMs }, isPacked);
       bytes += LOOK_BYTES;
       if (slice === undefined) break;
@@ -71,8 +90,9 @@ export function readStatePage(
       slices.push(slice);
       fromMs = slice.toMs;
     }
+    bytes += RANGE_BYTES * ranges.length;
   }
-  return { rows: [], slices, ...end };
+  return { rows: [], slices, replaced, ...end };
 }
 
 export function* seriesFrom(
@@ -80,9 +100,9 @@ export function* seriesFrom(
   cursor: SeriesCursor,
   withStates = false,
 ): Generator<SeriesCursor> {
-  for (const { id: device, values, stateWords = {} } of rowsFrom(rows, cursor.device))
+  for (const { id: device, values, edited = [], stateWords = {} } of rowsFrom(rows, cursor.device))
     for (const metric of [
-      ...Object.keys(values),
+      ...new Set([...Object.keys(values), ...edited.map((one) => one.metric)]),
       ...(withStates ? Object.keys(stateWords).map(seriesOfState) : []),
     ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };

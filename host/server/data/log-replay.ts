@@ -1,6 +1,7 @@
 /**
  * The sources from which a repair restores lost history: a state that is made from the log, and other nodes.
  */
+
 import { decodeRecord } from "../../gateway/ingest/record.ts";
 import { decodeJson } from "../../gateway/state/checkpoint.ts";
 import { DerivedState } from "../../gateway/state/derived-state.ts";
@@ -8,10 +9,19 @@ import { Holes } from "../../gateway/state/holes.ts";
 import { RUN_PREFIX, type SiteRun } from "../../gateway/state/site-runs.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Disk } from "../../io/seams.ts";
+import { eraseRange } from "../../store/history/erase.ts";
 import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
 import { History, TIME_MS_MAX } from "../../store/history/history.ts";
 import { mergeAll } from "../../store/history/merge.ts";
 import { RecentReadings } from "../../store/history/recent.ts";
+import {
+  madeMsOf,
+  newsIn,
+  REPLACED_PREFIX,
+  replacedOf,
+  saveReplaced,
+  withNews,
+} from "../../store/history/replaced.ts";
 import { entriesUnder, type Series } from "../../store/history/series.ts";
 import { HOUR_MS, isStateSeries, RESOLUTIONS, type Span } from "../../store/history/streams.ts";
 import { readLogFrom } from "../../store/read-only-log.ts";
@@ -76,6 +86,19 @@ export async function replayLog(
     if (derived.unsavedRecords >= UNSAVED_RECORDS_MAX) await save();
   }
   if (derived.applied >= 0) await save();
+  await takeReplaced({ disk, repaired, replayed });
+}
+
+/** Takes the replacements that are older than the log, or that came from another node without a record. */
+async function takeReplaced({ disk, repaired, replayed }: Replay): Promise<void> {
+  const { sinceMs = 0 } = await beginningOfLog(disk);
+  await inBatches(replayed, entriesUnder(repaired, REPLACED_PREFIX), (transaction, [key]) => {
+    const series = key.slice(REPLACED_PREFIX.length);
+    const known = replacedOf(transaction, series);
+    const news = newsIn(replacedOf(repaired, series), known);
+    for (const range of news) if (madeMsOf(range) >= sinceMs) eraseRange(transaction, series, range);
+    saveReplaced(transaction, series, withNews(known, news));
+  });
 }
 
 export function* slicesOf(

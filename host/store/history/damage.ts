@@ -12,3 +12,13 @@ export function historyDamaged(finding: string): TardigradeError {
 export function isDamage(error: unknown): boolean {
   return isTardigradeError(error) && error.code === "STATE_CORRUPT";
 }
+
+/** Returns undefined if the work meets damage. It is for writers, which damage must not stop. */
+export function unlessDamaged<Result>(work: () => Result): Result | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return undefined;
+  }
+}

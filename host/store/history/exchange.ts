@@ -9,6 +9,7 @@ import { type RawEntry, type Rollup, rawEntries, rollupEntries } from "./chunk.t
 import { ChunkBuilder } from "./chunk-builder.ts";
 import { TIME_MS_MAX } from "./history.ts";
 import { type RawPoint, SeriesReader } from "./read.ts";
+import { overlaps } from "./replaced.ts";
 import {
   AS_HOURS,
   fullKey,
@@ -80,13 +81,22 @@ export function readSlice(
   return { device, metric, resolution, fromMs: span.fromMs, toMs, chunk };
 }
 
-export function mergeSlice(transaction: StateTransaction, slice: HistorySlice): void {
+/** `outdated` has the ranges that this store has replaced, and the slice's store has not. */
+export function mergeSlice(
+  transaction: StateTransaction,
+  slice: HistorySlice,
+  outdated: readonly Span[] = [],
+): void {
   const { resolution } = slice;
   const stream = isStateSeries(slice.metric) ? AS_HOURS : STREAM_OF[resolution];
   const series = seriesKey(slice.device, slice.metric);
   const own = new SeriesReader(transaction, series);
   const missing = resolution === "raw" ? missingReadings(own, slice) : missingRollups(own, resolution, slice);
-  keepEntries(transaction, fullKey(stream, startOf(slice) / stream.spanMs, series), missing);
+  const current = missing.filter(({ at }) => {
+    const fromMs = startOf(slice) + at * stream.unitMs;
+    return !outdated.some((range) => overlaps(range, { fromMs, toMs: fromMs + stream.unitMs }));
+  });
+  keepEntries(transaction, fullKey(stream, startOf(slice) / stream.spanMs, series), current);
 }
 
 /**

@@ -10,7 +10,7 @@
 
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import type { Rollup } from "./chunk.ts";
-import { HOUR_MS, MINUTE_MS, type Resolution, type Span } from "./streams.ts";
+import { HOUR_MS, MINUTE_MS, RESOLUTIONS, type Resolution, type Span } from "./streams.ts";
 
 const BUCKET_DIGITS = 10;
 const READING_BYTES = 10;
@@ -82,6 +82,14 @@ export function expireOld(
     deleted += 1;
   }
   return deleted;
+}
+
+/** Deletes the minutes and hours of a series that end in the range. */
+export function eraseOld(transaction: StateTransaction, series: string, range: Span): void {
+  for (const resolution of RESOLUTIONS)
+    for (const bucket of buckets(transaction, resolution, range))
+      if ((bucket + 1) * bucketMsOf(resolution) <= range.toMs)
+        transaction.delete(keyOf(resolution, bucket, series));
 }
 
 /** The numbers of a span's minutes or hours that may exist. */

@@ -7,7 +7,7 @@
 
 import { handOver, type StateReader, type StateTransaction } from "../state-store.ts";
 import { batchPrefix, readBatches, UNSAVED_PREFIX, writeBatches } from "./batches.ts";
-import { BlockBuilder } from "./block.ts";
+import { BlockBuilder, isBlockIntact } from "./block.ts";
 import { correctionOf } from "./clocks.ts";
 import { isPacked } from "./format.ts";
 import { type Reading, TIME_MS_MAX } from "./history.ts";
@@ -63,6 +63,24 @@ export class RecentReadings {
         this.#busyDevices.add(device);
       }
     }
+  }
+
+  /** Moves all readings of a device into its chunks. A damaged block stays for merge.ts to report. */
+  merge(transaction: StateTransaction, device: string): void {
+    const blocks: Uint8Array[] = [];
+    for (const { number } of readBatches(transaction)) {
+      const block = transaction.get(batchPrefix(number) + device);
+      if (block === undefined || !isBlockIntact(block)) continue;
+      transaction.delete(batchPrefix(number) + device);
+      blocks.push(block);
+    }
+    // A merge that finds these blocks gone drops their batches from the index. This change of the index makes
+    // that merge a checkpoint (checkpointed-state.ts), so that a crash cannot leave blocks without a batch.
+    if (blocks.length > 0) writeBatches(transaction, readBatches(transaction));
+    const unsaved = this.#blocks.get(device);
+    this.#blocks.delete(device);
+    this.#bytes -= unsaved?.sizeBytes ?? 0;
+    mergeBlocks(transaction, device, unsaved === undefined ? blocks : [...blocks, unsaved.block()]);
   }
 
   /** Returns the value of a key that exists only in memory. */

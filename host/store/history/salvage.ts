@@ -1,7 +1,7 @@
 /**
  * Takes over chunks of a history that was set aside. The state that took its place was built from the log, so
  * it has the newest readings, but not what is older than the log: of each chunk only what is missing is
- * added.
+ * added. Nothing is added to a range that was replaced, because the chunk may be from before that.
  */
 
 import type { StateTransaction } from "../state-store.ts";
@@ -10,6 +10,7 @@ import { seriesOfBlocks } from "./block.ts";
 import { headerOf, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
 import { ChunkBuilder } from "./chunk-builder.ts";
 import { type RawPoint, type RollupPoint, SeriesReader } from "./read.ts";
+import { isIn, overlaps, replacedOf } from "./replaced.ts";
 import { fullKey, HOURS, type Place, placeOf, type Stream } from "./streams.ts";
 import { keepFull, writeSeries } from "./write.ts";
 
@@ -59,7 +60,8 @@ function isPlaced({ timeMs }: { readonly timeMs: number }): boolean {
 }
 
 function missingOf(transaction: StateTransaction, series: string, all: readonly RawPoint[]): RawPoint[] {
-  const readings = all.filter(isPlaced);
+  const replaced = replacedOf(transaction, series);
+  const readings = all.filter((one) => isPlaced(one) && !replaced.some((range) => isIn(range, one.timeMs)));
   const span = { fromMs: readings[0]?.timeMs ?? 0, toMs: (readings.at(-1)?.timeMs ?? 0) + 1 };
   const nameOf = ({ timeMs, value }: RawPoint): string => `${timeMs}:${value}`;
   const known = new Set([...new SeriesReader(transaction, series).raw(span)].map(nameOf));
@@ -87,7 +89,10 @@ function addRollups(transaction: StateTransaction, place: Place, { chunk, startM
   const known = new Map<number, RollupPoint>();
   for (const point of new SeriesReader(transaction, series).rollups(resolution, span))
     known.set(point.timeMs, point);
+  const replaced = replacedOf(transaction, series);
   const missing = rollups.flatMap((rollup) => {
+    const counted = { fromMs: rollup.timeMs - rollup.lastMs, toMs: rollup.timeMs + 1 };
+    if (replaced.some((range) => overlaps(range, counted))) return [];
     const point = known.get(Math.floor(rollup.timeMs / unitMs) * unitMs);
     const count = rollup.count - (point?.count ?? 0);
     // What is there is a part of it.

@@ -100,13 +100,20 @@ function putChunks(transaction: StateTransaction, prefix: string, chunks: readon
 export function rollUp(writing: Writing, readings: readonly Timed[], streams: readonly Stream[]): void {
   const finite = readings.filter(({ value }) => Number.isFinite(value));
   if (finite.length === 0) return;
-  for (const stream of streams) {
-    const units = stream.spanMs / stream.unitMs;
-    const writer = new StreamWriter(writing, stream);
-    for (const { unit, rollup } of rollupsOf(finite, stream.unitMs))
-      writer.at(Math.floor(unit / units)).addRollup({ ...rollup, at: unit % units });
-    writer.finish();
-  }
+  for (const stream of streams) writeRollups(writing, stream, rollupsOf(finite, stream.unitMs));
+}
+
+/** Adds roll-ups, each with the number of its minute or hour since 1970. */
+export function writeRollups(
+  writing: Writing,
+  stream: Stream,
+  rollups: readonly { readonly unit: number; readonly rollup: Rollup }[],
+): void {
+  const units = stream.spanMs / stream.unitMs;
+  const writer = new StreamWriter(writing, stream);
+  for (const { unit, rollup } of rollups)
+    writer.at(Math.floor(unit / units)).addRollup({ ...rollup, at: unit % units });
+  writer.finish();
 }
 
 function rollupsOf(readings: readonly Timed[], unitMs: number): { unit: number; rollup: Rollup }[] {

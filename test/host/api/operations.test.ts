@@ -34,6 +34,10 @@ const VALID: Fields = {
   "correction/add kind": "exclude",
   at: "2026-01-01 00:00",
   correction: "a",
+  oldDevice: "old",
+  rows: [],
+  "history/delete fromMs": 0,
+  "history/delete toMs": 1,
   state: "door",
   enabled: true,
   isPaused: true,
@@ -51,7 +55,7 @@ const VALID: Fields = {
   upload: "u",
   base64: "",
 };
-/** No field is a list of lists. In a query, a name that is given twice is a list. */
+/** No field takes lists of one number. In a query, a name that is given twice is a list. */
 const WRONG = [[1], [2]];
 
 const world = new GatewayWorld();

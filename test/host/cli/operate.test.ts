@@ -197,3 +197,25 @@ test("a release is signed, installed and listed", async () => {
   );
   await prints("rollout revert 1", /^Rollout 1, /);
 });
+
+test("an admin imports, joins and deletes history", async () => {
+  for (const name of ["old", "new"])
+    await client.publishAsync(`zigbee2mqtt/${name}`, '{"humidity":40}', { qos: 1 });
+  const [old, next] = ["old", "new"].map((name) => hall.replace("hall", name));
+  const file = join(folder, "logger.csv");
+  const rows = Array.from(
+    { length: 1000 },
+    (_, at) => `${new Date(Date.now() - (at + 1) * 60_000).toISOString()};${at},5`,
+  );
+  writeFileSync(file, ["Time;Humidity (%)", ...rows].join("\r\n"));
+  await shows(`history delete ${next} humidity --all --dry-run`, /humidity +1 /);
+  await fails(`history import ${file}`, "--device");
+  await fails(`history import ${file}.none`, "cannot be read");
+  await prints(`history import ${file} --device ${old} --dry-run`, /humidity +1000 .*nothing has changed/s);
+  await prints(`history import ${file} --device ${old}`, /humidity +1000 /);
+  await prints(`history import ${file} --device ${old}`, /humidity +0 .*already: 1000/s);
+  await prints(`history join ${old} ${next}`, /humidity +100[01] /);
+  await fails(`history delete ${old} humidity`, "--all");
+  await prints(`history delete ${old} humidity --all`, /humidity +1001 /);
+  await fails(`history join ${old} ${next}`, "no metric in common");
+});

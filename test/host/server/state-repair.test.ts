@@ -11,7 +11,10 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { isStateWhole, markForRepair } from "../../../host/server/data/checked-lmdb.ts";
 import { openState } from "../../../host/server/data/state-database.ts";
 import { periodOf } from "../../../host/store/files/periods.ts";
+import { eraseRange } from "../../../host/store/history/erase.ts";
 import { History } from "../../../host/store/history/history.ts";
+import { mergeAll } from "../../../host/store/history/merge.ts";
+import { saveReplaced, versionAt } from "../../../host/store/history/replaced.ts";
 import { entriesUnder } from "../../../host/store/history/series.ts";
 import { openLmdb, openLmdbState } from "../../../host/store/lmdb-state.ts";
 import type { StateReader, StateStore } from "../../../host/store/state-store.ts";
@@ -110,6 +113,22 @@ test.each([
   expect(await isStateWhole(state, "beside")).toBe(false);
   expect(await start()).toEqual({ contents: before, report: expect.stringContaining("has been repaired") });
   expect(await isStateWhole(state, "alone")).toBe(true);
+});
+
+test("a repair does not bring back a range that was deleted without a record in this log", async () => {
+  const store = await openLmdbState({ path: state });
+  const toMs = Number.parseInt(before.raw[1]?.[500] ?? "", 10);
+  const range = { fromMs: 0, toMs, version: versionAt(toMs + 1e9) };
+  await mergeAll(store);
+  await store.transaction((transaction) => {
+    eraseRange(transaction, "barn/temperature", range);
+    saveReplaced(transaction, "barn/temperature", [range]);
+  });
+  const contents = contentsOf(store);
+  await store.close();
+  flipNear(database, CHUNK, 20);
+  expect(await isStateWhole(state, "beside")).toBe(false);
+  expect(await start()).toEqual({ contents, report: expect.stringContaining("has been repaired") });
 });
 
 test.each(["a file", "the database", "both"])(

@@ -96,7 +96,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "automations: late input corrects nothing",
     file: "host/gateway/features/automations/computed/computed-metric.ts",
-    find: "this.#lateFromMs !== NEVER",
+    find: "this.#late.fromMs !== NEVER",
     replace: "false",
     test: "test/host/gateway/automations/computed.test.ts",
   },

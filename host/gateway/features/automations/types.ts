@@ -64,6 +64,13 @@ export interface Computed extends DeviceMatch {
   readonly maxAgeSeconds?: number;
 }
 
+/** The settings of one computed metric, oldest first. The first that it ever had begin at 0. */
+export interface Formulas {
+  readonly metric: string;
+  readonly revision: number;
+  readonly periods: readonly { readonly sinceMs: number; readonly entry: Computed }[];
+}
+
 export interface Step {
   readonly if?: string;
   readonly else?: boolean;

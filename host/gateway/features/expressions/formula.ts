@@ -25,6 +25,8 @@ export interface FormulaOptions {
   readonly maxAgeSeconds?: number | undefined;
   /** A tag includes the known values of devices that are out of service, as an interlock needs. */
   readonly readsIdle?: boolean;
+  /** An imported reading is unknown, so that it starts no automation. Windows still count it. */
+  readonly hidesImports?: boolean;
   /** Called for each new sample. Other sources may not have their samples of the same batch yet. */
   readonly onChange?: () => void;
   /** The unit to which the result is converted. */
@@ -57,6 +59,7 @@ export class Formula implements Scope, SourceReader {
   #sources: readonly Source[] = [];
   #generation = -1;
   #changedFromMs = NEVER;
+  #editedFromMs = NEVER;
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
@@ -249,6 +252,17 @@ export class Formula implements Scope, SourceReader {
     return fromMs;
   }
 
+  /** Works like takeChanged(), for the samples that users have imported or deleted. */
+  takeEdited(): number {
+    const fromMs = this.#editedFromMs;
+    this.#editedFromMs = NEVER;
+    return fromMs;
+  }
+
+  edited(fromMs: number): void {
+    this.#editedFromMs = Math.min(this.#editedFromMs, fromMs);
+  }
+
   changed(fromMs: number): void {
     this.#changedFromMs = Math.min(this.#changedFromMs, fromMs);
     for (const { past } of this.#bound) if (past && "changed" in past) past.changed(fromMs);
@@ -315,7 +329,9 @@ export class Formula implements Scope, SourceReader {
   #readSource(source: Source): Result {
     const given = this.#given === undefined ? null : this.#given(source);
     if (given !== null) return given;
-    const value = this.#ignores?.(source) ? undefined : source.valueAt(this.#timeMs, this.maxAgeMs);
+    const isHidden = this.#options.hidesImports && source.isImportedAt(this.#timeMs);
+    const value =
+      isHidden || this.#ignores?.(source) ? undefined : source.valueAt(this.#timeMs, this.maxAgeMs);
     if (value !== undefined) return value;
     const { device, name } = source;
     if (this.#all.host.row(device)?.isOutOfService || this.#all.computed?.isNull(device, name, this.#timeMs))

@@ -4,7 +4,9 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { finish, type Steps } from "../../../core/steps.ts";
+import { isIn } from "../../../store/history/replaced.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
+import { importedSpan } from "../../state/edited-series.ts";
 import { declaredStatesOf, type Meanings } from "../../state/meanings.ts";
 import { isInFuture } from "../../time/wall-clock.ts";
 import { ucumOf } from "../../units.ts";
@@ -13,12 +15,14 @@ import type { GatewayHost } from "../feature.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
 import type { Sample } from "./sample.ts";
-import { readStoredSamples, type SeriesName } from "./stored-samples.ts";
+import { readExactSamples, readStoredSamples, type SeriesName } from "./stored-samples.ts";
 import { type Input, keyOfName } from "./translation.ts";
 
 export interface SourceReader {
   /** The samples from that time on have changed. */
   changed(fromMs: number): void;
+  /** A user has changed the history from that time on, which must trigger nothing. */
+  edited?(fromMs: number): void;
   /** The value has appeared, has gone or has another unit. */
   reshaped?(): void;
 }
@@ -94,6 +98,9 @@ export class Source {
   lag: ReportLag | undefined;
   /** The history had readings from the future when it was last read. */
   isAhead = false;
+  /** Earlier samples in the cache come from summaries, or are missing. */
+  exactFromMs = 0;
+  readonly #endMs: () => number;
   /** The longest time for which a reader holds a reading, and the longest window of a reader. */
   #maxAgeMs = 0;
   #windowMs = 0;
@@ -102,7 +109,9 @@ export class Source {
   /** The cache was read with the log's records up to this offset. */
   #offset = -1;
 
-  constructor(host: GatewayHost, device: string, key: string) {
+  /** A source with an end has every single sample of its span, and none from the end on. */
+  constructor(host: GatewayHost, device: string, key: string, endMs = () => NEVER) {
+    this.#endMs = endMs;
     this.#host = host;
     this.device = device;
     this.key = key;
@@ -117,6 +126,11 @@ export class Source {
   /** The present value was already old when it arrived. */
   get isLate(): boolean {
     return this.series?.row.oldValues?.includes(this.series.name) ?? false;
+  }
+
+  /** The series has readings after the end of this source. */
+  get goesOn(): boolean {
+    return (this.series?.row.values[this.series.name]?.timeMs ?? 0) >= this.#endMs();
   }
 
   get isState(): boolean {
@@ -152,6 +166,15 @@ export class Source {
     const at = this.indexAt(timeMs);
     const sample = this.samples[at];
     return sample && (timeMs - sample.timeMs < maxAgeMs || this.isState) ? sample.value : undefined;
+  }
+
+  /** Returns whether the sample that holds at a time may have come from an import. */
+  isImportedAt(timeMs: number): boolean {
+    const { series } = this;
+    if (series?.row.edited === undefined || this.isState) return false;
+    const span = importedSpan(series.row, series.name, this.#host.clock.wallMs());
+    const at = this.indexAt(timeMs);
+    return span !== undefined && isIn(span, this.samples[at]?.timeMs ?? -1);
   }
 
   /** Returns when the reading after a position is due, or infinity if the readings have no period. */
@@ -215,8 +238,11 @@ export class Source {
     const [fromMs, toMs] = [timeMs - KEPT_MS - this.#windowMs, clock.wallMs() + AHEAD_MS_MAX];
     // Most series report often, so a short look back finds the samples before the span.
     for (const backMs of [KEPT_MS, Math.max(KEPT_MS, this.#maxAgeMs)]) {
-      const span = { fromMs: fromMs - backMs, toMs, keepsUnknown: true };
-      let samples = this.series ? (yield* readStoredSamples(this.#host, this.series, span)).samples : [];
+      const span = { fromMs: fromMs - backMs, toMs: Math.min(toMs, this.#endMs()), keepsUnknown: true };
+      const read = this.#endMs() === NEVER ? readStoredSamples : readExactSamples;
+      const stored = this.series && (yield* read(this.#host, this.series, span));
+      let samples = stored?.samples ?? [];
+      this.exactFromMs = stored?.exactFromMs ?? 0;
       // A state also holds while the clock is behind its last report, as after a start in 1970.
       if (this.isState && (samples.at(-1)?.timeMs ?? 0) > toMs)
         samples = samples.with(-1, { ...samples.at(-1), timeMs: samples.at(-2)?.timeMs ?? 0 });

@@ -29,6 +29,8 @@ export class Sources {
   generation = 0;
   /** The computed values set this. */
   computed: ComputedFacts | undefined;
+  /** Sources for one page of the past end at this time. Set it before they are read. */
+  endMs = Number.POSITIVE_INFINITY;
   readonly #byDevice = new Map<string, Source[]>();
   #byTag: Map<string, DeviceRow[]> | undefined;
   #deviceCount = 0;
@@ -62,7 +64,7 @@ export class Sources {
 
   open(device: string, key: string, reader: SourceReader): Source {
     const all = this.#byDevice.get(device) ?? [];
-    const source = all.find((one) => one.key === key) ?? new Source(this.host, device, key);
+    const source = all.find((one) => one.key === key) ?? new Source(this.host, device, key, () => this.endMs);
     if (!all.includes(source)) this.#byDevice.set(device, [...all, source]);
     source.readers.add(reader);
     return source;
@@ -135,6 +137,10 @@ export class Sources {
       source.add({ timeMs: one.reportedMs, value }, one.offset);
     }
     if (one.type === "reported" && one.isBacklog) source.oldReportMs = one.reportedMs;
+    if (one.type === "history" && one.metric === name) {
+      source.reset();
+      for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);
+    }
     if (one.type !== "readings") return;
     for (const { metric, timeMs, value } of one.readings) {
       if (source.isState && keyOfName(metric) === source.key) source.reset();
@@ -152,7 +158,7 @@ export class Sources {
   #tagged(tag: string): readonly DeviceRow[] {
     if (this.#byTag === undefined) {
       this.#byTag = new Map();
-      for (const row of this.host.projection.rows.values())
+      for (const row of [...this.host.projection.rows.keys()].flatMap((id) => this.host.row(id) ?? []))
         for (const one of row.tags ?? []) if (!this.#byTag.get(one)?.push(row)) this.#byTag.set(one, [row]);
     }
     return this.#byTag.get(tag) ?? [];

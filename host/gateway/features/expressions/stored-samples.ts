@@ -2,13 +2,14 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { finish, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { readEntries, startOf } from "../../../store/history/entries.ts";
 import {
   type HistoryQuery,
   type Resolution,
   type RollupPoint,
   TIME_MS_MAX,
 } from "../../../store/history/history.ts";
-import type { Span } from "../../../store/history/streams.ts";
+import { HOUR_MS, type Span, seriesKey } from "../../../store/history/streams.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../state/device-row.ts";
 import { searchLogs } from "../../state/log-index.ts";
 import { changesBefore, type StateHistorySource } from "../../state/state-history.ts";
@@ -35,6 +36,8 @@ export interface Stored {
   readonly samples: readonly Sample[];
   /** A limit has left out older samples. */
   readonly isCut: boolean;
+  /** Earlier samples come from summaries, or are left out. */
+  readonly exactFromMs?: number;
 }
 
 interface Query extends Span {
@@ -53,6 +56,36 @@ export function readStoredSamples(
 ): Steps<Stored> {
   const read = { metric: readReadings, state: readStates, event: readEvents }[series.subject];
   return read(source, series, { ...span, fromMs: Math.max(span.fromMs, 0) });
+}
+
+/** Reads a metric or a state without a limit. Of a summary, it takes the last reading at its true time. */
+export function* readExactSamples(
+  source: StateHistorySource,
+  { row, subject, name }: SeriesName,
+  span: Span,
+): Steps<Stored> {
+  const samples: Sample[] = [];
+  if (subject === "state") {
+    for (const { timeMs, value } of changesBefore(source, row, name, span.toMs)) {
+      if (samples.push({ timeMs, value: value ?? undefined }) % STEP_ITEMS === 0) yield;
+      if (timeMs < span.fromMs) break;
+    }
+    return { samples: samples.reverse(), isCut: false };
+  }
+  let exactFromMs = 0;
+  for (let fromMs = Math.max(span.fromMs, 0); fromMs < span.toMs; ) {
+    const toMs = Math.min(startOf(fromMs + PIECE.firstMs, HOUR_MS), span.toMs);
+    for (const [timeMs, value, summary] of readEntries(source.state, seriesKey(row.id, name), {
+      fromMs,
+      toMs,
+    })) {
+      samples.push({ timeMs, value: value ?? undefined });
+      if (summary !== undefined) exactFromMs = timeMs + 1;
+    }
+    fromMs = toMs;
+    yield;
+  }
+  return { samples, isCut: false, exactFromMs };
 }
 
 /** Returns undefined for NaN, which is neither good nor bad. An infinity becomes a number that JSON has. */
@@ -87,7 +120,9 @@ function* readReadings(
   const held =
     newest && newest.value !== null && newest.timeMs < span.toMs && sampleOf(newest.timeMs, newest.value);
   if (samples.length === 0 && held) samples.push(held);
-  return { samples, isCut: minutes?.isCut ?? false };
+  const isExact = !raw.isCut && !minutes?.points.length;
+  const exactFromMs = isExact ? 0 : (raw.points[0]?.timeMs ?? (samples.at(-1)?.timeMs ?? 0) + MINUTE_MS);
+  return { samples, isCut: minutes?.isCut ?? false, exactFromMs };
 }
 
 function* readNewest(
@@ -130,7 +165,9 @@ function* readStates(source: StateHistorySource, { row, name }: SeriesName, span
     const present = sampleOf(isAhead ? 0 : Math.max(Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
     if (present !== undefined && present.value !== samples[0]?.value) samples.unshift(present);
   }
-  return { samples: samples.reverse(), isCut: samples.length >= SAMPLES_MAX };
+  const isCut = samples.length >= SAMPLES_MAX;
+  samples.reverse();
+  return { samples, isCut, exactFromMs: isCut ? (samples[0]?.timeMs ?? 0) : 0 };
 }
 
 function* readEvents({ state }: StateHistorySource, { row, name }: SeriesName, span: Span): Steps<Stored> {

@@ -12,6 +12,7 @@ import { type BootClock, timeOf } from "../../state/boot-clocks.ts";
 import { type DeviceRow, entriesOf, readingsOf, reportOriginOf } from "../../state/device-row.ts";
 import type { Interpreter } from "../../state/interpreter.ts";
 import { lifeAt } from "../../state/lives.ts";
+import { editFields } from "./edit-message.ts";
 
 const writer = new CompactWriter();
 
@@ -64,6 +65,15 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
   if (move !== undefined) return stamped("clock", { stepMs: move.stepMs, clocks: move.clocks });
   const row = parts.row(record.device);
   if (row === undefined) return undefined;
+  // A fleet server needs this time to tell whether a reading is from before the replacement of its range.
+  const storedMs = takesCorrections && row.edited ? Math.floor(wallMs) : undefined;
+  if (body.type === "history")
+    return uplinkMessage({
+      ...editFields(device, body.edit, correction?.correctionMs),
+      clock,
+      storedMs,
+      offset,
+    });
   if (body.type === "gap") return stamped("gap", body.gap);
   if (body.type === "hello") return body.gaps.length === 0 ? undefined : stamped("gap", { gaps: body.gaps });
   if (body.type !== "message" && body.type !== "later") return undefined;
@@ -85,7 +95,12 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
   const start = interpreter.bootOf(row, message, { context, source });
   const time = { clock, isTimeEstimated: context?.isEstimated || undefined };
   return message.kind === "telemetry"
-    ? numbered({ readings: readingsOf(start, message), ...forwardedHistogram(row, message, start), ...time })
+    ? numbered({
+        readings: readingsOf(start, message),
+        ...forwardedHistogram(row, message, start),
+        ...time,
+        storedMs,
+      })
     : numbered({ ...eventOf(message, stamp), timeMs: timeOf(start, message), ...time });
 }
 
@@ -140,6 +155,7 @@ interface Forwarded {
   readonly id?: string;
   readonly readings?: readonly unknown[];
   readonly histogram?: unknown;
+  readonly edit?: { readonly hours: readonly unknown[] };
   /** In a piece: index of its first reading, and how many the message has. */
   readonly part?: { readonly first: number; readonly of: number };
 }
@@ -153,8 +169,10 @@ export function splitMessage(
   payload: Uint8Array,
   { payloadBytesMax, isKnown }: { readonly payloadBytesMax: number; readonly isKnown: boolean },
 ): Uint8Array[] | undefined {
-  const { readings, histogram, part, ...rest } = JSON.parse(new TextDecoder().decode(payload)) as Forwarded;
+  const message = JSON.parse(new TextDecoder().decode(payload)) as Forwarded;
+  const { readings, histogram, part, ...rest } = message;
   if (rest.type !== "telemetry" || readings === undefined) return undefined;
+  if (rest.edit?.hours.length) return splitHours(message, rest.edit.hours);
   const { first, of } = part ?? { first: 0, of: readings.length };
   const partAt = (at: number): object => ({
     id: rest.id?.replace(/(\+\d+)?$/, `+${at}`),
@@ -169,6 +187,17 @@ export function splitMessage(
   if (isKnown) return undefined;
   const half = Math.ceil(readings.length / 2);
   return readings.length < 2 ? pieces : [piece(0, half), piece(half, readings.length), ...last];
+}
+
+/** Separates an edit's hours from its readings, or halves them. */
+function splitHours(message: Forwarded, hours: readonly unknown[]): Uint8Array[] | undefined {
+  const { id, edit, readings = [] } = message;
+  if (readings.length + hours.length < 2) return undefined;
+  const count = readings.length > 0 ? 0 : Math.ceil(hours.length / 2);
+  return [
+    encode({ ...message, id: `${id}a`, edit: { ...edit, hours: hours.slice(0, count) } }),
+    encode({ ...message, id: `${id}b`, edit: { ...edit, hours: hours.slice(count) }, readings: [] }),
+  ];
 }
 
 /** Returns the fewest pieces that fit into the limit. */

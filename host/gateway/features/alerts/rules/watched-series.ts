@@ -7,11 +7,13 @@ import type { Steps } from "../../../../core/steps.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
 import { extraMs, type ReportLag } from "../../expressions/report-lag.ts";
 import type { Sample, Subject } from "../../expressions/sample.ts";
+import type { Source } from "../../expressions/source.ts";
 import { readStoredSamples, type SeriesName, type Stored } from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
 import type { Condition } from "../records.ts";
 import type { Check } from "./checks.ts";
+import { isImported } from "./imported.ts";
 import type { Plan } from "./plans.ts";
 import { Replay, type Replayed } from "./replay.ts";
 import type { Breach } from "./track.ts";
@@ -148,7 +150,7 @@ export class WatchedSeries implements SeriesName {
    * Records the verdicts. With "new", it only raises the alerts that one sample can raise. With "open", it
    * holds back the breaches that have closed, because more of their samples are on the way.
    */
-  judge(nowMs: number, scope: "all" | "open" | "new", sources?: Parameters<typeof extraMs>[0]): void {
+  judge(nowMs: number, scope: "all" | "open" | "new", sources?: readonly Source[]): void {
     for (const [check, followed] of this.#tracks ?? []) {
       const { track, closed, newsFromMs, isStanding, isDone } = followed;
       // A storm of events is written to the records once in each look, and not once for each event.
@@ -159,11 +161,14 @@ export class WatchedSeries implements SeriesName {
         const lagMs = extraMs(sources ?? [this], present.sinceMs);
         if (lagMs > 0 && nowMs < present.firedMs + lagMs) present = undefined;
       }
+      const isImport = (breach: Breach): boolean =>
+        !isStanding && breach.sinceMs < this.#arrivedFromMs && isImported(breach, nowMs, this, sources);
+      if (present && isImport(present)) present = undefined;
       const isOpen = present !== undefined && !present.isClosed;
       if (scope !== "all" && !isOpen && !isStanding) continue;
       if (present !== undefined || closed.length > 0 || isStanding)
         this.#parts.verdicts.record(this, check, {
-          breaches: present === undefined ? closed : [...closed, present],
+          breaches: closed.filter((one) => !isImport(one)).concat(present ?? []),
           newsFromMs: scope === "open" ? NEVER : Math.min(newsFromMs, this.#arrivedFromMs),
           isMoved: this.#isMoved,
         });

@@ -96,7 +96,11 @@ class RulesWatch implements Watch {
           this.#add(series, sampleOf(timeMs, value), one.offset);
         }
       else if (one.type === "reported") this.#takeStates(device, one);
-      else if (one.type === "event") {
+      else if (one.type === "history") {
+        const series = this.#seriesOf(device, "metric", one.metric);
+        series?.invalidate([]);
+        if (series !== null) this.#active.add(series);
+      } else if (one.type === "event") {
         const series = this.#seriesOf(device, "event", this.#plans.eventNameOf(one.name));
         if (series === null) continue;
         this.#pace(device, one.timeMs < oldMs, one.isBacklog);

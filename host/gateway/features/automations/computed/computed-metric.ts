@@ -1,22 +1,26 @@
 /**
  * One computed metric of one device. A cursor moves over the times at which its inputs change, and stores the
- * results. It starts at the newest stored result, and late input moves it back.
+ * results. It starts at the newest stored result, and waits for a reading that is probably on its way.
  *
- * The history only grows. So a result that depends on a reading which is probably still on its way is not
- * stored yet, and a stored result that turns out wrong is followed by the right one a millisecond later.
+ * When input changes behind the cursor, a second cursor computes that past again (past-pages.ts) and replaces
+ * the results that differ. It takes the first one's place when it has caught up.
  */
 
+import type { Steps } from "../../../../core/steps.ts";
 import { isOld } from "../../../old-values.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
+import { editsOf } from "../../../state/edited-series.ts";
+import { LATE_MS, type LateData } from "../../../state/late-data.ts";
 import { CATCH_UP_MS } from "../../alerts/watches/rules.ts";
 import type { Formula } from "../../expressions/formula.ts";
-import type { Sample } from "../../expressions/sample.ts";
 import type { Source } from "../../expressions/source.ts";
-import { storedSamples } from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
-import { type Computed, DEFAULTS, INTEGRAL_MS } from "../types.ts";
+import type { Computed, Formulas } from "../types.ts";
 import { outputOf } from "./entry.ts";
+import { computePage, cursorBefore, oldestResultMs } from "./past-pages.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
+import { type Correction, ResultStore } from "./result-store.ts";
+import { type Cursor, dueMsOf, isOnline, Results } from "./results.ts";
 
 /**
  * A result from several devices waits this long for all of them, and longer for a reading that is due. A
@@ -25,72 +29,113 @@ import type { Point, ReadingWriter } from "./reading-writer.ts";
 const WAIT_MS = { always: 2000, overdue: 45_000, silent: 180_000 };
 /** One update reads its sources about this often. */
 const READS_MAX = 5000;
-/** The corrections of a result follow it within this time. */
-const CORRECTIONS_MS = 100;
-/**
- * The past is computed as far back as this time divided by the number of sources, which limits the memory.
- */
-const REACH_MS = 120 * 86_400_000;
 const MINUTE_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** With "soon" it waits for something, and with "more" it has only paused so that devices are served. */
 export type Progress = "done" | "soon" | "more";
 
+export interface MetricParts {
+  readonly host: GatewayHost;
+  readonly writer: ReadingWriter;
+  /** Returns all computed values of the site. */
+  readonly entries: () => readonly Computed[];
+}
+
+/** The oldest time at which input has changed, and the oldest at which a device has changed it. */
+interface Change {
+  readonly fromMs: number;
+  readonly newsFromMs: number;
+}
+
+const NO_CHANGE: Change = { fromMs: NEVER, newsFromMs: NEVER };
+
 export class ComputedMetric {
   readonly entry: Computed;
   readonly formula: Formula;
   readonly #host: GatewayHost;
-  readonly #writer: ReadingWriter;
+  readonly #entries: MetricParts["entries"];
+  readonly #store: ResultStore;
   readonly #row: DeviceRow;
   readonly #name: string;
-  #cursorMs: number | undefined;
-  /** The newest result that is stored or on its way into the log, and the offset of the last record. */
-  #newest: Point = { timeMs: 0, value: Number.NaN };
-  #offset = -1;
-  /** An integral's value at the cursor. */
-  #total = 0;
-  #lateFromMs = NEVER;
+  #periods: Formulas["periods"] = [];
+  /** The sources at the last update. */
+  #sources: readonly Source[] = [];
+  #cursor: Cursor | undefined;
+  /** The results up to this time cannot come from the formula's caches, so the cursor waits for the pages. */
+  #pagedUntilMs = 0;
+  #late = NO_CHANGE;
+  #recomputing: (Change & { readonly steps: Steps<void> }) | undefined;
+  /** The next page waits until the log's record at this offset is applied. */
+  #awaitedOffset = -1;
+  /** Results from this time on are wrong, and stay so until no node of the site has an older version. */
+  #wrongFromMs = NEVER;
+  /** Meanwhile, an integral stays above this value, because a counter that falls looks as if it was reset. */
+  #floor = Number.NEGATIVE_INFINITY;
   /** Monotonic times: since when late samples have been arriving, and until when more are awaited. */
   #lateSinceMs = NEVER;
   #quietMs = 0;
   /** The cursor has waited at this time for a backlog to fill the gap after it. */
   #gapMs = 0;
 
-  constructor(
-    entry: Computed,
-    formula: Formula,
-    row: DeviceRow,
-    parts: { readonly host: GatewayHost; readonly writer: ReadingWriter },
-  ) {
+  constructor(entry: Computed, formula: Formula, row: DeviceRow, parts: MetricParts) {
     this.entry = entry;
     this.formula = formula;
     this.#row = row;
     this.#name = outputOf(entry);
     this.#host = parts.host;
-    this.#writer = parts.writer;
+    this.#entries = parts.entries;
+    this.#store = new ResultStore(parts, row, this.#name, () => this.#unit());
+  }
+
+  get isRecomputing(): boolean {
+    return this.#recomputing !== undefined;
+  }
+
+  get canRecompute(): boolean {
+    return this.isRecomputing && this.#awaitedOffset <= this.#host.projection.applied;
   }
 
   /** Makes the next update continue from what is stored. */
   reset(): void {
-    this.#cursorMs = undefined;
+    this.#noteLate(this.#recomputing ?? NO_CHANGE);
+    this.#recomputing = undefined;
+    this.#cursor = undefined;
+    this.#pagedUntilMs = 0;
   }
 
   update(): Progress {
-    const { clock, projection } = this.#host;
-    const isStored = this.#offset <= projection.applied;
-    if (this.#cursorMs === undefined && !isStored) return "soon";
-    const [changedMs, nowMs] = [this.formula.takeChanged(), clock.monotonicMs()];
-    this.#cursorMs ??= this.#begin(changedMs);
-    if (changedMs <= this.#cursorMs) this.#lateFromMs = Math.min(this.#lateFromMs, changedMs);
-    if (changedMs <= this.#cursorMs || isOld(clock.wallMs() - changedMs)) this.#awaitQuiet();
-    if (nowMs >= this.#quietMs && isStored) {
-      if (this.#lateFromMs !== NEVER) this.#cursorMs = this.#rewind(this.#lateFromMs);
-      this.#lateFromMs = NEVER;
-      this.#lateSinceMs = NEVER;
-    } else if (this.#cursorMs === this.#gapMs) return "soon";
-    const progress = this.#advance(this.#cursorMs);
-    return progress === "done" && this.#lateSinceMs !== NEVER ? "soon" : progress;
+    const { clock, projection, appender } = this.#host;
+    if (this.#cursor === undefined && this.#store.offset > projection.applied) return "soon";
+    const newsFromMs = this.formula.takeChanged();
+    const fromMs = Math.min(newsFromMs, this.formula.takeEdited());
+    this.#cursor ??= this.#begin(fromMs);
+    const cursor = this.#cursor;
+    const isLate = fromMs <= Math.max(cursor.timeMs, this.#pagedUntilMs);
+    if (isLate) this.#noteLate({ fromMs, newsFromMs });
+    if (isLate || isOld(clock.wallMs() - fromMs)) this.#awaitQuiet();
+    const isQuiet = clock.monotonicMs() >= this.#quietMs;
+    if (isQuiet) this.#lateSinceMs = NEVER;
+    const canRepair = this.#wrongFromMs !== NEVER && appender.format.isNewest();
+    if (isQuiet && !this.isRecomputing && (this.#late.fromMs !== NEVER || canRepair)) {
+      this.#beginRecomputing(this.#late);
+      this.#late = NO_CHANGE;
+    }
+    if (!isQuiet && cursor.timeMs === this.#gapMs) return "soon";
+    const progress = this.#needsPages(cursor) ? "done" : this.#advance(cursor);
+    return progress === "done" && !isQuiet ? "soon" : progress;
+  }
+
+  /** Takes one short step through the past. */
+  recompute(): void {
+    if (this.#recomputing?.steps.next().done) this.#recomputing = undefined;
+  }
+
+  #noteLate({ fromMs, newsFromMs }: Change): void {
+    this.#late = {
+      fromMs: Math.min(this.#late.fromMs, fromMs),
+      newsFromMs: Math.min(this.#late.newsFromMs, newsFromMs),
+    };
   }
 
   #awaitQuiet(): void {
@@ -99,116 +144,160 @@ export class ComputedMetric {
     this.#quietMs = Math.min(nowMs + CATCH_UP_MS.quiet, this.#lateSinceMs + CATCH_UP_MS.most);
   }
 
-  #begin(changedMs: number): number {
-    const [nowMs, { values }] = [Math.floor(this.#host.clock.wallMs()), this.#row];
+  #begin(changedMs: number): Cursor {
+    const nowMs = Math.floor(this.#host.clock.wallMs());
+    const { values } = this.#row;
     const stored = Object.hasOwn(values, this.#name) ? values[this.#name] : undefined;
-    this.#total = stored?.value || 0;
+    const total = stored?.value || 0;
+    this.#periods = this.#store.recordSettings(this.entry);
     if (stored === undefined || stored.timeMs > nowMs + AHEAD_MS_MAX) {
+      // A new device may have sent its backlog before its computed values were planned.
+      this.#recallChanges(({ storedMs }) => Math.abs(nowMs - storedMs) < CATCH_UP_MS.most);
       const firstMs = Math.max(this.formula.newestMs(nowMs) || nowMs, nowMs - this.formula.maxAgeMs);
-      this.#newest = { timeMs: 0, value: Number.NaN };
-      return Math.min(changedMs, firstMs) - 1;
+      return { timeMs: Math.min(changedMs, firstMs) - 1, isKnown: false, total };
     }
-    this.#newest = { timeMs: stored.timeMs, value: stored.value ?? Number.NaN };
     // Whoever computed the value before may have died before it had used the last late data.
-    for (const { fromMs, storedMs } of this.#lateData())
-      if (storedMs >= stored.timeMs - 2 * CATCH_UP_MS.most && fromMs <= stored.timeMs)
-        this.#lateFromMs = Math.min(this.#lateFromMs, fromMs);
-    return Math.max(Math.floor(stored.timeMs), nowMs - this.#reachMs);
+    const doubtfulMs = stored.timeMs - 2 * CATCH_UP_MS.most;
+    this.#recallChanges(({ fromMs, storedMs }) => storedMs >= doubtfulMs && fromMs <= stored.timeMs);
+    if (this.formula.sources.some(({ series }) => (series?.row.laggedMs ?? 0) >= doubtfulMs)) {
+      const fromMs = this.#store.storedSince(doubtfulMs - LATE_MS, stored.timeMs);
+      this.#noteLate({ fromMs, newsFromMs: fromMs });
+    }
+    const timeMs = Math.max(Math.floor(stored.timeMs), oldestResultMs(this.#host));
+    return { timeMs, isKnown: Number.isFinite(stored.value), total };
   }
 
-  get #reachMs(): number {
-    return Math.min(
-      this.#host.history.retentionMs.minute,
-      Math.floor(REACH_MS / this.formula.sources.length),
-    );
+  /** Notes the late data and the edits that the devices' rows remember, if they may not have been used. */
+  #recallChanges(isDoubtful: (change: LateData) => boolean): void {
+    const oldestOf = (all: readonly LateData[]): number =>
+      Math.min(...all.filter(isDoubtful).map(({ fromMs }) => fromMs));
+    const inputs = this.formula.sources.flatMap(({ series }) => series ?? []);
+    for (const { row, name } of [...inputs, { row: this.#row, name: this.#name }]) {
+      const newsFromMs = oldestOf(row.late ?? []);
+      this.#noteLate({
+        fromMs: Math.min(newsFromMs, oldestOf([editsOf(row, name) ?? []].flat())),
+        newsFromMs,
+      });
+    }
   }
 
-  #lateData(): NonNullable<DeviceRow["late"]> {
-    return this.formula.sources.flatMap(({ series }) => series?.row.late ?? []);
+  /** Earlier settings, imported readings and more readings than the caches hold are all left to the pages. */
+  #needsPages({ timeMs }: Cursor): boolean {
+    if (timeMs < this.#pagedUntilMs) return true;
+    const nowMs = Math.floor(this.#host.clock.wallMs());
+    let untilMs = this.#settingsSinceMs(nowMs) - 1;
+    let importedMs = 0;
+    for (const source of this.formula.sources) {
+      const { series } = source;
+      source.indexAt(timeMs);
+      if (source.exactFromMs > timeMs)
+        untilMs = Math.max(untilMs, source.exactFromMs, nowMs - WAIT_MS.silent);
+      const lastMs = ((series && editsOf(series.row, series.name))?.imported?.toMs ?? 0) - 1;
+      if (lastMs <= nowMs) importedMs = Math.max(importedMs, lastMs);
+    }
+    this.#pagedUntilMs = Math.min(Math.max(untilMs, importedMs), nowMs);
+    if (timeMs >= this.#pagedUntilMs) return false;
+    if (!this.isRecomputing) this.#beginRecomputing({ fromMs: timeMs + 1, newsFromMs: importedMs + 1 });
+    return true;
   }
 
-  #rewind(lateMs: number): number {
-    const { clock, history } = this.#host;
-    let fromMs = Math.max(lateMs, Math.floor(clock.wallMs()) - this.#reachMs);
-    if (this.entry.integrateOver === undefined) return fromMs - 1;
-    // The totals that were stored before earlier late data arrived lack its share.
-    for (const late of this.#lateData().toReversed())
-      if (fromMs < late.storedMs + CATCH_UP_MS.most)
-        fromMs = Math.min(fromMs, Math.max(late.fromMs, fromMs - this.#reachMs));
-    const start =
-      this.#stored(fromMs - Math.min(history.retentionMs.raw, this.#reachMs), fromMs).at(-1) ??
-      this.#stored(fromMs, this.#newest.timeMs + 1)[0];
-    this.#total = Number(start?.value ?? 0);
-    return start?.timeMs ?? fromMs - 1;
+  /** Returns when the entry or the members of its tags have last changed. */
+  #settingsSinceMs(nowMs: number): number {
+    const { sources } = this.formula;
+    const all = sources === this.#sources ? sources : [...sources, ...this.#sources];
+    this.#sources = sources;
+    const changesMs = all.map(({ device }) => this.#host.row(device)?.memberships?.at(-1)?.untilMs ?? 0);
+    return Math.max(0, ...[this.#periods.at(-1)?.sinceMs ?? 0, ...changesMs].filter((ms) => ms <= nowMs));
   }
 
-  #stored(fromMs: number, toMs: number): readonly Sample[] {
-    return storedSamples(
-      this.#host,
-      { row: this.#row, subject: "metric", name: this.#name },
-      { fromMs, toMs, keepsUnknown: true },
-    ).samples;
+  #beginRecomputing({ fromMs, newsFromMs }: Change): void {
+    const change = { fromMs: Math.floor(Math.min(fromMs, this.#wrongFromMs)), newsFromMs };
+    this.#wrongFromMs = NEVER;
+    this.#awaitedOffset = this.#store.offset;
+    this.#recomputing = { ...change, steps: this.#recompute(change, this.#cursor as Cursor) };
   }
 
-  #advance(cursorMs: number): Progress {
-    const [{ formula, entry }, { sources }] = [this, this.formula];
-    const hasSeveral = sources.some(({ device }) => device !== sources[0]?.device);
-    const stepMs = Math.max(
-      formula.stepMs,
-      1000 * (entry.everySeconds ?? (hasSeveral ? DEFAULTS.everySeconds : 0)),
-    );
+  *#recompute({ fromMs, newsFromMs }: Change, live: Cursor): Steps<void> {
+    const host = this.#host;
+    const parts = {
+      host,
+      device: this.#row.id,
+      metric: this.#name,
+      periods: this.#periods,
+      entries: this.#entries(),
+    };
+    let cursor = yield* cursorBefore(parts, Math.min(fromMs, live.timeMs + 1));
+    for (let isLast = false; !isLast; ) {
+      yield;
+      const startMs = cursor.timeMs + 1;
+      const untilMs = Math.max(live.timeMs, this.#pagedUntilMs);
+      const points = startMs > untilMs ? [] : yield* computePage(parts, cursor, untilMs);
+      if (points === undefined) {
+        cursor = yield* cursorBefore(parts, Math.max(startMs, cursor.completeMs));
+        continue;
+      }
+      isLast = cursor.timeMs >= Math.max(untilMs, this.#pagedUntilMs);
+      if (isLast && cursor.timeMs < live.timeMs) {
+        // The first cursor has gone on during this page.
+        const results = new Results(host, this.entry, this.formula);
+        points.push(
+          ...results.times(cursor.timeMs, live.timeMs).flatMap((ms) => results.next(cursor, ms) ?? []),
+        );
+      }
+      const isNews = cursor.timeMs >= newsFromMs || !host.appender.format.isNewest();
+      this.#correct({ range: { fromMs: startMs, toMs: cursor.timeMs + 1 }, points, isNews });
+    }
+    const wouldFall = this.#wrongFromMs !== NEVER && this.entry.integrateOver !== undefined;
+    this.#floor = wouldFall ? Math.max(this.#floor, live.total) : Number.NEGATIVE_INFINITY;
+    this.#cursor = { ...cursor, rate: undefined };
+  }
+
+  #correct(correction: Correction): void {
+    const { offset } = this.#store;
+    if (!this.#store.correct(correction)) {
+      this.#wrongFromMs = Math.min(this.#wrongFromMs, correction.range.fromMs);
+      if (this.entry.integrateOver === undefined) this.#store.fillGaps(correction);
+    }
+    if (this.#store.offset > offset) this.#awaitedOffset = this.#store.offset;
+  }
+
+  #advance(cursor: Cursor): Progress {
+    const { formula } = this;
+    const results = new Results(this.#host, this.entry, formula);
+    const { stepMs } = results;
     const nowMs = stepMs > 1 ? this.#host.clock.wallMs() - WAIT_MS.always : formula.presentMs();
-    const count = Math.ceil(READS_MAX / (sources.length + 1));
-    const nearMs = cursorMs + count * stepMs;
-    const near = stepMs > 1 && nearMs < nowMs ? this.#timesOf(cursorMs, nearMs, stepMs) : [];
-    const times = near.length > 0 ? near : this.#timesOf(cursorMs, nowMs, stepMs).slice(0, count);
+    const count = Math.ceil(READS_MAX / (formula.sources.length + 1));
+    const nearMs = cursor.timeMs + count * stepMs;
+    const near = stepMs > 1 && nearMs < nowMs ? results.times(cursor.timeMs, nearMs) : [];
+    const times = near.length > 0 ? near : results.times(cursor.timeMs, nowMs).slice(0, count);
     let progress: Progress = near.length > 0 || times.length === count ? "more" : "done";
     const points: Point[] = [];
-    let lastMs = cursorMs;
     for (const timeMs of times) {
-      const isNew = timeMs > this.#newest.timeMs;
-      const overdue = hasSeveral ? sources.filter((source) => dueMsOf(source, timeMs) <= timeMs) : [];
-      const mustWait = hasSeveral
-        ? overdue.some((source) => this.#awaits(source, dueMsOf(source, timeMs), nowMs))
-        : isNew && this.#awaitsBacklog(lastMs, timeMs, nowMs);
+      const mustWait = results.hasSeveralDevices
+        ? results.overdueAt(timeMs).some((source) => this.#awaits(source, dueMsOf(source, timeMs), nowMs))
+        : this.#awaitsBacklog(cursor.timeMs, timeMs, nowMs);
       if (mustWait) {
         progress = "soon";
         break;
       }
-      const away = new Set(overdue.filter((source) => !this.#isOnline(source)));
-      const value = entry.integrateOver
-        ? this.#integrate(lastMs, timeMs, INTEGRAL_MS[entry.integrateOver])
-        : this.#valueAt(timeMs, away);
-      points.push({ timeMs, value: Number(value.toPrecision(12)) });
-      lastMs = timeMs;
+      const { total } = cursor;
+      const point = results.next(cursor, timeMs);
+      if (cursor.total < total) this.#floor = Number.NEGATIVE_INFINITY;
+      if (point !== undefined) points.push({ timeMs, value: Math.max(point.value, this.#floor) });
     }
-    this.#cursorMs = lastMs;
-    if (points.length > 0) this.#store(points);
-    return progress === "done" && stepMs > 1 && formula.newestMs(nowMs) > lastMs ? "soon" : progress;
-  }
-
-  /**
-   * A result that only states decide is repeated each minute, because a reading that stops means "unknown".
-   */
-  #timesOf(cursorMs: number, nowMs: number, stepMs: number): readonly number[] {
-    const times = this.formula.times(cursorMs, nowMs, stepMs);
-    if (!this.formula.sources.every(({ isState }) => isState)) return times;
-    const everyMs = stepMs * Math.ceil(MINUTE_MS / stepMs);
-    for (let timeMs = cursorMs - (cursorMs % everyMs) + everyMs; timeMs <= nowMs; timeMs += everyMs)
-      times.push(timeMs);
-    return [...new Set(times)].sort((a, b) => a - b);
+    this.#store.add(points);
+    return progress === "done" && stepMs > 1 && formula.newestMs(nowMs) > cursor.timeMs ? "soon" : progress;
   }
 
   #awaits(source: Source, dueMs: number, nowMs: number): boolean {
     if (nowMs - dueMs < WAIT_MS.overdue) return true;
     const { model, lastSeenMs = 0 } = source.series?.row ?? {};
     return (
-      nowMs - dueMs < WAIT_MS.silent && model === undefined && lastSeenMs < dueMs && this.#isOnline(source)
+      nowMs - dueMs < WAIT_MS.silent &&
+      model === undefined &&
+      lastSeenMs < dueMs &&
+      isOnline(this.#host, source)
     );
-  }
-
-  #isOnline({ device }: Source): boolean {
-    return this.#host.queries.device(device)?.state === "online";
   }
 
   /** A board sends a current reading first, and then fills the gap before it from its flash. */
@@ -224,59 +313,6 @@ export class ComputedMetric {
     return true;
   }
 
-  #valueAt(timeMs: number, away?: ReadonlySet<Source>): number {
-    const { scale = 1, offset = 0 } = this.entry;
-    return (
-      Number(this.formula.at(timeMs, away?.size ? (source) => away.has(source) : undefined)) * scale + offset
-    );
-  }
-
-  /** Each value holds until the next. Time in which the value is unknown adds nothing. */
-  #integrate(fromMs: number, toMs: number, unitMs: number): number {
-    let lastMs = fromMs;
-    for (const timeMs of [...this.formula.times(fromMs, toMs - 1), toMs]) {
-      this.#total += (this.#valueAt(lastMs) * (timeMs - lastMs)) / unitMs || 0;
-      lastMs = timeMs;
-    }
-    const [before, rate] = [this.#valueAt(toMs - 1), this.#valueAt(toMs)];
-    if (Number.isNaN(before) && Number.isNaN(rate)) return Number.NaN;
-    // A counter that falls looks as if it was reset, so it waits until the corrected total has caught up.
-    return before < 0 || !(this.#newest.value > this.#total) ? this.#total : this.#newest.value;
-  }
-
-  #store(points: readonly Point[]): void {
-    const isIntegral = this.entry.integrateOver !== undefined;
-    const storedMs = this.#newest.timeMs;
-    const written = isIntegral ? [] : this.#corrections(points.filter(({ timeMs }) => timeMs <= storedMs));
-    for (const point of points) {
-      const saysNothing = Number.isNaN(point.value) && (isIntegral || Number.isNaN(this.#newest.value));
-      if (point.timeMs <= this.#newest.timeMs || saysNothing) continue;
-      written.push(point);
-      this.#newest = point;
-    }
-    if (written.length > 0)
-      this.#offset = this.#writer.write(this.#row.id, [{ name: this.#name, unit: this.#unit() }], written);
-  }
-
-  /** Returns those points that the history lacks or has wrong. */
-  #corrections(points: readonly Point[]): Point[] {
-    const [first, last] = [points[0], points.at(-1)];
-    if (first === undefined || last === undefined) return [];
-    const stored = this.#stored(first.timeMs, last.timeMs + CORRECTIONS_MS);
-    let at = -1;
-    return points.flatMap((point, index) => {
-      const endMs = Math.min(point.timeMs + CORRECTIONS_MS, points[index + 1]?.timeMs ?? NEVER);
-      while ((stored[at + 1]?.timeMs ?? NEVER) < endMs) at += 1;
-      const known = stored[at];
-      if (Number.isNaN(point.value)) return [];
-      if (known === undefined || known.timeMs < point.timeMs) return point;
-      if (known.value === point.value || known.timeMs + 1 >= endMs) return [];
-      const corrected = { timeMs: known.timeMs + 1, value: point.value };
-      if (corrected.timeMs > this.#newest.timeMs) this.#newest = corrected;
-      return corrected;
-    });
-  }
-
   /** A value that only corrects another by an offset has that one's unit. */
   #unit(): string {
     const { unit, formula, scale, integrateOver } = this.entry;
@@ -287,10 +323,4 @@ export class ComputedMetric {
         : undefined;
     return series?.row.values[series.name]?.unit ?? "";
   }
-}
-
-/** Returns when a source should have sent its next reading, if it has sent none after that time. */
-function dueMsOf(source: Source, timeMs: number): number {
-  const at = source.indexAt(timeMs);
-  return at === source.samples.length - 1 ? source.dueAfter(at) : NEVER;
 }

@@ -6,15 +6,15 @@ import type { TakeStep } from "../../../time/gateway-time.ts";
 import { BlindSpots, missingValueOf } from "../../alerts/watches/blind-spots.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
 import { compile } from "../../expressions/expression.ts";
-import { Formula } from "../../expressions/formula.ts";
 import { declaredMetricsOf } from "../../expressions/source.ts";
 import { VIRTUAL_APP } from "../../expressions/sources.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import { type Computed, DEFAULTS, INSTANCES_MAX } from "../types.ts";
 import { ComputedMetric } from "./computed-metric.ts";
-import { outputOf, resultUnitOf, typeOf, virtualDeviceOf } from "./entry.ts";
+import { outputOf, typeOf, virtualDeviceOf } from "./entry.ts";
 import { NullResults } from "./null-results.ts";
 import { ReadingWriter } from "./reading-writer.ts";
+import { formulaOf } from "./results.ts";
 import { ComputedState, VirtualDevice } from "./virtual-device.ts";
 
 interface Instance {
@@ -24,6 +24,10 @@ interface Instance {
 
 /** Devices are served after this many updates. */
 const SLICE = 200;
+/** This many values compute their past at once, which limits the memory. The others wait. */
+const RECOMPUTING_MAX = 16;
+/** Devices are served after this many steps through the past, or after this time. */
+const PAST_SLICE = { steps: 64, ms: 4 };
 const SOON_MS = 1000;
 
 export class ComputedValues {
@@ -36,6 +40,7 @@ export class ComputedValues {
   readonly #virtual = new Map<string, VirtualDevice>();
   readonly #due = new Set<Instance>();
   readonly #waiting = new Set<Instance>();
+  readonly #recomputing = new Map<Instance, ComputedMetric>();
   /** What keeps an entry from working, by its name. */
   readonly #problems = new Map<string, string>();
   #entries: readonly Computed[] = [];
@@ -44,6 +49,7 @@ export class ComputedValues {
   #generation = -1;
   readonly #takeStep: TakeStep;
   #stopSlice: Dispose | undefined;
+  #stopRecomputing: Dispose | undefined;
   #stopWaiting: Dispose | undefined;
 
   constructor(parts: WatchParts) {
@@ -89,19 +95,15 @@ export class ComputedValues {
 
   /** Updates the values whose inputs have changed. */
   update(): void {
-    if (this.#due.size === 0 || this.#stopSlice !== undefined) return;
-    const { appender, clock, time } = this.#parts.host;
-    // Older nodes cannot read the records, and a step of the clock must move the inputs first.
-    if (!appender.accepts || !appender.format.isCompact() || !time.isSettled()) return;
-    if (this.#takeStep().hasMoved) {
-      this.#parts.sources.followClock();
-      for (const { value } of this.#instances.values()) value.reset();
-    }
+    this.#recomputeSoon();
+    if (this.#due.size === 0 || this.#stopSlice !== undefined || !this.#prepare()) return;
+    const { clock } = this.#parts.host;
     let budget = SLICE;
     for (const instance of this.#due) {
       this.#due.delete(instance);
       if (!this.#updateOne(instance) || --budget === 0) break;
     }
+    this.#recomputeSoon();
     if (this.#due.size > 0) this.#stopSlice = clock.alarm(0, () => this.#continue(), { background: true });
     if (this.#waiting.size > 0)
       this.#stopWaiting ??= clock.alarm(SOON_MS, () => this.#wake(), { background: true });
@@ -133,24 +135,80 @@ export class ComputedValues {
   close(): void {
     this.#stopSlice?.();
     this.#stopWaiting?.();
+    this.#stopRecomputing?.();
     this.#nullResults.plan([]);
     for (const instance of this.#instances.values()) this.#drop(instance);
   }
 
+  /** Returns whether results can be stored now. */
+  #prepare(): boolean {
+    const { appender, time } = this.#parts.host;
+    // Older nodes cannot read the records, and a step of the clock must move the inputs first.
+    if (!appender.accepts || !appender.format.isCompact() || !time.isSettled()) return false;
+    if (this.#takeStep().hasMoved) {
+      this.#parts.sources.followClock();
+      for (const { value } of this.#instances.values()) value.reset();
+    }
+    return true;
+  }
+
+  #nextToRecompute(): readonly [Instance, ComputedMetric] | undefined {
+    let count = 0;
+    for (const [instance, value] of this.#recomputing) {
+      if (value.canRecompute || !value.isRecomputing) return [instance, value];
+      if (++count === RECOMPUTING_MAX) break;
+    }
+    return undefined;
+  }
+
+  #recomputeSoon(): void {
+    if (this.#recomputing.size > 0 && this.#nextToRecompute() !== undefined)
+      this.#stopRecomputing ??= this.#parts.host.clock.alarm(0, () => this.#recompute(), {
+        background: true,
+      });
+  }
+
+  #recompute(): void {
+    const { clock, ownership } = this.#parts.host;
+    const endMs = clock.monotonicMs() + PAST_SLICE.ms;
+    this.#stopRecomputing = undefined;
+    if (!this.#prepare()) return;
+    for (let steps = 0; steps < PAST_SLICE.steps && clock.monotonicMs() < endMs; steps += 1) {
+      const next = this.#nextToRecompute();
+      if (next === undefined) break;
+      const [instance, value] = next;
+      if (!ownership.serves(instance.device)) value.reset();
+      try {
+        value.recompute();
+        if (!value.isRecomputing) this.#due.add(instance);
+      } catch (error) {
+        this.#failed(instance, error);
+      }
+      if (!value.isRecomputing) this.#recomputing.delete(instance);
+    }
+    this.update();
+  }
+
+  /** The next tick tries again. */
+  #failed({ value }: Instance, error: unknown): void {
+    value.reset();
+    if (codeOf(error) !== "QUEUE_FULL") reportError(this.#parts.host.monitor, "computed", error);
+  }
+
   /** Returns false if the value has used up the slice. */
   #updateOne(instance: Instance): boolean {
-    const [{ ownership, clock, monitor }, { device, value }] = [this.#parts.host, instance];
+    const [{ ownership, clock }, { device, value }] = [this.#parts.host, instance];
     if (!ownership.serves(device)) {
       value.reset();
       return true;
     }
     try {
       const progress = value.update(clock.wallMs());
+      if (value instanceof ComputedMetric && value.isRecomputing) this.#recomputing.set(instance, value);
       if (progress !== "done") (progress === "more" ? this.#due : this.#waiting).add(instance);
       return progress !== "more";
     } catch (error) {
-      value.reset();
-      if (codeOf(error) !== "QUEUE_FULL") reportError(monitor, "computed", error);
+      this.#failed(instance, error);
       return false;
     }
   }
@@ -176,16 +234,15 @@ export class ComputedValues {
     const onChange = (): void => {
       if (!this.#waiting.has(instance)) this.#due.add(instance);
     };
-    const formula = new Formula(sources, compile(entry.formula, typeOf(entry)), {
-      device,
-      maxAgeSeconds: entry.maxAgeSeconds,
-      unit: resultUnitOf(entry),
-      onChange,
-    });
+    const formula = formulaOf(sources, entry, { device, onChange });
     const value =
       entry.state && virtual
         ? new ComputedState(entry, formula, virtual)
-        : new ComputedMetric(entry, formula, row, { host, writer: this.#writer });
+        : new ComputedMetric(entry, formula, row, {
+            host,
+            writer: this.#writer,
+            entries: () => this.#entries,
+          });
     const instance = { device, value };
     this.#instances.set(key, instance);
     this.#due.add(instance);
@@ -195,6 +252,7 @@ export class ComputedValues {
     instance.value.formula.close();
     this.#due.delete(instance);
     this.#waiting.delete(instance);
+    this.#recomputing.delete(instance);
   }
 
   #planVirtualDevices(): void {

@@ -29,7 +29,7 @@ export class ChangeTrigger implements Trigger {
 
   constructor(parts: TriggerParts) {
     const { sources, settings, device, memory, clockStep, maxAgeSeconds, onChange } = parts;
-    const options = { device, maxAgeSeconds, onChange };
+    const options = { device, maxAgeSeconds, onChange, hidesImports: true };
     this.#parts = parts;
     this.#memory = memory;
     this.#doubtMs = clockStep || memory.value === undefined ? 0 : sources.host.clock.monotonicMs() + DOUBT_MS;

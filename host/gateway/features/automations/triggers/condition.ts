@@ -45,7 +45,12 @@ export class ConditionTrigger implements Trigger {
     const { when = "" } = settings;
     this.#parts = parts;
     this.#memory = parts.memory;
-    this.formula = new Formula(sources, compile(when, "truth"), { device, maxAgeSeconds, onChange });
+    this.formula = new Formula(sources, compile(when, "truth"), {
+      device,
+      maxAgeSeconds,
+      onChange,
+      hidesImports: true,
+    });
     this.formulas = [this.formula];
     this.#replayFromMs = oldestSince(
       parts.fromMs,

@@ -1,7 +1,7 @@
 /** Checks the fleet server's answers. A later version may add fields. */
 import { type TSchema, Type } from "typebox";
 import { Value } from "typebox/value";
-import type { Answers, Step } from "./questions.ts";
+import { type Answers, ReplacedRange, type Step } from "./questions.ts";
 
 const [Text, Count, Flag] = [Type.String(), Type.Number(), Type.Boolean()];
 const orNull = (schema: TSchema): TSchema => Type.Union([schema, Type.Null()]);
@@ -16,11 +16,13 @@ const SCHEMAS: Readonly<Record<Step, TSchema>> = {
     sinceMs: Count,
     comparedMs: Count,
     isByHour: Flag,
+    takesEdits: Type.Optional(Flag),
     resendFrom: orNull(Text),
   }),
   resent: Type.Null(),
   devices: rows(Text, Text),
   alerts: Type.Array(Type.Object({ id: Text, raisedMs: Count })),
+  replaced: Type.Array(ReplacedRange),
   forget: Type.Null(),
   totals: orNull(rows(Count, Sum, Flag)),
   hours: rows(Count, Count, Sum),

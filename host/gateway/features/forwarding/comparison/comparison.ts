@@ -4,10 +4,11 @@
  *
  * 1. It corrects the server's lists of devices and open alerts.
  * 2. It sends the log again from where the database may have lost it, because only the log has events.
- * 3. It compares the history with the server's readings (readings.ts).
+ * 3. It compares the history with the server's (replacements.ts and readings.ts).
  *
  * The server keeps all progress, so that a restore takes the progress back together with the data.
  */
+
 import type { Confirmation } from "../../../../../protocols/uplink.ts";
 import { growingDelayMs } from "../../../../core/policy/growing-delay.ts";
 import type { LiveMessage } from "../../../../io/seams.ts";
@@ -25,6 +26,7 @@ import { Conversation, type ConversationParts, Interrupted } from "./conversatio
 import { confirmedPosition, isBefore, parsePosition, positionText } from "./position.ts";
 import type { Answers } from "./questions.ts";
 import { compareReadings, hourOf } from "./readings.ts";
+import { compareReplacements } from "./replacements.ts";
 
 /** The pause between two rounds when nothing has happened. */
 export const ROUND_PAUSE_MS = 6 * HOUR_MS;
@@ -86,7 +88,10 @@ export class FleetComparison {
     if (this.#talk === undefined) return;
     const compared = this.#compared;
     for (const one of applied)
-      if (one.type === "readings" && one.readings.some(({ timeMs }) => timeMs < compared.untilMs))
+      if (
+        one.type === "history" ||
+        (one.type === "readings" && one.readings.some(({ timeMs }) => timeMs < compared.untilMs))
+      )
         compared.offset = Math.max(compared.offset, one.offset);
   }
 
@@ -213,6 +218,7 @@ export class FleetComparison {
     // The records of these corrections may be among those that were lost.
     const corrections = talk.pages(projection.interpreter.moves.corrections, JSON.stringify, CLOCKS_MAX);
     await talk.send(corrections.map((clocks) => uplinkMessage({ type: "clock", clocks })));
+    if (terms.takesEdits) await compareReplacements({ host, talk, delivered });
     let added = 0;
     await compareReadings({
       host,

@@ -27,6 +27,8 @@ export const ClockRevision = Type.Object({
   correctionMs: Type.Number({ minimum: -9e13, maximum: 9e13 }),
 });
 
+export const ReplacedRange = Type.Object({ fromMs: Time, toMs: Time, version: Type.Number() });
+
 export const QUESTIONS = {
   begin: Type.Object({}),
   /** The log has been sent again up to the position `next`, or completely if that is absent. */
@@ -35,6 +37,7 @@ export const QUESTIONS = {
   alerts: Type.Object({ skip: Type.Integer({ minimum: 0, maximum: 1e6 }), limit }),
   /** Ends an alert that the site no longer knows. */
   forget: Type.Object({ id: Text, raisedMs: Type.Number({ minimum: -1e13, maximum: 1e14 }) }),
+  replaced: Type.Object({ ...series, ranges: Type.Array(ReplacedRange, listed) }),
   totals: Type.Object({ series: Type.Array(Type.Object(series), listed), fromMs: Time, toMs: Time }),
   hours: Type.Object({ ...series, fromMs: Time, limit }),
   points: Type.Object({ ...series, hourMs: Time, skip: Type.Integer({ minimum: 0, maximum: 1e9 }), limit }),
@@ -44,6 +47,8 @@ export const QUESTIONS = {
     unit: Text,
     clock: Type.Optional(ClockRevision),
     isTimeEstimated: Type.Boolean(),
+    /** The highest version among the replacements of the series that the site knows. */
+    version: Type.Optional(Type.Number()),
     points: Type.Array(Type.Tuple([Time, Type.Number(), Count]), { ...listed, minItems: 1 }),
   }),
   /** Replaces the gaps in a span. Each is an hour, and the number of its readings that cannot be repaired. */
@@ -73,6 +78,8 @@ export interface Answers {
     readonly isByHour: boolean;
     /** The position from which the database may have lost messages. An empty one is the log's start. */
     readonly resendFrom: string | null;
+    /** The server applies edits of the history, which version 0.4.0 does not. */
+    readonly takesEdits?: boolean;
   };
   readonly resent: null;
   /** Those that are not removed, in the order of their ids. */
@@ -80,6 +87,8 @@ export interface Answers {
   /** Those that are open. */
   readonly alerts: readonly Question<"forget">[];
   readonly forget: null;
+  /** The parts of the ranges that the server has not replaced. */
+  readonly replaced: Question<"replaced">["ranges"];
   /** It is null while the server is still moving readings to their corrected times. */
   readonly totals: readonly (readonly [count: number, sum: number, hasGaps: boolean])[] | null;
   readonly hours: readonly (readonly [hourMs: number, count: number, sum: number])[];

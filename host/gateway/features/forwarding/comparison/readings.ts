@@ -3,8 +3,10 @@
  * the totals of each series, then at the hours of a series that differs, and then at the readings of an hour
  * that differs. It never deletes, because the server rightly has more after a restore of the site.
  */
+
 import { lackedOf, withoutCommon } from "../../../../store/history/difference.ts";
 import { type RawPoint, SeriesReader } from "../../../../store/history/read.ts";
+import { replacedOf } from "../../../../store/history/replaced.ts";
 import type { Series } from "../../../../store/history/series.ts";
 import { HOUR_MS, type Span, seriesKey } from "../../../../store/history/streams.ts";
 import type { ClockCorrection } from "../../../state/clock-moves.ts";
@@ -205,8 +207,10 @@ class SeriesComparison {
   async #add(readings: readonly RawPoint[], clock: ClockCorrection | undefined): Promise<void> {
     const { host, talk, onAdded } = this.#round;
     const row = host.row(this.#series.device);
+    const replaced = replacedOf(host.state, seriesKey(this.#series.device, this.#series.metric));
     const head = {
       ...this.#series,
+      ...(replaced.length > 0 && { version: Math.max(...replaced.map(({ version }) => version)) }),
       unit: row?.values[this.#series.metric]?.unit ?? "",
       ...(clock && { clock }),
     };

@@ -1,0 +1,51 @@
+/** The options of `tardi history`. */
+import { type Command, Option } from "commander";
+import type { SiteOptions } from "../site/site-commands.ts";
+
+export function addHistory(
+  program: Command,
+  withSite: (command: Command) => Command,
+  withPassword: <T extends SiteOptions>(options: T) => T,
+): void {
+  const commands = () => import("./history-commands.ts");
+  const history = program.command("history").description("import, join or delete stored readings");
+  const editing = (usage: string): Command =>
+    withSite(history.command(usage)).option("--dry-run", "show what would change, and change nothing");
+  const collect = (one: string, all: readonly string[] = []): string[] => [...all, one];
+  editing("import <file>")
+    .description("add the readings of a CSV file, at the times that the history lacks")
+    .option("--device <id>", "device that gets the readings (default: the file's column `device`)")
+    .option(
+      "--column <heading[=metric]>",
+      "import only this column, as this metric; can be repeated",
+      collect,
+    )
+    .option("--time-zone <name>", "zone of times without an offset, such as UTC (default: the site's)")
+    .addOption(
+      new Option("--date-order <order>", "how to read a date such as 01/02/2026").choices(["dmy", "mdy"]),
+    )
+    .addOption(
+      new Option("--decimal <mark>", "how to read a number such as 1,234").choices(["point", "comma"]),
+    )
+    .option("--encoding <name>", "encoding of the file (default: UTF-8, UTF-16 or windows-1252)")
+    .action(async (file, options) => (await commands()).importCommand(file, withPassword(options)));
+  editing("join <old> <new>")
+    .description("copy a replaced device's readings to the time before the new device's first ones")
+    .option(
+      "--metric <old[=new]>",
+      "join only this metric; can be repeated (default: all that both have)",
+      collect,
+    )
+    .action(async (old, device, options) =>
+      (await commands()).joinCommand(old, device, withPassword(options)),
+    );
+  editing("delete <device> <metric>")
+    .description("delete a range of a metric's readings for good")
+    .option("--on <date>", "a day or a month, in the site's time zone")
+    .option("--from <time>", "first day or time")
+    .option("--to <time>", "last day, or the first time that stays")
+    .addOption(new Option("--all", "delete all readings of the metric").conflicts(["on", "from", "to"]))
+    .action(async (device, metric, options) =>
+      (await commands()).deleteCommand(device, metric, withPassword(options)),
+    );
+}

@@ -1,0 +1,68 @@
+/** CSV files as spreadsheets, loggers and `tardi export` write them. */
+import { expect, test } from "vitest";
+import { type CsvOptions, readCsv } from "../../../host/client/csv/readings.ts";
+import { TEXT_FORMATS } from "../../../host/observe/history-text.ts";
+
+const TIME_MS = Date.parse("2026-03-13T13:00Z");
+const read = (text: string | Buffer, options: Partial<CsvOptions> = {}) =>
+  readCsv(Buffer.from(text), { timeZone: "Europe/Berlin", device: "a", ...options }).series;
+
+test.each([
+  "time,Kühl (°C)\n2026-03-13T13:00:00Z,-1234.5",
+  'No.,"Time, GMT+02:00",Kühl [°C],note\r1,3/13/26 3:00 PM,"-1,234.5",ok\r',
+  "time|Kühl (°C)\n1773406800|−1234.5\n1773406860000|n/a",
+  Buffer.from(
+    "sep=;\r\nLogger 7;;\r\n\r\nDatum;Zeit;Kühl (°C)\r\n13.03.2026;14:00:00;-1.234,5\r\n;;\r\n",
+    "latin1",
+  ),
+  Buffer.from("\uFEFFtime\tKühl (°C)\n13-Mar-2026 14:00\t-1234,5\n", "utf16le"),
+])("spelling %# gives the same reading", (text) => {
+  expect(read(text)).toEqual([
+    { device: "a", metric: "Kühl", unit: "°C", resolution: "raw", rows: [[TIME_MS, -1234.5]] },
+  ]);
+});
+
+test.each(["raw", "minute", "hour"] as const)("an export by %s is read back", (resolution) => {
+  const timeMs = TIME_MS + (resolution === "hour" ? 0 : 60_000);
+  const { header, lines } = TEXT_FORMATS.csv;
+  const text =
+    header(resolution) +
+    lines({ device: "a", metric: "-x,y" }, resolution, [{ timeMs, sum: 2.468, count: 2, min: 1, max: 2 }]);
+  expect(read(text)).toMatchObject([
+    { metric: "-x,y", resolution, rows: [resolution === "raw" ? [timeMs, 2.468] : [timeMs, 1.234, 1, 2, 2]] },
+  ]);
+});
+
+test.each([
+  [["1:00", "2:00", "2:00", "3:00"], 60],
+  [["1:30", "2:00", "2:30", "2:00", "2:30", "3:00"], 30],
+])("the rows' order divides the hour that repeats: %j", (clocks, minutes) => {
+  const lines = clocks.map((clock, at) => `2026-10-25 ${clock},${at}`);
+  const rows = clocks.map((_, at) => [Date.parse("2026-10-25T00:00Z") + (at - 1) * minutes * 60_000, at]);
+  for (const order of [lines, lines.toReversed()])
+    expect(read(`time,t\n${order.join("\n")}`)[0]?.rows).toEqual(rows);
+});
+
+test.each([
+  ["time,t\n01/02/2026 10:00,1", /Line 2.*--date-order/],
+  ["time;t\n2026-01-02;1,234", /Line 2.*--decimal/],
+  ["time;t\n2026-01-02;1,5\n2026-01-03;1.5", /Line 3.*decimal comma/],
+  ["time,t\n2026-01-02,1,5", /Line 2 has more cells/],
+  ["time,t\n2026-02-30,1", /Line 2.*not a time/],
+  ["time,t\n2026-03-29 02:30,1", /does not exist in Europe/],
+  ["time,t\n2026-10-25 02:30,1", /occurred twice/],
+  ["time,t,t\n2026-01-02,1,2", /Two columns/],
+  ["time,device,t\n2026-01-02,a,1\n2026-01-02,b,1", /several devices/],
+  ["time,metric,mean,min,max,count\n2026-01-02,t,1,1,1,1", /not of minutes or hours/],
+  ["2026-01-02,1\n2026-01-03,2", /needs a header/],
+  ["PK\u0003\u0004", /workbook/],
+])("%j is refused with its cause", (text, message) => {
+  expect(() => read(text)).toThrow(message);
+});
+
+test("options decide what the file leaves open", () => {
+  const options = { dateOrder: "mdy", decimal: "comma", timeZone: "UTC", column: ["t=inside"] } as const;
+  expect(read("time;T;U\n01/02/2026;1,234;5", options)).toMatchObject([
+    { metric: "inside", rows: [[Date.UTC(2026, 0, 2), 1.234]] },
+  ]);
+});
