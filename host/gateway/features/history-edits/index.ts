@@ -1,7 +1,8 @@
 /** Edits of the history: an admin deletes a range, joins a replaced device's readings, or imports some. */
+import { Type } from "typebox";
 import { declareFeature } from "../../declaration.ts";
 import { operationsOn } from "../../operations/operation.ts";
-import { fields, OptionalWord } from "../../operations/schema-parts.ts";
+import { fields, Word } from "../../operations/schema-parts.ts";
 import { Deletion, Edited, type HistoryEditService, Import, Join, Metrics } from "./schemas.ts";
 
 const operation = operationsOn<HistoryEditService>();
@@ -11,7 +12,7 @@ export const historyEdits = declareFeature({
     operation({
       summary: "Returns the site's time zone, and the stored metrics of a device, even a removed one",
       role: "viewer",
-      input: fields({ device: OptionalWord }),
+      input: fields({ device: Type.Optional(Type.String({ ...Word, description: "Id of the device" })) }),
       output: Metrics,
       mqtt: { verb: "history/metrics" },
       http: { method: "GET", path: "/api/history/metrics", id: "listStoredMetrics" },
