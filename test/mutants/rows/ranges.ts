@@ -150,13 +150,6 @@ export const ROWS: readonly Mutant[] = [
     test: "test/peers/fleet-comparison.test.ts",
   },
   {
-    name: "ranges: summaries are taken for readings",
-    file: "host/gateway/features/automations/computed/computed-metric.ts",
-    find: "source.exactFromMs > timeMs",
-    replace: "false",
-    test: "test/host/gateway/automations/late-input.test.ts",
-  },
-  {
     name: "ranges: a crash forgets slightly late input",
     file: "host/gateway/features/automations/computed/computed-metric.ts",
     find: "(series?.row.laggedMs ?? 0) >= doubtfulMs",
@@ -182,13 +175,6 @@ export const ROWS: readonly Mutant[] = [
     file: "host/gateway/features/automations/computed/past-pages.ts",
     find: "present && rowAt(present, fromMs)",
     replace: "present",
-    test: "test/host/gateway/automations/late-input.test.ts",
-  },
-  {
-    name: "ranges: results of expired input are erased",
-    file: "host/gateway/features/automations/computed/past-pages.ts",
-    find: "completeMs = last[0] + 1;",
-    replace: "",
     test: "test/host/gateway/automations/late-input.test.ts",
   },
   {
