@@ -50,7 +50,8 @@ export async function applyEdit(
   await query(SAVE, [series, JSON.stringify(withNews(ranges, news)), Math.max(storedMs ?? 0, newestMs)]);
   if (news.length > 0)
     await query(
-      `update fleet.sites set replaced_until = greatest(replaced_until, ${timeOf("$2")}) where site = $1`,
+      `insert into fleet.replaced_sites as r values ($1, ${timeOf("$2")})
+       on conflict (site) do update set replaced_until = greatest(r.replaced_until, excluded.replaced_until)`,
       [site, toMs],
     );
   const hours = edit.hours.filter(({ lastMs }) => !isSuperseded(ranges, lastMs, version));

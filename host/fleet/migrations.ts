@@ -129,7 +129,7 @@ export const MIGRATIONS: readonly string[] = [
    alter table fleet.alerts add column is_owed boolean not null default false;
    create index on fleet.alerts (raised) where is_owed;`,
   `create table fleet.replaced (series bigint primary key, ranges json not null, stored_ms float8 not null);
-   alter table fleet.sites add column replaced_until timestamptz;`,
+   create table fleet.replaced_sites (site text primary key, replaced_until timestamptz not null);`,
 ];
 
 /** Several instances may call it at once. Throws FORMAT_VERSION. */

@@ -185,7 +185,7 @@ async function lockSites(query: Query, all: readonly Sorted[]): Promise<LockedSi
   );
   return query(
     `select site, ${msOf("repaired_until")} as ms, ${msOf("replaced_until")} as "replacedMs", is_expected as "isNew"
-     from fleet.sites where site = any($1) and retired is null`,
+     from fleet.sites left join fleet.replaced_sites using (site) where site = any($1) and retired is null`,
     [names],
   );
 }

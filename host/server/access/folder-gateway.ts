@@ -31,7 +31,7 @@ export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
   const file = openConfig(place, ANY_ENVIRONMENT);
   const { site, mqtt } = file.load(effective(inForce(readVersions(file.data)))).config;
   // The gateway's own log-in at another broker is not for people.
-  if (mqtt.mode !== "embedded") return { site, url: (mqtt.url ?? "").replace(/\/\/.*@/, "//") };
+  if (mqtt.mode !== "embedded") return { site, url: (mqtt.url ?? "").replace(/^(\w+:\/\/).*@/, "$1") };
   const main = { ...mqtt, hasTls: mqtt.tls !== undefined };
   const listener =
     [main, ...furtherListeners(mqtt)].find(({ allow }) => allow?.includes("users") ?? true) ?? main;

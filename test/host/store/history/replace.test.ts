@@ -3,6 +3,8 @@
 import { expect, test } from "vitest";
 import type { RecordBody } from "../../../../host/gateway/ingest/record.ts";
 import { derivedState } from "../../../../host/server/data/log-replay.ts";
+import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
+import { duePeriods } from "../../../../host/store/files/schedule.ts";
 import { correctClock } from "../../../../host/store/history/clocks.ts";
 import { eraseRange } from "../../../../host/store/history/erase.ts";
 import { mergeSlice, readSlice } from "../../../../host/store/history/exchange.ts";
@@ -14,6 +16,7 @@ import { entriesUnder } from "../../../../host/store/history/series.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateReader } from "../../../../host/store/state-store.ts";
+import { SimulatedDisk } from "../../../../host/world/disk.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { answersOf, readingsOf, START_MS, storeReadings } from "../../../support/filed-history.ts";
 
@@ -39,8 +42,15 @@ test.each([
   async (days, everyMs, offMs) => {
     const random = seededRandom(everyMs);
     let readings = readingsOf("a", days, everyMs);
-    const state = await filled(readings, offMs);
+    const files = new HistoryFiles(
+      await filled(readings, offMs),
+      new SimulatedDisk({ random: seededRandom(1) }).mount(),
+    );
+    const state = files.store;
     for (let round = 0; round < 12; round += 1) {
+      // Most rounds erase from files.
+      if (round % 3 === 1)
+        for (const period of duePeriods(files.database, 2 * START_MS)) await files.write(period, 0);
       const fromMs = START_MS + random.below(days * DAY_MS);
       const range = { fromMs, toMs: fromMs + 1 + random.below((days * DAY_MS) >> (2 + round)) };
       await state.transaction((transaction) => eraseRange(transaction, "a/t", range));
