@@ -39,7 +39,10 @@ const OLD_MS = 3_600_000;
 export async function bundle(
   entryPoints: Readonly<Record<string, string>>,
   folder: string,
-  overrides: Pick<BuildOptions, "external" | "banner" | "minifyWhitespace" | "lineLimit" | "sourcemap"> = {},
+  overrides: Pick<
+    BuildOptions,
+    "external" | "banner" | "minifyWhitespace" | "minifySyntax" | "lineLimit" | "sourcemap"
+  > = {},
 ): Promise<Metafile> {
   const { metafile } = await build({
     absWorkingDir: ROOT,

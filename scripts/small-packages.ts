@@ -57,6 +57,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
     banner: { js: COMMONJS_NAMES },
     // Names are kept, so that a stack trace stays readable.
     minifyWhitespace: true,
+    minifySyntax: true,
     lineLimit: 200,
   });
   checkDynamicImports(inputs);
@@ -65,6 +66,8 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   for (const path of MAIN.files as readonly string[])
     if (path !== "dist" && !path.startsWith("scripts/"))
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+  // Only the compiler reads the run-time library of apps in TypeScript.
+  rmSync(join(folder, "firmware/typescript/library"), { recursive: true });
   describePackage(folder, [...pageInputs, ...Object.keys(inputs)], {
     name: GATEWAY_PACKAGE,
     description:
