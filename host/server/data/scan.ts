@@ -1,4 +1,5 @@
 /** Scans the data folder of a running gateway now and then, and keeps an alert open for each damaged part. */
+
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -6,12 +7,17 @@ import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import { LOG_DAMAGE_ALERT } from "../../gateway/runtime/storage-alerts.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
+import { onHistoryDamaged } from "../../store/history/damage.ts";
 import { markForRepair } from "./checked-lmdb.ts";
 import type { Part } from "./part.ts";
 import { damagedSmallFiles } from "./small-files.ts";
 
 /** A start checks less than a scan does, so the first scan comes soon. */
 const FIRST_MS = 600_000;
+/**
+ * A rule cannot judge a series that it cannot read, so damage that a reader meets brings the scan forward.
+ */
+const AFTER_DAMAGE_MS = 60_000;
 export const BROKER_DAMAGE_ALERT = "broker-damaged";
 
 export interface ScanOptions {
@@ -61,7 +67,15 @@ export function startScans({ data, everyMs, clock, logger, monitor, onDamagedSta
     }
   };
   if (everyMs > 0) cancel = clock.alarm(Math.min(FIRST_MS, everyMs), scan, { background: true });
+  // Damage that cannot be repaired must not keep the disk busy, so this happens once after each start.
+  const stopListening = onHistoryDamaged(() => {
+    stopListening();
+    if (everyMs <= AFTER_DAMAGE_MS) return;
+    cancel?.();
+    cancel = clock.alarm(AFTER_DAMAGE_MS, scan, { background: true });
+  });
   return () => {
+    stopListening();
     cancel?.();
     child?.removeAllListeners("message").kill();
   };

@@ -1,7 +1,18 @@
 /** The error for history that cannot be read. Damage must never look like a time without readings. */
+
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import type { Dispose } from "../../io/seams.ts";
+
+const listeners = new Set<() => void>();
+
+/** Calls the listener whenever a reader in this process meets damage, even if it then hides the error. */
+export function onHistoryDamaged(listener: () => void): Dispose {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
 
 export function historyDamaged(finding: string): TardigradeError {
+  for (const listener of listeners) listener();
   return new TardigradeError(
     "STATE_CORRUPT",
     `The history is damaged: ${finding}. The gateway repairs it after its next scan. To repair it now, stop the gateway, run \`tardi repair\`, and start it again.`,

@@ -1,6 +1,7 @@
 // @module-tag slow
 // @module-tag own-process
 /** The history's files in a real data folder: migration, backups, exports, scans and repairs. */
+
 import { createHash } from "node:crypto";
 import {
   cpSync,
@@ -21,10 +22,12 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
 import { diskSpace, useStartReserve } from "../../../host/server/data/disk-space.ts";
 import { exportHistory } from "../../../host/server/data/export.ts";
+import { startScans } from "../../../host/server/data/scan.ts";
 import { type OpenedState, openState } from "../../../host/server/data/state-database.ts";
 import { beginFiles } from "../../../host/store/history/format.ts";
 import { entriesUnder } from "../../../host/store/history/series.ts";
 import { DAY_MS, digitsOf } from "../../../host/store/history/streams.ts";
+import { SimulatedClock } from "../../../host/world/clock.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import {
   answersOf,
@@ -193,6 +196,20 @@ test("a damaged file fails an export, is named and repaired alone, and a backup 
   await repair("--salvage");
   expect(await start()).toEqual(RIGHT);
   expect((await exported()).rows).toBe(READINGS.length);
+});
+
+test("damage that a reader meets brings the scan forward, which has the file repaired", async () => {
+  const name = readdirSync(files).find((one) => one.startsWith("2026-01-02")) as string;
+  writeFileSync(join(files, name), "");
+  const clock = new SimulatedClock();
+  const onDamagedState = vi.fn();
+  const monitor = { raise: vi.fn() } as never;
+  const stop = startScans({ data, everyMs: DAY_MS, clock, logger: quietLogger, monitor, onDamagedState });
+  await expect(start()).rejects.toThrow("The history is damaged");
+  await clock.advance(60_000);
+  await expect.poll(() => onDamagedState.mock.calls.length, { timeout: 120_000 }).toBe(1);
+  stop();
+  expect((await start()).report).toContain("repaired: readings on 2026-01-02");
 });
 
 test("the files outlive the loss of the database", async () => {
