@@ -253,7 +253,8 @@ export class KvClientSession {
   #change(asked: Asked, request: Uint8Array): void {
     const change = parseChange(textOf(request.subarray(REQUEST_HEAD_BYTES)));
     if (change.do === "transfer") {
-      this.#node.driver.transfer(change.id);
+      // An election, or an earlier try of this request, may have made that node the leader already.
+      if (change.id !== this.#node.id || !this.#node.isLeader) this.#node.driver.transfer(change.id);
       this.#answer(asked, {});
       return;
     }

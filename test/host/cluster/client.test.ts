@@ -3,7 +3,7 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import { streamChannels } from "../../../host/cluster/client/stream-channel.ts";
 import type { KvEvent } from "../../../host/cluster/kv/events.ts";
@@ -141,7 +141,9 @@ describe("a client", () => {
 
   test("goes on when leadership is handed over", async () => {
     const client = newClient();
-    const from = nodes.find((node) => node.isLeader) as KvNode;
+    const from = await vi.waitUntil(() => nodes.find((node) => node.isLeader), { timeout: 60_000 });
+    // A request that finds its node leading already succeeds.
+    await client.transferLeadership(from.id);
     const to = from.id === 1 ? 2 : 1;
     const writes = Promise.all(
       Array.from({ length: 200 }, (_, at) => client.put(`t/${at}`, utf8.encode("v"))),
