@@ -42,7 +42,6 @@ const WORKLOADS: readonly Workload[] = [
   { series: 200, days: 6, jitterMs: 0, savedMinutes: 5, queries: [1, 6] },
   { series: 200, days: 6, jitterMs: 50, savedMinutes: 5, queries: [] },
   { series: 10, days: 365, jitterMs: 0, savedMinutes: 720, queries: [1, 365] },
-  { series: 10, days: 365, jitterMs: 50, savedMinutes: 720, queries: [] },
 ];
 
 export async function historySuite(options: SuiteOptions): Promise<BenchRow[]> {
