@@ -69,7 +69,7 @@ export async function switchAuthority(id: string, options: Options): Promise<voi
   if (options.json || inState(changed, "replaced").length === 0) return;
   const next = nextStep`tardi authority retire ${{ config: options.config, data: options.data }}`;
   print("While this gateway runs, it and the nodes that it reaches switch within about 15 seconds.");
-  print(`You can still switch back. When every client has connected anew, run \`${next}\`.`);
+  print(`You can still switch back. When every client has reconnected, run \`${next}\`.`);
 }
 
 export async function retireAuthorities(options: Options): Promise<void> {
