@@ -121,4 +121,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "timeMs",
     test: "test/host/cli/export.test.ts",
   },
+  {
+    name: "reports: a preview reads a long window at once",
+    file: "host/gateway/features/expressions/formula.ts",
+    find: "yield* past.prepare(timeMs);",
+    replace: "yield;",
+    test: "test/host/gateway/reports/preview.test.ts",
+  },
 ];

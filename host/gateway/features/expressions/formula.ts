@@ -215,10 +215,16 @@ export class Formula implements Scope, SourceReader {
       if (times.length < most)
         times = yield* this.#newestTimes(startMs + (1 - share) * (toMs - startMs), toMs, most);
     if (times.length < most) times.unshift(startMs);
+    yield* this.prepare(times[0] ?? startMs);
     return {
       samples: yield* mapInSteps(times, (timeMs) => ({ timeMs, value: this.at(timeMs) }), this.stepItems),
       isCut: times[0] !== fromMs,
     };
+  }
+
+  /** Reads the older history that evaluations from that time on need, so that none of them takes long. */
+  *prepare(timeMs: number): Steps<void> {
+    for (const { past } of this.#bound) if (past && "prepare" in past) yield* past.prepare(timeMs);
   }
 
   /** This many evaluations make one step of a long read. */
@@ -235,6 +241,7 @@ export class Formula implements Scope, SourceReader {
       count += source.indexAt(toMs) - source.indexAt(afterMs);
       yield;
     }
+    yield* this.prepare(afterMs);
     const pieceMs = Math.ceil((toMs - afterMs) / Math.max(1, count / STEP_READS));
     let times: number[] = [];
     for (let fromMs = afterMs; fromMs < toMs; fromMs += pieceMs) {

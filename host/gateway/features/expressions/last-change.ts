@@ -1,9 +1,10 @@
 /** Finds when a value last changed, for since(). The answer comes from the history, so a restart keeps it. */
+import { finish, type Steps } from "../../../core/steps.ts";
 import type { GatewayHost } from "../feature.ts";
 import { WINDOW_DAYS_MAX } from "./functions.ts";
 import type { Sample } from "./sample.ts";
 import type { Source } from "./source.ts";
-import { storedSamples } from "./stored-samples.ts";
+import { readStoredSamples } from "./stored-samples.ts";
 
 /** The history is searched this far back, one span after the other. An older change counts as that old. */
 const SEARCHES_MS = [3_600_000, WINDOW_DAYS_MAX * 86_400_000];
@@ -33,6 +34,16 @@ export class LastChange {
     );
   }
 
+  /** Reads in steps what at() would read at once, for that time or a later one. */
+  *prepare(timeMs: number): Steps<void> {
+    const last = this.#source.indexAt(timeMs);
+    const { samples, resets, isState } = this.#source;
+    const [first] = samples;
+    if (isState || first === undefined) return;
+    if (samples.slice(0, last + 1).every(({ value }) => value === first.value))
+      this.#steady = { fromMs: yield* this.#search(first), toMs: first.timeMs, resets };
+  }
+
   changed(fromMs: number): void {
     if (fromMs <= (this.#steady?.toMs ?? 0)) this.#steady = undefined;
   }
@@ -49,18 +60,18 @@ export class LastChange {
       if (at > 0 && samples[at - 1]?.value !== present.value) fromMs = sample.timeMs;
       else if (steady && sample.timeMs >= steady.fromMs && sample.timeMs <= steady.toMs)
         fromMs = steady.fromMs;
-      else if (at === 0) fromMs = this.#search(sample);
+      else if (at === 0) fromMs = finish(this.#search(sample));
     }
     this.#steady = { fromMs, toMs: present.timeMs, resets };
     return fromMs;
   }
 
-  #search({ timeMs: toMs, value }: Sample): number {
+  *#search({ timeMs: toMs, value }: Sample): Steps<number> {
     const { series } = this.#source;
     let firstMs = toMs;
     for (const backMs of SEARCHES_MS) {
       const span = { fromMs: toMs - backMs, toMs, keepsUnknown: true };
-      const samples = series ? storedSamples(this.#host, series, span).samples : [];
+      const samples = series ? (yield* readStoredSamples(this.#host, series, span)).samples : [];
       const other = samples.findLastIndex((one) => one.value !== value);
       firstMs = samples[other + 1]?.timeMs ?? toMs;
       if (other >= 0) break;

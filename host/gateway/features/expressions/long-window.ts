@@ -4,6 +4,7 @@
  *
  *   start │ the rest of the first hour, by minutes │ whole hours │ the present hour, by samples │ now
  */
+import { finish, type Steps } from "../../../core/steps.ts";
 import type { GatewayHost } from "../feature.ts";
 import { numberOf } from "./functions.ts";
 import { EMPTY, MovingWindow, merged, resultOf, type Shape, type Summary } from "./moving-window.ts";
@@ -49,10 +50,9 @@ export class LongWindow {
     const startMs = timeMs - spanMs;
     const first = Math.floor(startMs / HOUR_MS);
     const last = Math.floor(timeMs / HOUR_MS);
-    if (this.#resets !== this.#source.resets) this.changed(0);
-    this.#resets = this.#source.resets;
+    this.#followResets();
     if (this.#past?.first !== first || this.#past.last !== last) {
-      const whole = kind === "change" ? EMPTY : this.#between(first + 1, last);
+      const whole = kind === "change" ? EMPTY : finish(this.#between(first + 1, last));
       this.#past = { first, last, whole, edge: this.#read(first, first + 1) };
     }
     const { edge, whole } = this.#past;
@@ -64,6 +64,15 @@ export class LongWindow {
     return resultOf(this.#shape, all, present, timeMs, isSoFar);
   }
 
+  /** Reads in steps what at() would read at once. */
+  *prepare(timeMs: number): Steps<void> {
+    const { kind, spanMs } = this.#shape;
+    this.#followResets();
+    this.#past = undefined;
+    if (kind !== "change")
+      yield* this.#between(Math.floor((timeMs - spanMs) / HOUR_MS) + 1, Math.floor(timeMs / HOUR_MS));
+  }
+
   /** Forgets the hours that a late sample has changed. */
   changed(fromMs: number): void {
     if (this.#past !== undefined && fromMs >= this.#past.last * HOUR_MS) return;
@@ -71,7 +80,12 @@ export class LongWindow {
     for (const hour of this.#hours.keys()) if ((hour + 1) * HOUR_MS > fromMs) this.#hours.delete(hour);
   }
 
-  #between(from: number, to: number): Summary {
+  #followResets(): void {
+    if (this.#resets !== this.#source.resets) this.changed(0);
+    this.#resets = this.#source.resets;
+  }
+
+  *#between(from: number, to: number): Steps<Summary> {
     for (const hour of this.#hours.keys()) if (hour < from || hour >= to) this.#hours.delete(hour);
     let whole = EMPTY;
     for (let hour = from; hour < to; hour += 1) {
@@ -80,6 +94,7 @@ export class LongWindow {
         const stretches = this.#read(hour, end);
         for (let one = hour; one < end; one += 1)
           this.#hours.set(one, summaryOf(stretches, one * HOUR_MS, (one + 1) * HOUR_MS));
+        yield;
       }
       whole = merged(whole, this.#hours.get(hour));
     }

@@ -87,6 +87,7 @@ export class CombinedSeries implements SeriesName {
       .map(({ timeMs }) => timeMs)
       .sort((a, b) => a - b)
       .filter((timeMs, at, all) => timeMs >= startMs && timeMs !== all[at - 1]);
+    for (const formula of [this.formula, this.#unless]) yield* formula.prepare(startMs);
     const stepItems = Math.min(this.formula.stepItems, this.#unless.stepItems);
     return {
       samples: yield* mapInSteps(times, (timeMs) => this.#sampleAt(timeMs), stepItems),
