@@ -25,7 +25,7 @@ const COLUMNS: Readonly<Record<string, (row: ReportRow, series: ReportSeries) =>
   consumption: ({ consumption }) => consumption,
   remarks: ({ remarks }) => remarks,
   coverage_percent: ({ coverage }) => coverage,
-  mean_of_readings: ({ meanOfReadings }) => meanOfReadings,
+  time_weighted_mean: ({ timeWeightedMean }) => timeWeightedMean,
   gap_after_minutes: ({ gapMinutes }) => gapMinutes,
   device_removed: (_, { isRemoved = false }) => isRemoved,
 };

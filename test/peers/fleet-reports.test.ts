@@ -90,8 +90,8 @@ function expectedOf(
     ...(values.length > 0 && {
       min: Math.min(...values),
       max: Math.max(...values),
-      mean: expect.closeTo(held.reduce((a, b) => a + b) / held.length, 4),
-      meanOfReadings: expect.closeTo(values.reduce((a, b) => a + b) / values.length, 4),
+      timeWeightedMean: expect.closeTo(held.reduce((a, b) => a + b) / held.length, 4),
+      mean: expect.closeTo(values.reduce((a, b) => a + b) / values.length, 4),
     }),
   }));
   return [
@@ -172,7 +172,7 @@ test.each(byTier({ short: ["Australia/Adelaide"], deep: ["Australia/Adelaide", "
       ),
     ).toMatch(/Wrote/);
     expect(parse(readFileSync(file, "utf8"))).toMatchObject(
-      days[1].rows.flatMap(({ name, count, min, max, meanOfReadings: mean }) =>
+      days[1].rows.flatMap(({ name, count, min, max, mean }) =>
         count > 0 ? { time: name, count, min, max, mean } : [],
       ),
     );

@@ -10,7 +10,7 @@ const PATIENCE = { timeoutMs: 120_000 };
 const HEADS = [
   "min",
   "max",
-  "mean",
+  "mean over time",
   "minutes beyond",
   "gaps",
   "gap minutes",
@@ -59,7 +59,18 @@ function printSeries({
   ];
   print([`${deviceLabel}: ${metricLabel}`, ...facts].filter(Boolean).join(", "));
   const cells = rows.map(
-    ({ name, min, max, mean, beyondMs, gaps, gapMs, consumption, coverage, remarks = "" }) =>
+    ({
+      name,
+      min,
+      max,
+      timeWeightedMean: mean,
+      beyondMs,
+      gaps,
+      gapMs,
+      consumption,
+      coverage,
+      remarks = "",
+    }) =>
       [name, min, max, mean, minutesOf(beyondMs), gaps, minutesOf(gapMs), consumption, coverage, remarks].map(
         (cell) => String(cell ?? "-"),
       ),

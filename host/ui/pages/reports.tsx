@@ -144,7 +144,7 @@ const marked = (ms = 0, more = "") => (ms === 0 ? "none" : <strong>{spanText(ms)
 const COLUMNS = [
   ["min", "Minimum", (row: ReportRow) => figure(row.min)],
   ["max", "Maximum", (row: ReportRow) => figure(row.max)],
-  ["mean", "Mean", (row: ReportRow) => figure(row.mean)],
+  ["timeWeightedMean", "Mean over time", (row: ReportRow) => figure(row.timeWeightedMean)],
   ["consumption", "Consumption", (row: ReportRow) => figure(row.consumption)],
   [
     "beyondMs",
@@ -222,7 +222,7 @@ function totalOf(rows: readonly ReportRow[]): ReportRow {
     count,
     min: Math.min(...rows.flatMap((row) => row.min ?? [])),
     max: Math.max(...rows.flatMap((row) => row.max ?? [])),
-    mean: sum((row) => weightOf(row) * (row.mean ?? 0)) / sum(weightOf),
+    timeWeightedMean: sum((row) => weightOf(row) * (row.timeWeightedMean ?? 0)) / sum(weightOf),
     beyondMs: sum((row) => row.beyondMs),
     gapMs,
     gapMinutes: 0,

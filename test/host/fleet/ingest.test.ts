@@ -104,7 +104,7 @@ test.runIf(IS_DEEP)(
     const { series } = await new LongReads(clock).run(
       fleetReport(database.query, null, { from: "2025-03-01", above: 2 }, clock),
     );
-    expect(series[0]?.rows).toMatchObject([{ count: 4, mean: 1.5, beyondMs: HOUR_MS / 2 }]);
+    expect(series[0]?.rows).toMatchObject([{ count: 4, timeWeightedMean: 1.5, beyondMs: HOUR_MS / 2 }]);
   },
   120_000,
 );

@@ -61,7 +61,7 @@ export class Samples {
     const slack = ROUNDING + (most - least) * (1 - sure.length / all.length);
     ledger.expect(`${where} minimum`, row.min, least - ROUNDING, Math.min(...sure) + ROUNDING);
     ledger.expect(`${where} maximum`, row.max, Math.max(...sure) - ROUNDING, most + ROUNDING);
-    ledger.expect(`${where} mean`, row.meanOfReadings, mean - slack, mean + slack);
+    ledger.expect(`${where} mean`, row.mean, mean - slack, mean + slack);
     if (this.#above !== undefined && !row.remarks?.includes("roll-ups"))
       ledger.expect(`${where} time beyond the limit`, row.beyondMs, beyondMs - doubtMs, beyondMs + doubtMs);
   }

@@ -135,8 +135,8 @@ function rowOf(
     ...(row.count > 0 && { min: rounded(min), max: rounded(max) }),
     ...(row.count > 0 &&
       metric.kind !== "angle" && {
-        mean: rounded(coveredMs > 0 ? area / coveredMs : sum / row.count),
-        meanOfReadings: rounded(sum / row.count),
+        timeWeightedMean: rounded(coveredMs > 0 ? area / coveredMs : sum / row.count),
+        mean: rounded(sum / row.count),
       }),
     ...((metric.above ?? metric.below) !== undefined && { beyondMs: Math.round(beyondMs) }),
     ...(counted?.amount !== undefined && { consumption: counted.amount }),

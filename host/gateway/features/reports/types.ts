@@ -32,10 +32,10 @@ export interface ReportRow extends Period {
   readonly count: number;
   readonly min?: number;
   readonly max?: number;
-  /** It is weighted by the time for which each reading held. If none held, it is `meanOfReadings`. */
+  /** All readings have the same weight in it. */
   readonly mean?: number;
-  /** The mean in which all readings have the same weight. */
-  readonly meanOfReadings?: number;
+  /** Each reading counts for as long as it held. If none held, it equals `mean`. */
+  readonly timeWeightedMean?: number;
   /** The time outside gaps, and its percentage of the period so far. */
   readonly coveredMs: number;
   readonly coverage: number;

@@ -57,7 +57,7 @@ test.each([99, 30, 1])(
       days,
     );
     const [row] = rows(FIRST_DAY);
-    expect(row).toMatchObject({ mean: 100, meanOfReadings: 2384.764, coverage: 100, beyondMs: HOUR });
+    expect(row).toMatchObject({ timeWeightedMean: 100, mean: 2384.764, coverage: 100, beyondMs: HOUR });
     expect(row?.remarks).toBe(days === 99 ? undefined : "estimated from roll-ups");
   },
 );
@@ -69,7 +69,7 @@ test("a weak probe and a dead one have gaps, and one that has always been slow h
   expect(await rowOf(every(5 * MINUTE, -5 * DAY, -3 * DAY, 1), slow)).toMatchObject({
     coverage: 0,
     gapMs: DAY,
-    mean: 1,
+    timeWeightedMean: 1,
   });
   expect(await rowOf(every(5 * MINUTE, HOUR, 1.5 * HOUR, 1))).toMatchObject({ coverage: 1.7, gaps: 2 });
 });
@@ -81,7 +81,7 @@ test("failed readings, and readings that arrive during a report, make no estimat
   for (let at = 1; !step.done; at += 1, step = report.next())
     await add([{ timeMs: START + 23 * HOUR + at, value: 1 }]);
   const row = step.value.series[0]?.rows[0];
-  expect([row?.mean, row?.coverage, row?.remarks]).toEqual([1, 99.9, undefined]);
+  expect([row?.timeWeightedMean, row?.coverage, row?.remarks]).toEqual([1, 99.9, undefined]);
 });
 
 test("a page that has taken long ends early", async () => {
