@@ -81,6 +81,12 @@ const Mqtt = section(
           "At the embedded broker, a response reaches only the log-in that sent the request, and no client hears requests (default: everybody whose role allows the request hears both)",
       }),
     ),
+    adminRequests: Type.Optional(
+      Type.Boolean({
+        description:
+          "An external broker may carry the requests that need the role admin, such as deleting history. Set it when the broker's access list denies them to everybody else (default: the gateway refuses them there)",
+      }),
+    ),
     token: LOGIN_KEYS.token,
     tokenEnv: LOGIN_KEYS.tokenEnv,
     tls: Type.Optional(MqttTls),

@@ -60,6 +60,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
   releases: "any",
   copies: "any",
   audit: "any",
+  refusesAdminRequests: "any",
   machine: "any",
   meter: "any",
   logger: "any",

@@ -32,7 +32,7 @@ import type { GatewayOptions } from "./options.ts";
  * inferred, so that the compiler can check that together they implement the gateway's whole service.
  */
 export function featuresOf(options: GatewayOptions, { limits, supervisor, sealedLinks }: Layers) {
-  const { forwarder, share, audit } = options;
+  const { forwarder, share, audit, refusesAdminRequests = false } = options;
   const fromFleet = fleetRules(options);
   return [
     traces,
@@ -53,7 +53,7 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     insight(options.insight),
     recovery(supervisor),
     deviceEvents,
-    bridge({ audit }),
+    bridge({ audit, refusesAdminRequests }),
     ...(options.features ?? []),
     // It reports on the features above and passes requests to them, so they must be open while it is.
     ...(forwarder === undefined ? [] : [forwarding({ ...forwarder, logBytesMax: limits.logBytesMax })]),

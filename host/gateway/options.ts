@@ -103,6 +103,8 @@ export interface GatewayOptions {
   readonly copies?: CopiesOptions;
   /** Records each command and each change of a shadow that came over MQTT. */
   readonly audit?: Pick<Audit, "add">;
+  /** The broker may not tell admins from operators, so requests that need an admin are refused over MQTT. */
+  readonly refusesAdminRequests?: boolean;
   /** Returns the latest measurements of the machine's resources, without waiting. */
   readonly machine?: () => MachineResources;
   readonly meter: Meter;

@@ -41,9 +41,12 @@ export const REQUESTS_MAX = 64;
  */
 const DEVICE_LIST_MS = 1000;
 
-export function bridge({ audit }: { readonly audit: Pick<Audit, "add"> | undefined }): Feature {
+export function bridge(options: {
+  readonly audit: Pick<Audit, "add"> | undefined;
+  readonly refusesAdminRequests: boolean;
+}): Feature {
   return async ({ site, clock, broker, monitor, ownership, queries, operations }) => {
-    const open = new Bridge({ site, clock, broker, monitor, ownership, audit, queries, operations });
+    const open = new Bridge({ ...options, site, clock, broker, monitor, ownership, queries, operations });
     const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
     const isDue = heartbeatDue(clock);
     const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
@@ -78,6 +81,7 @@ export class Bridge {
   readonly #audit: Pick<Audit, "add"> | undefined;
   readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
   readonly #operations: Dispatcher;
+  readonly #refusesAdminRequests: boolean;
   #running = 0;
 
   constructor(options: {
@@ -87,11 +91,13 @@ export class Bridge {
     readonly queries: GatewayService;
     readonly operations: Dispatcher;
     readonly monitor: ErrorMonitor;
+    readonly refusesAdminRequests: boolean;
     readonly audit?: Pick<Audit, "add"> | undefined;
     readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
   }) {
     this.#ownership = options.ownership;
     this.#audit = options.audit;
+    this.#refusesAdminRequests = options.refusesAdminRequests;
     this.#site = options.site;
     this.#clock = options.clock;
     this.#broker = options.broker;
@@ -162,6 +168,12 @@ export class Bridge {
   }
 
   #run(operation: ListedOperation, input: Request, by: string, onProgress: (data: unknown) => void): unknown {
+    if (operation.role === "admin" && this.#refusesAdminRequests)
+      throw new TardigradeError(
+        "FORBIDDEN",
+        `The request "${operation.mqtt.verb}" needs the role admin, and an external broker does not say who sent it. ` +
+          "Generate the broker's access list with `tardi device acl`, and then set mqtt.adminRequests to true.",
+      );
     if (!operation.isForGroup) return this.#operations.runHere(operation, input, { by });
     return reported(
       this.#clock,

@@ -142,6 +142,7 @@ async function openParts(config: Config, base: NodeBase): Promise<OpenNode> {
   const gateway = await (machine.openGateway ?? openGateway)({
     ...options,
     machine: watch.resources,
+    refusesAdminRequests: config.mqtt.mode === "external" && !config.mqtt.adminRequests,
     audit: access.audit,
     ...(await serialOptions(config, { ...parts, access: access.access })),
     ...site,

@@ -1,11 +1,12 @@
-// @module-tag slow
-/** Deleting, joining and importing history at a simulated gateway or site. */
 import { expect, test } from "vitest";
 import type { GatewayHost } from "../../../host/gateway/features/feature.ts";
 import { adoptReplaced } from "../../../host/gateway/state/apply-history.ts";
 import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import { SimulatedSite } from "../../../host/simulation/site.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../host/store/history/streams.ts";
+import { SimulatedBroker } from "../../../host/world/broker.ts";
 import { evenly, openLoggers } from "../../support/automations/loggers.ts";
+import { worldOfTest } from "../../support/automations/site.ts";
 
 const A = { device: "s-a", metric: "v" };
 
@@ -144,3 +145,23 @@ test.each(["log", "state", "comparison"])(
     }
   },
 );
+
+test.each([
+  [{}, "FORBIDDEN"],
+  [{ "mqtt.adminRequests": true }, "DEVICE_UNKNOWN"],
+])("with %j, a deletion that comes through an external broker ends with %s", async (set, code) => {
+  const world = worldOfTest();
+  const externalBroker = new SimulatedBroker(world);
+  const site = await new SimulatedSite(world, { set, externalBroker }).open();
+  const client = externalBroker.connect({ clientId: "operator" });
+  const codes: string[] = [];
+  await client.subscribe(`tardi/${site.name}/bridge/response/#`, ({ payload }) => {
+    codes.push(JSON.parse(new TextDecoder().decode(payload)).error.code);
+  });
+  client.publish(
+    `tardi/${site.name}/bridge/request/history/delete`,
+    JSON.stringify({ ...A, fromMs: 0, toMs: 1 }),
+  );
+  await world.pass(1000);
+  expect(codes).toEqual([code]);
+});

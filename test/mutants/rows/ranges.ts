@@ -191,4 +191,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "void late",
     test: "test/host/cli/csv-import.test.ts",
   },
+  {
+    name: "ranges: an old access list lets operators delete",
+    file: "host/server/node/open-node.ts",
+    find: "!config.mqtt.adminRequests",
+    replace: "false",
+    test: "test/host/gateway/history-edits.test.ts",
+  },
 ];

@@ -138,7 +138,7 @@ export class AutomatedSite extends SimulatedSite {
   }
 }
 
-function worldOfTest(): World {
+export function worldOfTest(): World {
   const world = new World({ seed: 1, at: "2026-01-05T00:00Z" });
   onTestFinished(() => world.close());
   return world;

@@ -36,6 +36,7 @@ export async function bridgeRig(queries: GatewayService): Promise<BridgeRig> {
     queries,
     operations: new Dispatcher({ service: queries, clock }),
     monitor,
+    refusesAdminRequests: false,
     ownership: new OwnershipGate(),
   });
   await broker.subscribe(`tardi/${SITE}/bridge/request/#`, (delivery) => bridge.request(delivery));

@@ -41,6 +41,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
           ["0.0.0.0", "::"].includes(one.host ?? mqtt.host) ? one : { ...one, host: "127.0.0.1" },
         ),
       privateResponses: mqtt.privateResponses,
+      adminRequests: mqtt.adminRequests,
     },
     authority: config.authority,
     ...(config.store.history.maxMb !== undefined && { store: { history: config.store.history } }),
