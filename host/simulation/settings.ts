@@ -63,7 +63,13 @@ function adapt(given: Config, { data, hasSerialPorts, hasExternalBroker, leftOut
     discovery: { mdns: false, seeds: [] },
     log: { ...given.log, level: "warn" },
     http: { host: "127.0.0.1", port: http.port, requestsPerSecond: http.requestsPerSecond },
-    mqtt: { mode: hasExternalBroker ? "external" : "embedded", host: "0.0.0.0", port: MQTT_PORT, ...LOGIN },
+    mqtt: {
+      mode: hasExternalBroker ? "external" : "embedded",
+      host: "0.0.0.0",
+      port: MQTT_PORT,
+      ...LOGIN,
+      ...(mqtt.adminRequests && { adminRequests: true }),
+    },
     ...(!hasSerialPorts && { serial: [], ...(modbus && { modbus: { ...modbus, serial: [] } }) }),
   };
   if (given.firmata.length > 0) leftOut.add("firmata");
