@@ -6,10 +6,11 @@ import type { Notifications } from "./alerts/notifications.ts";
 import { applyCorrections } from "./clocks.ts";
 import type { Database } from "./database.ts";
 import { reviewSites } from "./desired/review.ts";
+import type { Expiry } from "./expiry.ts";
 import type { Ingest } from "./ingest.ts";
 import { JobRunner, type JobRunnerParts } from "./job-runner.ts";
 import type { LineStore } from "./line-protocol.ts";
-import { deleteExpired, keepPartitions, type Retention } from "./retention.ts";
+import type { Retention } from "./retention.ts";
 import type { SiteLink } from "./site-link.ts";
 import { judgeSites, noteListening, probeSites } from "./site-watch.ts";
 
@@ -19,11 +20,12 @@ export interface ChoreParts extends JobRunnerParts {
   readonly store: LineStore | undefined;
   readonly notifications: Notifications;
   readonly retention: Retention;
+  readonly expiry: Expiry;
   readonly clock: Clock;
 }
 
 export async function startChores(parts: ChoreParts): Promise<Dispose> {
-  const { database, link, ingest, store, notifications, retention, clock, onError } = parts;
+  const { database, link, ingest, store, notifications, expiry, clock, onError } = parts;
   const [jobs, control] = [new JobRunner(parts), database.pool("control")];
   const repeat = (everyMs: number, chore: () => unknown): Dispose => {
     let isBusy = false;
@@ -35,10 +37,8 @@ export async function startChores(parts: ChoreParts): Promise<Dispose> {
     });
   };
   const tidy = async (): Promise<void> => {
-    const turn = await database.query(`insert into fleet.chores as c values ('retention', now())
-      on conflict (name) do update set done = now() where c.done < now() - interval '6 hours' returning name`);
-    await keepPartitions(database, retention, clock.wallMs()).catch(onError);
-    if (turn.length > 0) await deleteExpired(database, retention, clock.wallMs());
+    await expiry.keepPartitions().catch(onError);
+    await expiry.deleteRows();
   };
   const watch = async (): Promise<void> => {
     if (link.isUp) await noteListening(control.query, !ingest.isFailing && !store?.isFailing);

@@ -15,6 +15,7 @@ import { KINDS } from "../gateway/features/alerts/kinds.ts";
 import { checkLogin, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, MQTT_URL, oneOf, secret, text, whole } from "../io/yaml/schema-parts.ts";
+import { HOURLY_LAYOUTS } from "./schema/hourly-layout.ts";
 import { FLEET_CODES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
@@ -67,6 +68,10 @@ export const FleetFile = Type.Partial(
     data: text("Folder of the embedded database"),
     database: secret("URL such as postgres://user@host/fleet", { pattern: "^postgres(ql)?://" }),
     databaseEnv: text("Environment variable with that URL", { pattern: ENVIRONMENT_NAME }),
+    hourly: oneOf(HOURLY_LAYOUTS, {
+      description:
+        "Whether fleet.hourly is a view, which makes the ingest quicker, or a table, which can be published and indexed (default: it stays as it is, and is a view in a new database)",
+    }),
     mqtt: Type.Object(
       { url: Type.Optional(text("URL of the broker", { pattern: MQTT_URL })), port, ...LOGIN_KEYS },
       closed,

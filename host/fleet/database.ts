@@ -4,6 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { nodeDisk } from "../io/disk.ts";
+import { ConnectionShare } from "./connection-share.ts";
 import { HostPool, type Query, urlsOfHosts } from "./host-pool.ts";
 
 export type { Query };
@@ -29,37 +30,41 @@ export const POOLS = {
   pages: { size: 3, statementMs: 10_000 },
   history: { size: 3, statementMs: 15_000 },
 } as const;
+export const CONNECTIONS = Object.values(POOLS).reduce((sum, { size }) => sum + size, 0);
 
 /** With synchronous_commit off, a commit returns before it is on disk. Any stricter setting stays. */
 const DURABLE =
   "select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'";
 
-export async function openPostgres(url: string): Promise<Database> {
+/** With fewer `connections` than usual, each kind of work gets a smaller share. */
+export async function openPostgres(url: string, connections = CONNECTIONS): Promise<Database> {
   const { default: pg } = await import("pg").catch(missing);
-  const urls = urlsOfHosts(url, pg);
-  const opened = new Map<string, HostPool>();
+  const hosts = new HostPool(pg, urlsOfHosts(url, pg), connections);
+  const shares = new Map<string, ConnectionShare>();
   const pool = (name: keyof typeof POOLS): Connections => {
     const { size, statementMs } = POOLS[name];
-    const hosts = opened.get(name) ?? new HostPool(pg, urls, { size, statementMs });
-    opened.set(name, hosts);
+    const share =
+      shares.get(name) ?? new ConnectionShare(Math.max(1, Math.round((size * connections) / CONNECTIONS)));
+    shares.set(name, share);
+    const use: Connections["transaction"] = (work) => share.use(() => hosts.use(work, statementMs));
     // Behind PgBouncer, a setting lasts only for a transaction. Compiling takes longer than our statements,
     // and an instance that has lost power must not keep its locks.
     const begin = `begin; set local jit = off; set local random_page_cost = 1.1; set local statement_timeout = ${statementMs};
       set local idle_in_transaction_session_timeout = ${Math.max(statementMs, 30_000)}; ${DURABLE}`;
     const transaction: Connections["transaction"] = (work) =>
-      hosts.use(async (query) => {
+      use(async (query) => {
         await query(begin);
         const result = await work(query);
         await query("commit");
         return result;
       });
-    const run = name === "chores" ? hosts.use : transaction;
+    const run = name === "chores" ? use : transaction;
     return { transaction, query: (...statement) => run((query) => query(...statement)) };
   };
   return {
     ...pool("chores"),
     pool,
-    close: async () => void (await Promise.all([...opened.values()].map((hosts) => hosts.close()))),
+    close: () => hosts.close(),
   };
 }
 

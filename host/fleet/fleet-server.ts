@@ -11,12 +11,12 @@ import { addApi } from "./api.ts";
 import { type ChoreParts, startChores } from "./chores.ts";
 import type { FleetConfig } from "./config.ts";
 import type { Database } from "./database.ts";
+import { Expiry } from "./expiry.ts";
 import { type HttpParts, startHttpServer } from "./http-server.ts";
 import { Ingest } from "./ingest.ts";
 import { LineStore } from "./line-protocol.ts";
 import { fleetMetrics } from "./metrics.ts";
 import { openDatabase } from "./open-database.ts";
-import { keepPartitions, keptSinceMs } from "./retention.ts";
 import { SiteLink } from "./site-link.ts";
 
 const DEFAULTS = {
@@ -104,7 +104,8 @@ async function openParts(
       problem: String(error),
     });
   };
-  await keepPartitions(database, retention, clock.wallMs()).catch(onError);
+  const expiry = new Expiry({ database, retention, clock, logger });
+  await expiry.keepPartitions().catch(onError);
   const broker = mqtt.url === undefined ? await openPlainBroker(mqtt.port ?? DEFAULTS.mqttPort) : undefined;
   defer(() => broker?.close());
   const brokerUrl = mqtt.url ?? `mqtt://127.0.0.1:${broker?.port}`;
@@ -116,7 +117,7 @@ async function openParts(
   const ingest = new Ingest({
     database: database.pool("ingest"),
     sink: store?.sink,
-    keptMs: () => keptSinceMs(retention, clock.wallMs()),
+    keptMs: () => expiry.keptMs(),
     confirm: (site, what) => link.confirm(site, what),
     onError,
     meter,
@@ -136,5 +137,17 @@ async function openParts(
     meter.gauge("fleet_broker_up", Number(link.isUp));
     meter.gauge("fleet_notifying", Number(notifications.leads));
   });
-  return { database, link, store, ingest, notifications, retention, clock, onError, metrics, brokerUrl };
+  return {
+    database,
+    link,
+    store,
+    ingest,
+    notifications,
+    retention,
+    expiry,
+    clock,
+    onError,
+    metrics,
+    brokerUrl,
+  };
 }

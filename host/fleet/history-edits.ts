@@ -1,12 +1,12 @@
 /**
- * Applies the edits that sites make to their histories. fleet.replaced has the versions of each series'
+ * Applies the edits that sites make to their histories. fleet.records has the versions of each series'
  * replaced ranges, as the site has them, so the order of arrival does not matter. The caller locks the site.
  */
 import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
 import { startOf, type Total, wholeHours } from "../store/history/entries.ts";
 import { isSuperseded, newsIn, type Replaced, withNews } from "../store/history/replaced.ts";
 import { HOUR_MS, type Span } from "../store/history/streams.ts";
-import { arrayOf, type Query } from "./database.ts";
+import type { Query } from "./database.ts";
 import { type Sorted, seriesOf } from "./messages.ts";
 import { msOf } from "./queries.ts";
 import { addHours, closeHours } from "./write-readings.ts";
@@ -20,8 +20,8 @@ export async function replacedRanges(
 ): Promise<Map<string, Replaced[]>> {
   if (series.length === 0) return new Map();
   const rows = await query<{ series: string; ranges: Replaced[] }>(
-    "select series::text, ranges from fleet.replaced where series = any($1::text::bigint[])",
-    [arrayOf([...new Set(series)], String)],
+    "select key as series, value->'ranges' as ranges from fleet.records where kind = 'replaced' and key = any($1)",
+    [[...new Set(series)]],
   );
   return new Map(rows.map((row) => [row.series, row.ranges]));
 }
@@ -37,7 +37,7 @@ export async function applyEdit(
   const { metric, unit, fromMs, toMs, version } = edit;
   const series = seriesOf(site, device, metric);
   const [{ ranges = [], newestMs = 0 } = {}] = await query<{ ranges?: Replaced[]; newestMs?: number }>(
-    'select ranges, stored_ms as "newestMs" from fleet.replaced where series = $1',
+    `select value->'ranges' as ranges, value->'newestMs' as "newestMs" from fleet.records where kind = 'replaced' and key = $1`,
     [series],
   );
   // An edit that was overtaken may erase a later import. With a lower version, the comparison sends it again.
@@ -47,11 +47,14 @@ export async function applyEdit(
     : [];
   await closeHours(query, "series = $1", [series]);
   for (const range of news) await erase(query, series, range, edit);
-  await query(SAVE, [series, JSON.stringify(withNews(ranges, news)), Math.max(storedMs ?? 0, newestMs)]);
+  await query(SAVE, [
+    series,
+    JSON.stringify({ ranges: withNews(ranges, news), newestMs: Math.max(storedMs ?? 0, newestMs) }),
+  ]);
   if (news.length > 0)
     await query(
-      `insert into fleet.replaced_sites as r values ($1, ${timeOf("$2")})
-       on conflict (site) do update set replaced_until = greatest(r.replaced_until, excluded.replaced_until)`,
+      `insert into fleet.records as r values ('replaced until', $1, to_json($2::float8))
+       on conflict (kind, key) do update set value = excluded.value where r.value::text::float8 < $2`,
       [site, toMs],
     );
   const hours = edit.hours.filter(({ lastMs }) => !isSuperseded(ranges, lastMs, version));
@@ -103,8 +106,8 @@ const COUNTED = `from fleet.readings where ${IN_RANGE} and abs(value) < ${VALUE_
 const REST = `select count(*)::int as count, sum(value), min(value), max(value),
     (array_agg(value order by time desc))[1] as last, ${msOf("max(time)")} as "lastMs"
   ${COUNTED} and (time < ${timeOf("$4")} or time >= ${timeOf("$5")}) having count(*) > 0`;
-const SAVE = `insert into fleet.replaced values ($1, $2::text::json, $3)
-  on conflict (series) do update set ranges = excluded.ranges, stored_ms = excluded.stored_ms`;
+const SAVE = `insert into fleet.records values ('replaced', $1, $2::text::json)
+  on conflict (kind, key) do update set value = excluded.value`;
 const LATEST = `insert into fleet.latest as l values ($1, $2, $3, $4, $5, ${timeOf("$6")}, $7)
   on conflict (series) do update set time = excluded.time, value = excluded.value where excluded.time > l.time`;
 /** Gives a series whose newest reading has gone the one before, or removes the series if there is none. */

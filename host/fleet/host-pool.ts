@@ -1,4 +1,5 @@
 /** A pool of connections to whichever host of a PostgreSQL URL accepts writes. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type Pg from "pg";
 import { TardigradeError } from "../../protocols/error.ts";
 
@@ -13,11 +14,13 @@ export type Query = <Row = Readonly<Record<string, unknown>>>(
 ) => Promise<Row[]>;
 
 /** It also limits the wait for a free connection. */
-const CONNECT_MS = 10_000;
+export const CONNECT_MS = 10_000;
 /** A host that has vanished never reports its statement_timeout. */
 const SILENT_HOST_MS = 5000;
 const [FLOAT8_OID, INT8_OID] = [701, 20];
 const READ_ONLY = "25006";
+const TOO_MANY_CONNECTIONS = "53300";
+const RETRY_MS = 100;
 
 /** Splits libpq's form postgres://user@one:5432,two/fleet into a URL for each host. Throws CONFIG_INVALID. */
 export function urlsOfHosts(url: string, pg: typeof Pg): string[] {
@@ -43,19 +46,15 @@ export class HostPool {
   #pools: readonly Pg.Pool[];
   #writable = new WeakSet<Pg.PoolClient>();
 
-  constructor(
-    pg: typeof Pg,
-    urls: readonly string[],
-    limits: { readonly size: number; readonly statementMs: number },
-  ) {
+  constructor(pg: typeof Pg, urls: readonly string[], size: number) {
     this.#pg = pg;
     this.#pools = urls.map((connectionString) =>
       new pg.Pool({
         connectionString,
         application_name: "tardigrade-fleet",
-        max: limits.size,
+        max: size,
         connectionTimeoutMillis: CONNECT_MS,
-        query_timeout: limits.statementMs + SILENT_HOST_MS,
+        query_timeout: SILENT_HOST_MS,
       })
         // A broken connection also fails its next statement, which is where it is handled.
         .on("error", () => undefined)
@@ -63,11 +62,14 @@ export class HostPool {
     );
   }
 
-  readonly use = async <T>(work: (query: Query) => Promise<T>): Promise<T> => {
+  async use<T>(work: (query: Query) => Promise<T>, statementMs: number): Promise<T> {
+    const limit = { query_timeout: statementMs + SILENT_HOST_MS };
     const client = await this.#connect();
     try {
       const result = await work(async (sql, values = [], input = undefined) =>
-        input ? this.#copy(client, sql, input) : (await client.query(sql, values.map(encoded))).rows,
+        input
+          ? this.#copy(client, sql, input, limit)
+          : (await client.query({ text: sql, ...limit }, values.map(encoded))).rows,
       );
       client.release();
       return result;
@@ -77,7 +79,7 @@ export class HostPool {
       client.release(true);
       throw error;
     }
-  };
+  }
 
   async close(): Promise<void> {
     await Promise.all(this.#pools.map((pool) => pool.end()));
@@ -88,7 +90,7 @@ export class HostPool {
     for (const pool of this.#pools) {
       let client: Pg.PoolClient | undefined;
       try {
-        client = await pool.connect();
+        client = await connectWhenAllowed(pool);
         if (this.#pools.length === 1 || this.#writable.has(client)) return client;
         const { rows } = await client.query("show transaction_read_only");
         if (rows[0].transaction_read_only === "on")
@@ -106,7 +108,7 @@ export class HostPool {
       : new Error(errors.map(({ message, code }) => message || code).join("; "));
   }
 
-  #copy(client: Pg.PoolClient, sql: string, input: Buffer): Promise<never[]> {
+  #copy(client: Pg.PoolClient, sql: string, input: Buffer, limit: object): Promise<never[]> {
     return new Promise((resolve, reject) => {
       const statement = new this.#pg.Query(sql, (error) => (error ? reject(error) : resolve([])));
       const handleCopyInResponse = (wire: {
@@ -116,8 +118,22 @@ export class HostPool {
         wire.sendCopyFromChunk(input);
         wire.endCopyFrom();
       };
-      client.query(Object.assign(statement, { handleCopyInResponse }));
+      client.query(Object.assign(statement, limit, { handleCopyInResponse }));
     });
+  }
+}
+
+/**
+ * Other instances may hold all connections that the role may have. One of ours or theirs soon becomes free.
+ */
+async function connectWhenAllowed(pool: Pg.Pool): Promise<Pg.PoolClient> {
+  for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
+    try {
+      return await pool.connect();
+    } catch (error) {
+      if (Object(error).code !== TOO_MANY_CONNECTIONS || waitedMs >= CONNECT_MS) throw error;
+    }
+    await sleep(RETRY_MS);
   }
 }
 

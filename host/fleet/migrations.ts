@@ -1,9 +1,18 @@
-/** The fleet's tables. Never change a released migration: add one, which must keep the data. */
+/**
+ * The fleet's tables. Never change what a released migration leaves behind: add one, which must keep the
+ * data.
+ * A new table or column stops the subscribers of a publication, and a second schema would be missing from
+ * users' backups. So new working state goes into fleet.records, under a kind of its own.
+ */
+
 import { TardigradeError } from "../../protocols/error.ts";
-import type { Database } from "./database.ts";
+import type { Database, Query } from "./database.ts";
+import { type HourlyLayout, repairViews, setHourlyLayout, switchLayout } from "./schema/hourly-layout.ts";
+import { protectPublications } from "./schema/publications.ts";
 
 /** The advisory lock of whoever changes the schema. */
 export const SCHEMA_LOCK = 0x7461_7264;
+const VERSION_OF_0_4 = 9;
 
 export const MIGRATIONS: readonly string[] = [
   `create table fleet.sites (
@@ -93,29 +102,15 @@ export const MIGRATIONS: readonly string[] = [
    insert into fleet.share_group values ('tardigrade-' || gen_random_uuid());
    execute (select string_agg(format('alter table fleet.%I replica identity full', tablename), ';')
      from pg_tables where schemaname = 'fleet' and tablename ~ '^(events|readings(_other|_[0-9]{8})?)$');`,
-  // fleet.hourly becomes a view (write-readings.ts), which inherits its readers and the views built on it.
+  // An existing database keeps fleet.hourly as its table (schema/hourly-layout.ts).
   `create table fleet.message_ranges (
      range uuid primary key, received timestamptz not null default now(), marks int[] not null) with (fillfactor = 50);
    insert into fleet.chores select 'single ids', now() from fleet.message_ids limit 1;
    alter table fleet.latest add column open_hour timestamptz, add column open_sum float8, add column open_min float8,
      add column open_max float8, add column open_last float8, add column open_last_ms float8, add column open_count int,
      set (fillfactor = 45);
-   declare
-     inherited text := (select string_agg(statement, ';') from (
-       select format('grant select on fleet.hourly to %s', coalesce(nullif(grantee, 0)::regrole::text, 'public')) as statement
-       from pg_class, aclexplode(relacl) where oid = 'fleet.hourly'::regclass and privilege_type = 'SELECT'
-       union select format('create or replace view %s %s as %s', v.oid::regclass,
-         'with (' || array_to_string(v.reloptions, ',') || ')', pg_get_viewdef(v.oid))
-       from pg_depend join pg_rewrite r on r.oid = objid join pg_class v on v.oid = ev_class
-       where refobjid = 'fleet.hourly'::regclass and relkind = 'v' and pg_has_role(relowner, 'usage')
-         and has_schema_privilege(relnamespace, 'create')) statements);
-   begin
-     alter table fleet.hourly rename to closed_hours;
-     create view fleet.hourly as select series, hour, count, sum, min, max from fleet.closed_hours union all
-       select series, open_hour, open_count, open_sum, open_min, open_max from fleet.latest where open_hour is not null;
-     execute coalesce(inherited, '');
-   end;
-   alter table fleet.closed_hours add column last float8, add column last_ms float8, set (fillfactor = 100);`,
+   alter table fleet.hourly add column last float8, add column last_ms float8;
+   create view fleet.closed_hours as select series, hour, count, sum, min, max, last, last_ms from fleet.hourly;`,
   `create table fleet.records (kind text, key text, value json not null, primary key (kind, key));
    create table fleet.leases (name text primary key, holder text not null, until timestamptz not null);
    create table fleet.desired (tag text primary key, job int not null references fleet.jobs);
@@ -128,29 +123,54 @@ export const MIGRATIONS: readonly string[] = [
   `alter table fleet.sites add column added timestamptz not null default now();
    alter table fleet.alerts add column is_owed boolean not null default false;
    create index on fleet.alerts (raised) where is_owed;`,
-  `create table fleet.replaced (series bigint primary key, ranges json not null, stored_ms float8 not null);
-   create table fleet.replaced_sites (site text primary key, replaced_until timestamptz not null);`,
+  // It also keeps version 0.4.0 from starting, which would ignore the newer kinds of records.
+  "comment on table fleet.records is 'Working state of the fleet server, which can change in any version.';",
 ];
 
-/** Several instances may call it at once. Throws FORMAT_VERSION. */
-export function migrate(database: Database, migrations = MIGRATIONS): Promise<void> {
+export interface MigrationOptions {
+  readonly migrations?: readonly string[];
+  /** Without it, a database keeps its layout, and a new one gets the view. */
+  readonly hourly?: HourlyLayout | undefined;
+  /** Gets a sentence about each view and publication that is affected, before anything is committed. */
+  readonly onEffect?: (sentence: string) => void;
+  readonly isDryRun?: boolean | undefined;
+}
+
+/** Several instances may call it at once. Throws FORMAT_VERSION or CONFIG_INVALID. */
+export function migrate(database: Database, options: MigrationOptions = {}): Promise<void> {
+  const { migrations = MIGRATIONS, hourly, onEffect, isDryRun } = options;
   return database.transaction(async (query) => {
     await query(`select pg_advisory_xact_lock(${SCHEMA_LOCK})`);
-    // Even with "if not exists", this would need a right that the schema's owner may lack.
-    if ((await query("select from pg_namespace where nspname = 'fleet'")).length === 0)
-      await query("create schema fleet");
-    await query(
-      "create table if not exists fleet.migrations (version int primary key, applied timestamptz default now())",
-    );
-    const { length: version } = await query("select version from fleet.migrations");
+    await query("savepoint unchanged");
+    const version = await versionOf(query);
     if (version > migrations.length)
       throw new TardigradeError(
         "FORMAT_VERSION",
         `The database has schema version ${version}, but this fleet server knows only ${migrations.length}. Upgrade it.`,
       );
-    for (let next = version; next < migrations.length; next += 1) {
-      await query(`do $migration$ begin ${migrations[next]} end $migration$`);
-      await query("insert into fleet.migrations (version) values ($1)", [next + 1]);
-    }
+    const apply = async (): Promise<void> => {
+      for (let next = version; next < migrations.length; next += 1) {
+        await query(`do $migration$ begin ${migrations[next]} end $migration$`);
+        await query("insert into fleet.migrations (version) values ($1)", [next + 1]);
+      }
+    };
+    if (version > 0 && version < migrations.length)
+      for (const effect of await protectPublications(query, apply)) onEffect?.(effect);
+    await apply();
+    if (version === 0 && hourly !== "table" && migrations.length >= VERSION_OF_0_4)
+      await switchLayout(query, "view");
+    else if (hourly !== undefined) await setHourlyLayout(query, hourly);
+    else if (version === VERSION_OF_0_4) for (const effect of await repairViews(query)) onEffect?.(effect);
+    if (isDryRun) await query("rollback to unchanged");
   });
+}
+
+async function versionOf(query: Query): Promise<number> {
+  // Even with "if not exists", this would need a right that the schema's owner may lack.
+  if ((await query("select from pg_namespace where nspname = 'fleet'")).length === 0)
+    await query("create schema fleet");
+  await query(
+    "create table if not exists fleet.migrations (version int primary key, applied timestamptz default now())",
+  );
+  return (await query("select version from fleet.migrations")).length;
 }

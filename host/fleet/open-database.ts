@@ -2,10 +2,11 @@
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { Logger } from "../io/seams.ts";
 import type { FleetConfig } from "./config.ts";
-import { type Database, openEmbedded, openPostgres, POOLS, type Query } from "./database.ts";
-import { migrate } from "./migrations.ts";
+import { CONNECTIONS, type Database, openEmbedded, openPostgres, type Query } from "./database.ts";
+import { type MigrationOptions, migrate } from "./migrations.ts";
 
-const CONNECTIONS = Object.values(POOLS).reduce((sum, { size }) => sum + size, 0);
+const ALLOWED_CONNECTIONS = `select least(nullif(rolconnlimit, -1), nullif(datconnlimit, -1)) as allowed
+  from pg_roles, pg_database where rolname = session_user and datname = current_database() and not rolsuper`;
 const SCHEMA = "(select oid from pg_namespace where nspname = 'fleet')";
 
 /** Each has a condition in SQL, and a text in which %1$I is the user and %2$I the database. */
@@ -46,22 +47,27 @@ const WISHES: Checks = [
     "getdatabaseencoding() <> 'UTF8'",
     "the database's encoding is not UTF8, so searches fail; restore it into one that has UTF8",
   ],
-  [
-    `exists (select from pg_roles where rolname = current_user and rolconnlimit between 0 and ${CONNECTIONS - 1})`,
-    `an instance opens up to ${CONNECTIONS} connections, which is more than %1$I may have; raise that limit`,
-  ],
 ];
 
 /** Rejects with LINK_DOWN, CONFIG_INVALID or FORMAT_VERSION. */
-export async function openDatabase(config: FleetConfig, logger: Logger): Promise<Database> {
-  const { database: url, data = "fleet-data" } = config;
-  const database = await (url === undefined ? openEmbedded(data) : openPostgres(url));
+export async function openDatabase(
+  config: FleetConfig,
+  logger: Pick<Logger, "warn">,
+  options: Pick<MigrationOptions, "isDryRun" | "onEffect"> = {},
+): Promise<Database> {
+  const { database: url, data = "fleet-data", hourly } = config;
+  let database = await (url === undefined ? openEmbedded(data) : openPostgres(url));
   try {
     const lacks = await failed(database.query, NEEDS);
     if (lacks.length > 0)
       throw new TardigradeError("CONFIG_INVALID", ["The database cannot be used.", ...lacks].join("\n"));
     if (url !== undefined) for (const wish of await failed(database.query, WISHES)) logger.warn(wish);
-    await migrate(database);
+    await migrate(database, { hourly, onEffect: (effect) => logger.warn(effect), ...options });
+    const allowed = (await database.query<{ allowed: number | null }>(ALLOWED_CONNECTIONS))[0]?.allowed;
+    if (url !== undefined && allowed && allowed < CONNECTIONS) {
+      await database.close();
+      database = await openPostgres(url, allowed);
+    }
     return database;
   } catch (cause) {
     await database.close();

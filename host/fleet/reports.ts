@@ -5,7 +5,7 @@ import { isTimeZone } from "../core/time-zone.ts";
 import { LAST_RESET_PART } from "../gateway/device-model.ts";
 import { consumptionIn } from "../gateway/features/consumption/calculation.ts";
 import { eachPeriod } from "../gateway/features/consumption/periods.ts";
-import type { Correction } from "../gateway/features/consumption/types.ts";
+import type { ConsumptionPeriod, Correction } from "../gateway/features/consumption/types.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
 import { HOURS_MARGIN, MARGIN_MS } from "../gateway/features/reports/figures.ts";
@@ -16,6 +16,7 @@ import type { RawPoint } from "../store/history/history.ts";
 import type { Span } from "../store/history/streams.ts";
 import { type Summaries, type Summary, summaryOfReading } from "../store/history/summaries.ts";
 import type { Query } from "./database.ts";
+import { meterWindows } from "./meter-windows.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
 
 const HOUR_MS = 3_600_000;
@@ -75,13 +76,16 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
   const { series, site, device, metric: name, unit, zone, status } = found;
   const timeZone = zone !== null && isTimeZone(zone) ? zone : "UTC";
   const metric = { ...status.meanings?.find((one) => one.name === name), name, unit };
-  function* read({ fromMs, toMs }: Span, isWhole = false): Steps<Summaries> {
+  function* read({ fromMs, toMs }: Span, ofMeter?: Span): Steps<Summaries> {
     const times = [fromMs - MARGIN_MS, toMs + MARGIN_MS].map((ms) => ms / 1000);
-    const wider = [fromMs - HOURS_MARGIN.beforeMs, toMs + HOURS_MARGIN.afterMs].map((ms) => ms / 1000);
+    const wider = [
+      ofMeter?.fromMs ?? fromMs - HOURS_MARGIN.beforeMs,
+      ofMeter?.toMs ?? toMs + HOURS_MARGIN.afterMs,
+    ].map((ms) => ms / 1000);
     return yield* readerOf(
       query,
       series,
-      yield* waitFor(query<Hour>(HOURS, [series, ...times, isWhole, ...wider])),
+      yield* waitFor(query<Hour>(HOURS, [series, ...times, ofMeter !== undefined, ...wider])),
     );
   }
   return {
@@ -92,7 +96,7 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
     device: { ...status, id: device },
     endedMs: found.endedMs ?? undefined,
     read,
-    *consumption() {
+    *consumption(wanted) {
       const state = status.states?.find(
         ({ field }) => field === `${metric.field ?? name} ${LAST_RESET_PART}`,
       )?.name;
@@ -100,17 +104,23 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
         state === undefined
           ? [{ ms: 0 }]
           : yield* waitFor(query<{ ms: number }>(CHANGES, [site, device, state]));
-      const facts = {
-        corrections: status.corrections?.filter((one) => one.metric === name) ?? [],
-        resetsMs: changes.slice(1).map(({ ms }) => ms),
-      };
-      const reader = yield* read({ fromMs: earliestMsOf(request, nowMs), toMs: nowMs }, true);
-      const { periods } = yield* consumptionIn(
-        { reader, timeZone, nowMs },
-        { ...request, device, metric: name },
-        metric,
-        facts,
-      );
+      const periods: ConsumptionPeriod[] = [];
+      for (const { from, to, ...span } of yield* waitFor(meterWindows(query, series, wanted))) {
+        const facts = {
+          corrections:
+            status.corrections?.filter(
+              (one) => one.metric === name && one.toMs >= span.fromMs && one.fromMs <= span.toMs,
+            ) ?? [],
+          resetsMs: changes.slice(1).map(({ ms }) => ms),
+        };
+        const withReadings = {
+          fromMs: Math.max(span.fromMs, earliestMsOf(request, nowMs)),
+          toMs: Math.min(span.toMs, nowMs),
+        };
+        const reader = yield* read(withReadings, span);
+        const asked = { ...request, from, to, device, metric: name };
+        periods.push(...(yield* consumptionIn({ reader, timeZone, nowMs }, asked, metric, facts)).periods);
+      }
       // Before the oldest stored state, nobody knows when such a meter began again.
       return periods.filter(({ fromMs }) => fromMs >= (changes[0]?.ms ?? nowMs));
     },
@@ -173,7 +183,7 @@ const HOURS = `select ${msOf("hour")} as "fromMs", count, sum, min, max, raw,
     from (select ms, value, lag(ms) over (order by ms, value) as before, lag(value) over (order by ms, value) as held from (
       select round(date_part('epoch', time) * 1000) as ms, value ${OF_SERIES} and time between to_timestamp($2) and to_timestamp($3)) r) paused
     group by 1) r using (hour, count)
-  where series = $1 and count > 0 and hour is not null and ($4 or hour between to_timestamp($5) and to_timestamp($6)) order by hour`;
+  where series = $1 and count > 0 and hour is not null and hour between to_timestamp($5) and to_timestamp($6) order by hour`;
 const READINGS = `select ${msOf("time")} as "timeMs", value ${OF_SERIES}
   and time >= to_timestamp($2) and time < to_timestamp($3) order by time, value`;
 const CHANGES = `select ${msOf("time")} as ms from (

@@ -2,6 +2,7 @@
 
 import type { Database, Query } from "./database.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";
+import { isHourlyTable } from "./write-readings.ts";
 
 const DAY_MS = 86_400_000;
 /** Readings outside the partitions, such as those of a wrong clock, go to fleet.readings_other. */
@@ -24,9 +25,17 @@ export function keptSinceMs({ rawDays, hourDays }: Retention, nowMs: number): nu
   return Math.max(0, Math.round(nowMs - Math.min(rawDays, hourDays) * DAY_MS));
 }
 
-export function keepPartitions(database: Database, { rawDays }: Retention, nowMs: number): Promise<void> {
-  const dayAt = (days: number): string => new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
-  const nameAt = (days: number): string => `readings_${dayAt(days).replaceAll("-", "")}`;
+/** Adds the days around `nowMs`. Resolves with the names of those that had expired at `agreedMs`. */
+export function keepPartitions(
+  database: Database,
+  { rawDays }: Retention,
+  nowMs: number,
+  agreedMs = nowMs,
+): Promise<string[]> {
+  const dayAt = (days: number, fromMs = nowMs): string =>
+    new Date(fromMs + days * DAY_MS).toISOString().slice(0, 10);
+  const nameAt = (days: number, fromMs = nowMs): string =>
+    `readings_${dayAt(days, fromMs).replaceAll("-", "")}`;
   return database.transaction(async (query) => {
     await query(`select pg_advisory_xact_lock(${SCHEMA_LOCK})`);
     // Behind somebody's long query, waiting for the lock would hold up the ingest.
@@ -35,7 +44,8 @@ export function keepPartitions(database: Database, { rawDays }: Retention, nowMs
       `select relname::text as name, relkind = 'p' as "isDivided" from pg_class
        where relnamespace = 'fleet'::regnamespace and relname ~ '^readings_[0-9]{8}$'`,
     );
-    for (const { name } of tables) if (name < nameAt(-rawDays)) await query(`drop table fleet.${name}`);
+    const expired = tables.map(({ name }) => name).filter((name) => name < nameAt(-rawDays, agreedMs));
+    for (const name of expired) await query(`drop table fleet.${name}`);
     const isLarge = (await query(`select from fleet.latest offset ${LARGE_SERIES - 1} limit 1`)).length > 0;
     for (const days of DAYS_AHEAD) {
       const [table, known] = [`fleet.${nameAt(days)}`, tables.find(({ name }) => name === nameAt(days))];
@@ -46,6 +56,7 @@ export function keepPartitions(database: Database, { rawDays }: Retention, nowMs
       if (known) await query(`drop table ${table}`);
       await addDay(query, { table, day: dayAt(days), isLarge });
     }
+    return expired;
   });
 }
 
@@ -71,11 +82,13 @@ async function addDay(
   );
 }
 
+/** Resolves with the number of rows that each table has lost. */
 export async function deleteExpired(
   { query }: Database,
   { rawDays, hourDays, auditDays = 400 }: Retention,
   nowMs: number,
-): Promise<void> {
+): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
   await query("update fleet.latest set open_hour = null where open_hour < to_timestamp($1)", [
     (nowMs - hourDays * DAY_MS) / 1000,
   ]);
@@ -87,7 +100,7 @@ export async function deleteExpired(
     ["message_ids", "received", rawDays + 2],
     ["message_ranges", "received", rawDays + 2],
     ["chores", "done", rawDays + 2, "name <> 'single ids'"],
-    ["closed_hours", "hour", hourDays],
+    [(await isHourlyTable(query)) ? "hourly" : "closed_hours", "hour", hourDays],
     ["gaps", "hour", hourDays],
     ["alerts", "cleared", hourDays],
     ["sessions", "ends", 0],
@@ -98,7 +111,10 @@ export async function deleteExpired(
         select ctid from fleet.${table} where ${column} < to_timestamp($1) and not (${unless})
         limit ${DELETED_MAX})) returning 1)
       select count(*)::int as count from gone`;
-    for (let count: unknown = DELETED_MAX; count === DELETED_MAX; )
-      count = (await query(sql, [(nowMs - days * DAY_MS) / 1000]))[0]?.count;
+    for (let count = DELETED_MAX; count === DELETED_MAX; ) {
+      count = (await query<{ count: number }>(sql, [(nowMs - days * DAY_MS) / 1000]))[0]?.count ?? 0;
+      if (count > 0) counts[table] = (counts[table] ?? 0) + count;
+    }
   }
+  return counts;
 }

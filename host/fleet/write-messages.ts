@@ -184,8 +184,8 @@ async function lockSites(query: Query, all: readonly Sorted[]): Promise<LockedSi
     [names],
   );
   return query(
-    `select site, ${msOf("repaired_until")} as ms, ${msOf("replaced_until")} as "replacedMs", is_expected as "isNew"
-     from fleet.sites left join fleet.replaced_sites using (site) where site = any($1) and retired is null`,
+    `select site, ${msOf("repaired_until")} as ms, value as "replacedMs", is_expected as "isNew"
+     from fleet.sites left join fleet.records on kind = 'replaced until' and key = site where site = any($1) and retired is null`,
     [names],
   );
 }

@@ -3,7 +3,8 @@
  *
  * The hour that a series wrote last is *open*: its roll-up is in the series' row of fleet.latest, and not in
  * fleet.closed_hours. So a usual reading changes one row, in a table that does not grow with time. The view
- * fleet.hourly shows both. Every writer holds the lock of the site's row.
+ * fleet.hourly shows both. In the older layout (schema/hourly-layout.ts), no hour is open. Every writer holds
+ * the lock of the site's row.
  */
 
 import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
@@ -70,6 +71,11 @@ export async function writeReadings(
   const raw = sink === undefined ? readings : readings.filter((one) => one.isRepaired || refusals.has(one));
   if (raw.length > 0) await query(COPY_READINGS, [], copyData(raw));
   const { newest, others } = hoursOf(readings);
+  if (series.length > 0 && (await isHourlyTable(query))) {
+    await writeRows(query, LATEST, series);
+    await writeRows(query, ADD_CLOSED, [...newest.values(), ...others]);
+    return refusals;
+  }
   const unusual = await writeUsual(query, series, newest);
   await writeRows(query, LATEST, unusual);
   const opening = unusual.flatMap((one) => newest.get(one) ?? []);
@@ -80,6 +86,12 @@ export async function writeReadings(
   await writeRows(query, OPEN, opening);
   await writeRows(query, ADD_CLOSED, others);
   return refusals;
+}
+
+export async function isHourlyTable(query: Query): Promise<boolean> {
+  return (
+    (await query("select from pg_class where oid = 'fleet.hourly'::regclass and relkind <> 'v'")).length > 0
+  );
 }
 
 /** Adds to the roll-ups of a series that has no open hour. */

@@ -170,7 +170,7 @@ test("migrations keep the data, and the retention ends it", async () => {
       ),
     );
   };
-  await migrate(database, MIGRATIONS.slice(0, 1));
+  await migrate(database, { migrations: MIGRATIONS.slice(0, 1) });
   // The database's own time could already be on the next day.
   const time = `'${new Date(now).toISOString()}'::timestamptz`;
   await database.query(`insert into fleet.readings values (1, ${time}, 1)`);
@@ -185,7 +185,7 @@ test("migrations keep the data, and the retention ends it", async () => {
       "select has_table_privilege('grafana', 'fleet.hourly', 'select') as may, pg_get_viewdef('own') as own",
     ),
   ).toEqual([{ may: true, own: expect.stringContaining("fleet.hourly") }]);
-  await expect(migrate(database, MIGRATIONS.slice(0, 1))).rejects.toThrow(/Upgrade it/);
+  await expect(migrate(database, { migrations: MIGRATIONS.slice(0, 1) })).rejects.toThrow(/Upgrade it/);
   expect([await left(0), await left(3), await left(21)]).toEqual([
     [1, 0, 1, 1],
     [0, 0, 1, 1],

@@ -18,6 +18,11 @@ export function addFleetServer(program: Command): void {
     becomeSmall();
     await (await import("../../server/process/fleet-process.ts")).fleetCommand(options);
   });
+  command("migrate", "bring the database to this version, as a start does")
+    .option("--dry-run", "only name the views and publications that would be affected")
+    .action(async (options) =>
+      (await import("../../server/process/fleet-migrate.ts")).migrateCommand(options),
+    );
   command("sites", "list the sites, the worst first").action(async (options) =>
     (await sites()).sitesCommand(options),
   );

@@ -11,7 +11,7 @@ import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { silentLogger } from "../../observe/logger.ts";
-import { print, printJson, table } from "../../terminal/output.ts";
+import { note, print, printJson, table } from "../../terminal/output.ts";
 import { whoIsHere } from "../access/local-actor.ts";
 import { writeForMosquitto } from "../data/mosquitto-file.ts";
 
@@ -113,6 +113,6 @@ function change(
 }
 
 async function within<T>(config: FleetConfig, work: (query: Query) => Promise<T>): Promise<T> {
-  const database = await openDatabase(config, silentLogger);
+  const database = await openDatabase(config, silentLogger, { onEffect: note });
   return database.transaction(work).finally(() => database.close());
 }

@@ -22,19 +22,19 @@ const folder = scratchFolder();
 const postgres = await startPostgres(["fsync=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 
-async function open() {
+async function open(hourly?: "table") {
   const database = await openPostgres(await postgres.create());
   onTestFinished(() => database.close());
-  await migrate(database);
+  await migrate(database, { hourly });
   const write = (messages: object[]) =>
     database.transaction((query) => writeMessages(query, [sortMessages("north", messages)]));
   return { ...database, write };
 }
 
-test.each(Array.from({ length: byTier({ short: 1, deep: 30 }) }, (_, seed) => seed))(
+test.each(Array.from({ length: byTier({ short: 2, deep: 30 }) }, (_, seed) => seed))(
   "late, repeated and concurrent messages count once, also with numbers that are used again (seed %i)",
   async (seed) => {
-    const [{ write, query }, random] = [await open(), seededRandom(seed)];
+    const [{ write, query }, random] = [await open(seed % 2 === 1 ? "table" : undefined), seededRandom(seed)];
     const below = (limit: number): number => random.u32() % limit;
     // The board is erased after 200 messages, and only the checksums differ.
     const ledger = Array.from({ length: 400 }, (_, n) => ({
@@ -62,8 +62,8 @@ test.each(Array.from({ length: byTier({ short: 1, deep: 30 }) }, (_, seed) => se
       own.map(({ value }) => value),
     );
     expect(
-      await query(`select h.count, h.sum, h.min, h.max, coalesce(last, open_last) as last
-        from fleet.hourly h join fleet.latest using (series) left join fleet.closed_hours using (series, hour) order by hour`),
+      await query(`select h.count, h.sum, h.min, h.max, coalesce(c.last, open_last) as last
+        from fleet.hourly h join fleet.latest using (series) left join fleet.closed_hours c using (series, hour) order by hour`),
     ).toEqual(
       hours.map((all) => ({
         count: all.length,

@@ -14,7 +14,7 @@ import type { StoredReading } from "./ledger.ts";
 
 const LATENCY_MS = 200;
 const TABLES =
-  "sites devices latest readings closed_hours events alerts message_ids message_ranges rejected clocks gaps replaced".split(
+  "sites devices latest readings closed_hours events alerts message_ids message_ranges rejected clocks gaps records".split(
     " ",
   );
 

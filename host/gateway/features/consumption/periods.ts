@@ -37,6 +37,11 @@ export function* eachPeriod(
   }
 }
 
+/** Returns whether the query's first day has not begun in the zone. */
+export function startsLater(zone: Zone, { from }: Pick<ConsumptionQuery, "from">, nowMs: number): boolean {
+  return from !== undefined && spanOf(zone, from).fromMs > nowMs;
+}
+
 /** Yields the periods from the one that begins at `firstMs` to the one that contains `lastMs`. */
 export function* periodsIn(zone: Zone, by: PeriodUnit, firstMs: number, lastMs: number): Generator<Period> {
   for (let fromMs = firstMs; fromMs <= lastMs; ) {

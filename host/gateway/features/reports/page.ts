@@ -7,7 +7,7 @@ import type { Clock } from "../../../io/seams.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Summaries } from "../../../store/history/summaries.ts";
 import { ENOUGH_MS } from "../../long-reads.ts";
-import { eachPeriod, periodsIn } from "../consumption/periods.ts";
+import { eachPeriod, periodsIn, startsLater } from "../consumption/periods.ts";
 import { type ConsumptionPeriod, isMeter, type Period, remarksOf } from "../consumption/types.ts";
 import type { DeviceSummary, MetricSummary } from "../devices/types.ts";
 import { calculateFigures, type Figures, rounded } from "./figures.ts";
@@ -31,7 +31,7 @@ export interface ReportSubject {
   /** The time of the last reading, if the device has been removed. Later reports leave it out. */
   readonly endedMs: number | undefined;
   read(range: Span): Steps<Summaries>;
-  consumption(): Steps<readonly ConsumptionPeriod[]>;
+  consumption(periods: readonly Period[]): Steps<readonly ConsumptionPeriod[]>;
 }
 
 export type ReportClock = Pick<Clock, "wallMs" | "monotonicMs">;
@@ -53,13 +53,17 @@ export function* reportPage(
   const series: ReportSeries[] = [];
   const nowMs = clock.wallMs();
   const enoughMs = clock.monotonicMs() + ENOUGH_MS;
-  const calendars = new Map<string | undefined, Calendar>();
+  const calendars = new Map<string | undefined, Calendar | undefined>();
   let rows = 0;
   for (const [at, subject] of subjects.entries()) {
     const { timeZone, endedMs = nowMs } = subject;
-    const calendar = calendars.get(timeZone) ?? (yield* calendarOf(timeZone, query, nowMs));
+    // The sites of a fleet lie in several zones, and today may not have begun in all of them.
+    const isEarly = subject.site !== undefined && startsLater(timeZone, query, nowMs);
+    const calendar = isEarly
+      ? undefined
+      : (calendars.get(timeZone) ?? (yield* calendarOf(timeZone, query, nowMs)));
     calendars.set(timeZone, calendar);
-    if (endedMs >= calendar.fromMs) {
+    if (calendar !== undefined && endedMs >= calendar.fromMs) {
       series.push(yield* seriesOf(subject, query, calendar));
       rows += calendar.periods.length;
     }
@@ -95,7 +99,7 @@ function* seriesOf(subject: ReportSubject, query: ReportQuery, calendar: Calenda
     below,
   });
   const amounts = new Map(
-    (isMeter(metric) ? yield* subject.consumption() : []).map((one) => [one.name, one]),
+    (isMeter(metric) ? yield* subject.consumption(calendar.periods) : []).map((one) => [one.name, one]),
   );
   const limited = { ...metric, above, below };
   const rows = yield* mapInSteps(figures, (one) => rowOf(one, limited, amounts.get(one.name)));
