@@ -1,12 +1,15 @@
 /** Limits how many of an instance's connections one kind of work may use at once. */
+import type { Clock } from "../io/seams.ts";
 import { CONNECT_MS } from "./host-pool.ts";
 
 export class ConnectionShare {
   readonly #size: number;
+  readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   #used = 0;
 
-  constructor(size: number) {
+  constructor(size: number, clock: Clock) {
+    this.#clock = clock;
     this.#size = size;
   }
 
@@ -26,13 +29,13 @@ export class ConnectionShare {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         this.#waiting.delete(begin);
-        clearTimeout(timer);
+        cancel();
         resolve();
       };
-      const timer = setTimeout(() => {
+      const cancel = this.#clock.alarm(CONNECT_MS, () => {
         this.#waiting.delete(begin);
         reject(new Error("No connection to the database became free in time."));
-      }, CONNECT_MS);
+      });
       this.#waiting.add(begin);
     });
   }

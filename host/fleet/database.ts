@@ -3,6 +3,7 @@
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
 import { ConnectionShare } from "./connection-share.ts";
 import { HostPool, type Query, urlsOfHosts } from "./host-pool.ts";
@@ -44,7 +45,8 @@ export async function openPostgres(url: string, connections = CONNECTIONS): Prom
   const pool = (name: keyof typeof POOLS): Connections => {
     const { size, statementMs } = POOLS[name];
     const share =
-      shares.get(name) ?? new ConnectionShare(Math.max(1, Math.round((size * connections) / CONNECTIONS)));
+      shares.get(name) ??
+      new ConnectionShare(Math.max(1, Math.round((size * connections) / CONNECTIONS)), systemClock());
     shares.set(name, share);
     const use: Connections["transaction"] = (work) => share.use(() => hosts.use(work, statementMs));
     // Behind PgBouncer, a setting lasts only for a transaction. Compiling takes longer than our statements,

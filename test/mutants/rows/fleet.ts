@@ -47,8 +47,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "fleet tables: an upgrade stops a subscriber",
     file: "host/fleet/schema/publications.ts",
-    find: " (${Object.keys(columns)}) ",
-    replace: " ",
+    find: "(await listColumns(query, old))",
+    replace: "true",
     test: "test/host/fleet/tables.test.ts",
   },
   {
