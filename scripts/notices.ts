@@ -18,8 +18,10 @@ export function noticesOf(root: string, inputs: readonly string[]): string {
     const home = join(root, folder);
     const { name, version, license } = JSON.parse(readFileSync(join(home, "package.json"), "utf8"));
     const files = readdirSync(home).filter((file) => LICENCE.test(file) && existsSync(join(home, file)));
-    if (files.length === 0) throw new Error(`${name} is bundled, and has no licence file`);
     const texts = files.sort().map((file) => readFileSync(join(home, file), "utf8").trim());
+    // This licence names no author, so its text is the same for every package.
+    if (texts.length === 0 && license === "Apache-2.0") texts.push("Its text is in LICENSE-APACHE.");
+    if (texts.length === 0) throw new Error(`${name} is bundled, and has no licence file`);
     return `${name} ${version}${license ? ` (${license})` : ""}\n\n${texts.join("\n\n")}\n`;
   });
   return ["Parts of these packages are in this folder, under their own licences.\n", ...parts].join(

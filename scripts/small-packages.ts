@@ -23,7 +23,9 @@ const CONCURRENCY_PACKAGE = "tardigrade-concurrency";
 const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 
 /** These are not bundled. They are loaded from their own files, and the last has no licence text to copy. */
-const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "minijinja-js", "abstract-logging"];
+const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "abstract-logging"];
+/** Its package has three builds of 1 MB each. Only the one for Node.js is copied, to where dist/ finds it. */
+const TEMPLATES = "node_modules/minijinja-js";
 /** The last is our translation of TypeScript, which `requireCompiler` keeps this package from loading. */
 const COMPILERS = ["assemblyscript", "typescript", "./boards/toolchain/typescript/translate.ts"];
 /** Only the fleet server needs these. */
@@ -61,6 +63,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
     lineLimit: 200,
   });
   checkDynamicImports(inputs);
+  cpSync(join(ROOT, TEMPLATES, "dist/node"), join(dist, TEMPLATES), { recursive: true });
   chmodSync(join(dist, "cli.js"), 0o755);
   // A rollout uses the prebuilt firmware, which is valid only beside its sources.
   for (const path of MAIN.files as readonly string[])
@@ -68,7 +71,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });
   // Only the compiler reads the run-time library of apps in TypeScript.
   rmSync(join(folder, "firmware/typescript/library"), { recursive: true });
-  describePackage(folder, [...pageInputs, ...Object.keys(inputs)], {
+  describePackage(folder, [...pageInputs, ...Object.keys(inputs), TEMPLATES], {
     name: GATEWAY_PACKAGE,
     description:
       "The gateway, dashboard, proxy and command line of Tardigrade, without the firmware compiler.",

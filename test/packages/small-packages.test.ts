@@ -71,6 +71,11 @@ test("the gateway package stores, shows and backs up readings, and prepares upda
   expect(await node(tardi, "backup", "backup.tar.gz")).toMatchObject({ code: 0 });
   await until("metrics were exported", () => collector.metrics.length > 0);
 
+  const templates = `const { Environment } = require("node:module")
+    .createRequire(${JSON.stringify(join(modules, "tardigrade-gateway/dist/chunks/any.js"))})("minijinja-js");
+    new Environment().renderStr("{{ 6 * 7 }}", {})`;
+  expect(await node("-p", templates)).toMatchObject({ code: 0, stdout: "42\n" });
+
   // This is what a rollout runs on its threads. It fails unless the image is the one that the author signed.
   writeFileSync(join(cwd, "release.wasm"), await releaseOf(1, { boards: ["pico", "virtual"] }));
   const rollout = `const { prepare, inspect } = await import("./node_modules/tardigrade-gateway/dist/release-tasks.js");
