@@ -2,31 +2,31 @@
 import { render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { isClockSimulated, nowMs } from "./clock.ts";
+import { Icon } from "./components/icons.tsx";
+import { lazy } from "./components/lazy.tsx";
 import { dateTimeText } from "./format.ts";
-import { Icon } from "./icons.tsx";
-import { lazy } from "./lazy.tsx";
-import { Alerts } from "./pages/alerts.tsx";
-import { Charts } from "./pages/charts.tsx";
-import { DeviceList } from "./pages/device-list.tsx";
-import { Errors, Gateway } from "./pages/gateway.tsx";
-import { Login, Who } from "./pages/login.tsx";
-import { Logs } from "./pages/logs.tsx";
+import { Alerts } from "./pages/alerts/alerts.tsx";
+import { Charts } from "./pages/charts/charts.tsx";
+import { DeviceList } from "./pages/devices/device-list.tsx";
+import { Errors, Gateway } from "./pages/gateway/gateway.tsx";
+import { Login, Who } from "./pages/login/login.tsx";
+import { Logs } from "./pages/logs/logs.tsx";
 import { useRoute, useScrollMemory } from "./route.ts";
 import { store, useStore } from "./store.ts";
 import { isUnanswered } from "./triage.ts";
 
 const THEME_KEY = "tardigrade-theme";
 
-const Audit = lazy(async () => (await import("./pages/audit.tsx")).Audit);
-const Automations = lazy(async () => (await import("./pages/automations.tsx")).Automations);
-const Dashboards = lazy(async () => (await import("./dashboards/dashboards.tsx")).Dashboards);
-const Device = lazy(async () => (await import("./device/device.tsx")).Device);
-const Firmware = lazy(async () => (await import("./pages/firmware.tsx")).Firmware);
-const Insight = lazy(async () => (await import("./pages/insight.tsx")).Insight);
-const Reports = lazy(async () => (await import("./pages/reports.tsx")).Reports);
-const Settings = lazy(async () => (await import("./pages/settings.tsx")).Settings);
-const Setup = lazy(async () => (await import("./setup/setup.tsx")).Setup);
-const Traces = lazy(async () => (await import("./pages/traces.tsx")).Traces);
+const Audit = lazy(async () => (await import("./pages/audit/audit.tsx")).Audit);
+const Automations = lazy(async () => (await import("./pages/automations/automations.tsx")).Automations);
+const Dashboards = lazy(async () => (await import("./pages/dashboards/dashboards.tsx")).Dashboards);
+const Device = lazy(async () => (await import("./pages/device/device.tsx")).Device);
+const Firmware = lazy(async () => (await import("./pages/firmware/firmware.tsx")).Firmware);
+const Insight = lazy(async () => (await import("./pages/insight/insight.tsx")).Insight);
+const Reports = lazy(async () => (await import("./pages/reports/reports.tsx")).Reports);
+const Settings = lazy(async () => (await import("./pages/settings/settings.tsx")).Settings);
+const Setup = lazy(async () => (await import("./pages/setup/setup.tsx")).Setup);
+const Traces = lazy(async () => (await import("./pages/traces/traces.tsx")).Traces);
 
 const VIEWS = [
   { path: "/", name: "Devices", icon: "fleet", Content: DeviceList },

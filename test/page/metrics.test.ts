@@ -1,6 +1,6 @@
 /** What the page makes of /metrics. */
 import { expect, test } from "vitest";
-import { byDevice, latencySeconds, parseMetrics } from "../../host/ui/metrics.ts";
+import { byDevice, latencySeconds, parseMetrics } from "../../host/ui/pages/gateway/metrics.ts";
 
 test("figures and labels, comments and other lines left out", () => {
   const scrape = parseMetrics('# HELP a b\na_total 3\nb{device="x",code="y"} 1.5e3\nnonsense\n\n');

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../action.ts";
-import { Failure } from "../fields.tsx";
+import { Failure } from "../components/fields.tsx";
 import { Field } from "./field.tsx";
 import { type Problems, problemsIn, readForm, type Schema, textOf, type Values } from "./values.ts";
 

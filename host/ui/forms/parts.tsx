@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Changed } from "../../api/admin/schemas.ts";
 import { messageOf, useAction } from "../action.ts";
 import { every } from "../clock.ts";
-import { Failure } from "../fields.tsx";
+import { Failure } from "../components/fields.tsx";
 import { ask, store } from "../store.ts";
 import type { Schema } from "./values.ts";
 

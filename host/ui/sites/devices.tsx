@@ -1,14 +1,14 @@
 /** Devices with their values, which can be sorted by one: as a list, and as a tile of a dashboard. */
 
 import { labelOfValue } from "../../gateway/features/devices/labels.ts";
-import { TileView, titleOf } from "../dashboards/tile.tsx";
-import { Choice, SearchField } from "../fields.tsx";
+import { Choice, SearchField } from "../components/fields.tsx";
+import { Severity, StateMark } from "../components/parts.tsx";
+import { ReadingAge } from "../components/reading-age.tsx";
 import { valueText } from "../format.ts";
-import { Severity, StateMark } from "../parts.tsx";
+import { SERIES_MAX, seriesKey } from "../graph/series.ts";
+import { TileView, titleOf } from "../pages/dashboards/tile.tsx";
 import { usePolled } from "../polled.ts";
-import { ReadingAge } from "../reading-age.tsx";
 import { type Params, setParams, useRoute, withQuery } from "../route.ts";
-import { SERIES_MAX, seriesKey } from "../series.ts";
 import { store } from "../store.ts";
 import { alertsByDevice } from "../triage.ts";
 import { mainValues, stateText } from "../values.ts";

@@ -1,12 +1,12 @@
 /** The first view: what is wrong, and then the sites, or the devices of one site. */
 
 import type { FleetSite } from "../../fleet/types.ts";
-import { AlertCard } from "../alert-card.tsx";
 import { nowMs } from "../clock.ts";
+import { AlertCard } from "../components/alert-card.tsx";
+import { Icon } from "../components/icons.tsx";
+import { Empty, Prose } from "../components/parts.tsx";
 import { agoText, bytesText, counted, countText } from "../format.ts";
-import { Icon } from "../icons.tsx";
-import { Alerts } from "../pages/alerts.tsx";
-import { Empty, Prose } from "../parts.tsx";
+import { Alerts } from "../pages/alerts/alerts.tsx";
 import { usePolled } from "../polled.ts";
 import type { Words } from "../site-words.ts";
 import { store, useStore } from "../store.ts";

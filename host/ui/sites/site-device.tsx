@@ -1,11 +1,11 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
-import { AlertCard } from "../alert-card.tsx";
-import { Commands } from "../device/commands.tsx";
-import { Readings } from "../device/readings.tsx";
-import { Shadow } from "../device/shadow.tsx";
-import { States } from "../device/states.tsx";
-import { Empty, Figure, StateMark } from "../parts.tsx";
+import { AlertCard } from "../components/alert-card.tsx";
+import { Empty, Figure, StateMark } from "../components/parts.tsx";
+import { Commands } from "../controls/commands.tsx";
+import { Readings } from "../pages/device/readings.tsx";
+import { Shadow } from "../pages/device/shadow.tsx";
+import { States } from "../pages/device/states.tsx";
 import { useStore } from "../store.ts";
 import { keyOf, openAlerts } from "../triage.ts";
 import { useDevices } from "./devices.tsx";

@@ -1,0 +1,253 @@
+/** One alert: what, where, since when, why and what to do, with one click to answer it. */
+
+import { useId, useState } from "preact/hooks";
+import { headlineOf, isSummaryDetail } from "../../gateway/features/alerts/headline.ts";
+import type { AlertView } from "../../gateway/features/alerts/types.ts";
+import { useAction } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { ageText, countText, timeText, valueText } from "../format.ts";
+import { SERIES_MAX, seriesKey, seriesKeysOf } from "../graph/series.ts";
+import { useRefusal } from "../refusal.ts";
+import { withQuery } from "../route.ts";
+import { store } from "../store.ts";
+import { durationMsOf, durationText } from "../time-range.ts";
+import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";
+import { DeviceLink } from "./device-link.tsx";
+import { Choice, Failure } from "./fields.tsx";
+import { Prose, Severity } from "./parts.tsx";
+import { DURATIONS, endSilence } from "./silences.tsx";
+
+const DEVICES_SHOWN = 3;
+/** A chart of an alert shows so much before and after it. */
+const AROUND_MS = 1_800_000;
+
+interface Props {
+  readonly alert: AlertView;
+}
+
+export function AlertCard({ alert }: Props) {
+  const title = useId();
+  const [isOpen, setOpen] = useState(false);
+  const [comment, setComment] = useState("");
+  const [duration, setDuration] = useState("1h");
+  const isOver = stateOf(alert) === "resolved";
+  const facts = Object.entries({
+    What: isSummaryDetail(alert) ? alert.summary : undefined,
+    Suspect: alert.suspect,
+    "Likely cause": alert.cause,
+    "Next step": alert.advice,
+    Effects: alert.effects?.join("; "),
+  }).filter(([, text]) => text);
+  return (
+    <article
+      class={`alert ${isUnanswered(alert) ? moodOf(alert.severity) : "plain"}`}
+      aria-labelledby={title}
+    >
+      <div>
+        <h2 id={title}>{isSummaryDetail(alert) ? headlineOf(alert) : titleOf(alert)}</h2>
+        <Where alert={alert} devicesMax={isOpen ? undefined : DEVICES_SHOWN} />
+      </div>
+      {facts.length > 0 && (isOpen || !isOver) && (
+        <dl>
+          {facts.map(([label, text = ""]) => (
+            <div key={label}>
+              <dt>{label}</dt>
+              <dd>
+                <Prose text={text} />
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      <div class="actions">
+        {!isOver && <Answers alert={alert} comment={comment} duration={duration} />}
+        {Object.entries({ Link: alert.notice?.link, Picture: alert.notice?.picture }).map(
+          ([label, url]) =>
+            url && (
+              <a key={label} href={url} target="_blank" rel="noreferrer">
+                {label}
+              </a>
+            ),
+        )}
+        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          Details
+        </button>
+      </div>
+      {isOpen && (
+        <div class="details">
+          <Details alert={alert} />
+          {!isOver && (
+            <div class="filters">
+              <label class="grow">
+                Comment (optional)
+                <input value={comment} onInput={(event) => setComment(event.currentTarget.value)} />
+              </label>
+              <Choice label="Silence for" value={duration} options={DURATIONS} onChange={setDuration} />
+            </div>
+          )}
+        </div>
+      )}
+    </article>
+  );
+}
+
+function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | undefined }) {
+  const {
+    raisedMs,
+    sinceMs = raisedMs,
+    clearedMs,
+    endedMs = clearedMs,
+    place,
+    gateways = [],
+    devices = [],
+  } = alert;
+  const [state, now] = [stateOf(alert), nowMs()];
+  const [site] = alert.id.split("/");
+  const shown = devices.slice(0, devicesMax);
+  const more = (alert.deviceCount ?? devices.length) - shown.length;
+  const by = alert.history?.findLast(({ step }) => step === state)?.by;
+  const untilMs = store.model.silences.find(({ id }) => id === alert.silence)?.untilMs;
+  return (
+    <p class="meta">
+      <Severity of={alert.severity} />
+      {store.fleet?.isAllSites && site && (
+        <a href={`sites/${site}/`}>
+          <strong>{site}</strong>
+        </a>
+      )}
+      {state !== "raised" && (
+        <span class="pill good">
+          {state}
+          {by !== undefined && ` by ${by}`}
+          {untilMs !== undefined && state !== "resolved" && ` until ${timeText(untilMs, now)}`}
+        </span>
+      )}
+      {alert.isPast && <span class="pill warned">past breach</span>}
+      {endedMs !== undefined && clearedMs === undefined && <span class="pill good">back to normal</span>}
+      <span>
+        {endedMs === undefined
+          ? `since ${timeText(sinceMs, now)}`
+          : `${timeText(sinceMs, now)} to ${timeText(endedMs, now)}`}{" "}
+        ({ageText((endedMs ?? now) - sinceMs)})
+      </span>
+      {place !== undefined && (
+        <a href={withQuery(store.fleet?.isAllSites ? "#/devices" : "#/", { place })}>{place}</a>
+      )}
+      {gateways.map((name) => (
+        <a key={`node ${name}`} href={store.fleet?.isAllSites ? `sites/${site}/` : "#/gateway"}>
+          node {name}
+        </a>
+      ))}
+      {shown.map((id) => (
+        <DeviceLink key={id} id={id} />
+      ))}
+      {more > 0 && <span>and {countText(more)} more</span>}
+    </p>
+  );
+}
+
+/** The buttons stay when they are used, so that the keyboard keeps its place. */
+function Answers({
+  alert,
+  comment,
+  duration,
+}: Props & { readonly comment: string; readonly duration: string }) {
+  const refusal = useRefusal();
+  const { run, failure, isBusy } = useAction();
+  const { id, silence, history = [] } = alert;
+  const remark = comment.trim() === "" ? {} : { comment: comment.trim() };
+  const isTaken =
+    stateOf(alert) === "acknowledged" ||
+    (!isUnanswered(alert) && history.some(({ step }) => step === "acknowledged"));
+  // A wider silence covers other alerts, too: it is ended where it is listed.
+  const own = store.model.silences.find((one) => one.id === silence && one.match.alert === id);
+  const acknowledge = () =>
+    store.changeAlerts("api/alerts/acknowledge", { method: "POST", body: { id, ...remark } });
+  const toggle = () => {
+    const body = { match: { alert: id }, forMs: durationMsOf(duration), ...remark };
+    return own === undefined ? store.changeAlerts("api/silences", { method: "POST", body }) : endSilence(own);
+  };
+  const guard = { disabled: refusal !== undefined, title: refusal, "aria-busy": isBusy };
+  // The second half of a double click would undo the first, or hit the alert that has moved up.
+  const once = (work: () => Promise<void>) => (click: MouseEvent) => click.detail > 1 || run(work);
+  return (
+    <>
+      <button
+        type="button"
+        class={isUnanswered(alert) ? "primary" : ""}
+        aria-disabled={isTaken}
+        {...guard}
+        onClick={isTaken ? undefined : once(acknowledge)}
+      >
+        {isTaken ? "Acknowledged" : "Acknowledge"}
+      </button>
+      {(silence === undefined || own !== undefined) && (
+        <button type="button" {...guard} onClick={once(toggle)}>
+          {own === undefined ? `Silence ${durationText(duration)}` : "End silence"}
+        </button>
+      )}
+      <Failure text={failure} />
+    </>
+  );
+}
+
+function Details({ alert }: Props) {
+  const { code, raisedMs, sinceMs = raisedMs, clearedMs, devices = [], values = [], history = [] } = alert;
+  const range = {
+    from: Math.round(sinceMs - AROUND_MS),
+    to: clearedMs === undefined ? "" : Math.round((alert.endedMs ?? clearedMs) + AROUND_MS),
+  };
+  const series =
+    values.length > 0
+      ? values.slice(0, SERIES_MAX).map(seriesKey)
+      : seriesKeysOf(devices.flatMap((id) => store.model.devices.get(id) ?? []));
+  return (
+    <>
+      <div class="columns">
+        <div>
+          <h3>History</h3>
+          <ol class="past">
+            {history.map(({ step, timeMs, by, to = [], comment, update }) => (
+              <li key={`${step} ${timeMs} ${update}`}>
+                <time>{timeText(timeMs, nowMs())}</time> {step}
+                {update !== undefined && ` again because it ${update}`}
+                {by !== undefined && ` by ${by}`}
+                {to.length > 0 && ` (${to.join(", ")})`}
+                {comment !== undefined && `: ${comment}`}
+              </li>
+            ))}
+          </ol>
+        </div>
+        {values.length > 0 && (
+          <div>
+            <h3>Last values</h3>
+            <ul class="past">
+              {values.map(({ device, metric, value, unit, timeMs, worst = value, worstMs = timeMs }) => (
+                <li key={`${device} ${metric} ${timeMs}`}>
+                  <time>{timeText(timeMs, nowMs())}</time> {device} {metric}{" "}
+                  <strong>{valueText(value, unit)}</strong>
+                  {worst !== value && `, worst ${valueText(worst, unit)} at ${timeText(worstMs, nowMs())}`}
+                </li>
+              ))}
+            </ul>
+          </div>
+        )}
+      </div>
+      <p class="meta">
+        <code>{code}</code>
+        {series.length > 0 && (
+          <a href={withQuery("#/charts", { s: series, ...range })}>Chart around that time</a>
+        )}
+        <a
+          hidden={alert.id.startsWith("/")}
+          href={withQuery(`${store.fleet?.isAllSites ? `sites/${alert.id.split("/")[0]}/` : ""}#/logs`, {
+            device: devices.length === 1 ? devices.map((id) => id.replace(/.*\//, "")) : "",
+            ...range,
+          })}
+        >
+          Logs around that time
+        </a>
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,112 @@
+/** Controls that several views use. */
+import { useId } from "preact/hooks";
+import { useAction } from "../action.ts";
+import { saveCsv } from "../csv.ts";
+import { store } from "../store.ts";
+import { Icon } from "./icons.tsx";
+
+const SUGGESTIONS_MAX = 30;
+const SEARCH_CHARS_MAX = 200;
+
+interface FieldProps {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+type Option = string | readonly [value: string, text: string];
+
+export function Choice(props: FieldProps & { readonly label: string; readonly options: readonly Option[] }) {
+  const { label, value, onChange } = props;
+  const options = new Map(props.options.map((one) => (typeof one === "string" ? [one, one] : one)));
+  // An old link may filter by something that is gone; that must be seen.
+  if (!options.has(value)) options.set(value, value);
+  return (
+    <label>
+      {label}
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+        {[...options].map(([one, text]) => (
+          <option key={one} value={one}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+export function SearchField({ value, onChange, hint }: FieldProps & { readonly hint: string }) {
+  return (
+    <label class="grow">
+      Search
+      <input
+        type="search"
+        value={value}
+        placeholder={hint}
+        maxLength={SEARCH_CHARS_MAX}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+/** A device's id, with suggestions by id and name: a list of thousands would help nobody. */
+export function DeviceField({ value, onChange }: FieldProps) {
+  const list = useId();
+  const found = [...store.model.devices.values()]
+    .filter(({ id, label }) => id.includes(value) || label?.toLowerCase().includes(value))
+    .slice(0, SUGGESTIONS_MAX);
+  return (
+    <>
+      <label>
+        Device
+        <input
+          list={list}
+          value={value}
+          placeholder="id or name"
+          autocapitalize="none"
+          autocomplete="off"
+          onInput={(event) => onChange(event.currentTarget.value.toLowerCase())}
+        />
+      </label>
+      <datalist id={list}>
+        {found.map(({ id, label }) => (
+          <option key={id} value={id}>
+            {label}
+          </option>
+        ))}
+      </datalist>
+    </>
+  );
+}
+
+type Rows = Parameters<typeof saveCsv>[1];
+
+export function CsvButton({
+  name,
+  rows,
+}: {
+  readonly name: string;
+  readonly rows: () => Rows | Promise<Rows>;
+}) {
+  const { run, failure } = useAction();
+  return (
+    <>
+      <button
+        type="button"
+        aria-label={`CSV of ${name}`}
+        onClick={() => run(async () => saveCsv(name, await rows()))}
+      >
+        <Icon name="download" /> CSV
+      </button>
+      <Failure text={failure} />
+    </>
+  );
+}
+
+export function Failure({ text }: { readonly text: string }) {
+  return text === "" ? null : (
+    <p role="alert" class="failure">
+      {text}
+    </p>
+  );
+}

@@ -1,0 +1,79 @@
+/** Small pieces that several views use. */
+import type { ComponentChildren } from "preact";
+import { moodOf } from "../triage.ts";
+
+/** Shows a state as a word and a shape. It names the owner, `servedBy`, if that has not reported a state. */
+export function StateMark({
+  state,
+  servedBy,
+}: {
+  readonly state: string;
+  readonly servedBy?: string | undefined;
+}) {
+  const shape = state === "online" ? "●" : state === "offline" ? "○" : "◌";
+  return (
+    <span class={`state ${state}`}>
+      <span aria-hidden="true">{shape}</span>{" "}
+      <span class="word">{servedBy !== undefined && state === "unknown" ? `at ${servedBy}` : state}</span>
+    </span>
+  );
+}
+
+export function Severity({ of }: { readonly of: string }) {
+  return <span class={`pill ${moodOf(of)}`}>{of}</span>;
+}
+
+/** A text of the gateway's, in which commands stand between backticks. */
+export function Prose({ text }: { readonly text: string }) {
+  return (
+    <>{text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+  );
+}
+
+const RECENT_SHOWN = 5;
+
+/** A history, newest first, whose older items are folded away. */
+export function Recent({ children }: { readonly children: ComponentChildren[] }) {
+  if (children.length === 0) return null;
+  return (
+    <>
+      <h3>History</h3>
+      <ol class="past">{children.slice(0, RECENT_SHOWN)}</ol>
+      {children.length > RECENT_SHOWN && (
+        <details>
+          <summary>{children.length - RECENT_SHOWN} older</summary>
+          <ol class="past">{children.slice(RECENT_SHOWN)}</ol>
+        </details>
+      )}
+    </>
+  );
+}
+
+export function Empty({ title, children }: { readonly title: string; readonly children: ComponentChildren }) {
+  return (
+    <div class="empty">
+      <strong>{title}</strong>
+      <p>{children}</p>
+    </div>
+  );
+}
+
+export function Figure({
+  label,
+  value,
+  note,
+}: {
+  readonly label: string;
+  readonly value: string;
+  readonly note?: string | undefined;
+}) {
+  return (
+    <div class="figure">
+      <dt>{label}</dt>
+      <dd>
+        {value}
+        {note === undefined ? null : <small> {note}</small>}
+      </dd>
+    </div>
+  );
+}

@@ -1,0 +1,27 @@
+/** The age of a reading, marked if the reading must not be taken for the present. */
+import type { MetricSummary } from "../../gateway/features/devices/types.ts";
+import { nowMs } from "../clock.ts";
+import { ageText, agoText } from "../format.ts";
+import { store } from "../store.ts";
+
+const OLD_MS = 900_000;
+
+interface Props {
+  readonly device: string;
+  readonly metric: Pick<MetricSummary, "name"> & { readonly timeMs?: number | undefined };
+  /** A list shows the age only of old readings. */
+  readonly isBrief?: boolean;
+}
+
+export function ReadingAge({ device, metric: { name, timeMs }, isBrief = false }: Props) {
+  if (timeMs === undefined) return isBrief ? null : <small class="age">no reading yet</small>;
+  const ageMs = nowMs() - timeMs;
+  const hasStopped = store.model.alerts.some(
+    ({ code, clearedMs, values }) =>
+      code === "READING_STALE" &&
+      clearedMs === undefined &&
+      values?.some((one) => one.device === device && one.metric === name),
+  );
+  if (ageMs > OLD_MS || hasStopped) return <small class="age old pill warned">{ageText(ageMs)} old</small>;
+  return isBrief ? null : <small class="age">{agoText(ageMs)}</small>;
+}

@@ -1,0 +1,312 @@
+/**
+ * A switch, slider, list or field for one value of a device. It shows what the device reports, and says
+ * whether a change is pending, confirmed or refused.
+ */
+
+import { useRef, useState } from "preact/hooks";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import type { StateModel } from "../../gateway/device-model.ts";
+import { labelOfValue } from "../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import type { ShadowView } from "../../gateway/features/shadows/types.ts";
+import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
+import { DETECTED_CLASSES } from "../../gateway/value-classes.ts";
+import { messageOf } from "../action.ts";
+import { after } from "../clock.ts";
+import { parseDesired, sliderStep, unitText } from "../format.ts";
+import { useShadow } from "../pages/device/shadow.tsx";
+import { useRefusal } from "../refusal.ts";
+import { ApiError, ask } from "../store.ts";
+import { stateOf, stateText } from "../values.ts";
+import { useOutput, Why } from "./why.tsx";
+
+export interface Range {
+  readonly min?: number;
+  readonly max?: number;
+  readonly step?: number;
+  readonly choices?: readonly Value[];
+}
+
+interface Change {
+  readonly value: Value;
+  readonly isUnderWay?: boolean;
+  readonly error?: unknown;
+}
+
+const PERCENT: Range = { min: 0, max: 100 };
+/** A range with more steps gets a field, because nobody could hit a value on its slider. */
+const SLIDER_STEPS_MAX = 1000;
+/** Arrow keys pass through values that the device must not get, so a value is sent once it has stayed. */
+const SETTLE_MS = 500;
+/** After these errors the device may still have made the change. */
+const UNCERTAIN = ["COMMAND_TIMEOUT", "COMMAND_OUTCOME_UNKNOWN", "GATEWAY_UNREACHABLE"];
+
+/** A device's booleans, and the values that it declares to be settable. */
+export function Controls({ device }: { readonly device: DeviceSummary }) {
+  const shadow = useShadow(device.id);
+  const names = Object.entries(shadow?.reported ?? {})
+    .filter(([name, value]) => isControl(stateOf(device, name), value))
+    .flatMap(([name]) => (shadow?.readOnly?.includes(name) ? [] : name));
+  if (shadow === undefined || names.length === 0) return null;
+  return (
+    <section class="panel" aria-labelledby="controls">
+      <h2 id="controls">Controls</h2>
+      <div class="fields">
+        {names.sort().map((name) => (
+          <div key={name}>
+            <h3>{labelOfValue(device, name)}</h3>
+            <Control
+              device={device}
+              shadow={shadow}
+              name={name}
+              label={labelOfValue(device, name)}
+              range={{}}
+            />
+          </div>
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function isControl(state: StateModel | undefined, value: Value): boolean {
+  if (state?.isReadOnly !== undefined) return !state.isReadOnly;
+  return typeof value === "boolean" && !DETECTED_CLASSES.includes(state?.class ?? "");
+}
+
+interface ControlProps {
+  readonly device: DeviceSummary;
+  readonly shadow: ShadowView;
+  readonly name: string;
+  readonly label: string;
+  readonly range: Range;
+}
+
+export function Control({ device, shadow, name, label, range }: ControlProps) {
+  const isDisabled = useRefusal() !== undefined || shadow.readOnly?.includes(name) === true;
+  const [change, setChange] = useState<Change>();
+  const reported = shadow.reported[name];
+  const [overrides, setOverrides] = useState(0);
+  const output = useOutput(device.id, name, [
+    reported,
+    shadow.version,
+    shadow.reportedVersion,
+    change,
+    overrides,
+  ]);
+  const rank = output?.decision.rank;
+  // A desired value would be overruled now, and would apply at a time that nobody expects.
+  const holder = rank === "interlock" || rank === "condition" ? output?.decision.by : undefined;
+  const set = (value: Value): void => {
+    if (holder !== undefined) return setChange({ value, error: new Error(`${holder} decides this.`) });
+    const begun = { value, isUnderWay: true };
+    const end = (error?: unknown): void => setChange((now) => (now === begun ? { value, error } : now));
+    setChange(begun);
+    send(device, shadow, { [name]: value }).then(() => end(), end);
+  };
+  const onOverridden = (): void => {
+    setChange(undefined);
+    setOverrides(overrides + 1);
+  };
+  const undelivered =
+    output?.status === "confirmed" && isAdapterBoot(device.boot) ? undefined : shadow.delta[name];
+  const asked = change?.isUnderWay ? change.value : shadow.overruled?.[name] ? undefined : undelivered;
+  // A board's app may report another value than the one that it has received.
+  const isKept =
+    asked !== undefined &&
+    !change?.isUnderWay &&
+    !isAdapterBoot(device.boot) &&
+    shadow.reportedVersion >= shadow.version;
+  const isUndone =
+    change !== undefined &&
+    !change.isUnderWay &&
+    change.value !== reported &&
+    !isAdapterBoot(device.boot) &&
+    output?.decision.source === "device";
+  const wanted = isKept ? undefined : asked;
+  const [mood, status] =
+    (isKept || isUndone) && change?.error === undefined
+      ? ["bad", "Not applied: the app keeps its own value"]
+      : statusOf(change, wanted, reported);
+  return (
+    <div class="control">
+      <Input
+        {...rangeOf(stateOf(device, name), range)}
+        label={label}
+        reported={reported}
+        wanted={wanted}
+        text={stateText(device, name, reported)}
+        unit={unitText(stateOf(device, name)?.unit ?? "")}
+        isDisabled={isDisabled}
+        set={set}
+      />
+      <small role="status" class={`said ${mood}`}>
+        {status}
+      </small>
+      {output && (
+        <Why
+          device={device}
+          output={output}
+          asked={change?.value}
+          isDisabled={isDisabled}
+          onChanged={onOverridden}
+        />
+      )}
+    </div>
+  );
+}
+
+/** What a tile gives comes before what the device declares. */
+function rangeOf(state: StateModel | undefined, { choices = [], ...tile }: Range): Range {
+  if (choices.length > 0) return { choices };
+  return { ...(state?.accepts ?? (state?.unit === "%" && PERCENT)), ...tile };
+}
+
+/**
+ * A third-party device gets a command, which has no limit on the number of values and says at once whether
+ * it has worked. If it has a desired value already, that is changed.
+ */
+function send(
+  { id, boot, states, commands }: DeviceSummary,
+  shadow: ShadowView,
+  values: Record<string, Value>,
+): Promise<unknown> {
+  const isDesired = Object.keys(values).some((name) => name in shadow.desired);
+  const desire = (): Promise<unknown> =>
+    ask(`api/devices/${id}/shadow`, { method: "PATCH", body: { desired: values } });
+  if (!isAdapterBoot(boot) || states === undefined || !commands.includes("set") || isDesired) return desire();
+  return ask(`api/devices/${id}/commands`, { method: "POST", body: { name: "set", args: values } }).catch(
+    (error: unknown) => {
+      // Without disk space or a majority, only a desired value can switch off.
+      const isHindered = error instanceof ApiError && ["DEVICE_ELSEWHERE", "QUEUE_FULL"].includes(error.code);
+      return isHindered && Object.values(values).every((value) => value === false)
+        ? desire()
+        : Promise.reject(error);
+    },
+  );
+}
+
+function statusOf(
+  change: Change | undefined,
+  wanted: Value | undefined,
+  reported: Value | undefined,
+): [mood: string, text: string] {
+  const { value, error } = change ?? {};
+  const isUncertain = error instanceof ApiError && UNCERTAIN.includes(error.code);
+  if (error !== undefined && !isUncertain)
+    return ["bad", `Refused: ${messageOf(error).replace(/^\S+ refused set: /, "")}`];
+  if (wanted !== undefined)
+    return ["warned", `Pending: ${typeof wanted === "boolean" ? onOff(wanted) : wanted}`];
+  if (value !== undefined && value === reported) return ["good", "Confirmed"];
+  return isUncertain ? ["bad", `Not confirmed: ${messageOf(error)}`] : ["plain", ""];
+}
+
+function limitsText(min: number | undefined, max: number | undefined): string {
+  if (min === undefined) return max === undefined ? "" : `at most ${max}`;
+  return max === undefined ? `at least ${min}` : `${min} to ${max}`;
+}
+
+const onOff = (isOn: boolean): string => (isOn ? "on" : "off");
+
+interface InputProps extends Range {
+  readonly label: string;
+  readonly reported: Value | undefined;
+  readonly wanted: Value | undefined;
+  /** The reported value with its unit. */
+  readonly text: string;
+  readonly unit: string;
+  readonly isDisabled: boolean;
+  readonly set: (value: Value) => void;
+}
+
+type Edit = { readonly currentTarget: { readonly value: string } };
+
+function Input({
+  label,
+  reported,
+  wanted = reported,
+  text,
+  unit,
+  min,
+  max,
+  step,
+  choices = [],
+  isDisabled,
+  set,
+}: InputProps) {
+  // The page is painted every second, which must not move a slider under the user's finger.
+  const [draft, setDraft] = useState<string>();
+  const edits = useRef(0);
+  const common = { "aria-label": label, disabled: isDisabled };
+  const edited = {
+    ...common,
+    value: draft ?? String(wanted ?? ""),
+    onInput: (event: Edit) => {
+      edits.current += 1;
+      setDraft(event.currentTarget.value);
+    },
+  };
+  const commit = (typed: string): void => {
+    const isWord = typeof reported === "string" && choices.includes(typed);
+    const value = isWord ? typed : parseDesired(typed, reported);
+    if (value !== undefined) set(value);
+    setDraft(undefined);
+  };
+  const settle = ({ currentTarget: { value } }: Edit): void => {
+    const edit = edits.current;
+    after(SETTLE_MS, () => edit === edits.current && commit(value));
+  };
+  if (typeof reported === "boolean")
+    return (
+      <button {...common} type="button" role="switch" aria-checked={reported} onClick={() => set(!wanted)}>
+        {text}
+      </button>
+    );
+  if (choices.length > 0)
+    return (
+      <select {...edited} onChange={settle}>
+        {[...new Set([...choices.map(String), edited.value])].map((one) => (
+          <option key={one} value={one}>
+            {one}
+          </option>
+        ))}
+      </select>
+    );
+  if (min !== undefined && max !== undefined && (max - min) / (step ?? 1) <= SLIDER_STEPS_MAX)
+    return (
+      <div class="edit">
+        <input
+          type="range"
+          min={min}
+          max={max}
+          step={step ?? sliderStep(min, max)}
+          {...edited}
+          onChange={settle}
+        />
+        <strong>{draft ?? text}</strong>
+      </div>
+    );
+  return (
+    <form
+      class="edit"
+      onSubmit={(event) => {
+        event.preventDefault();
+        commit(edited.value);
+      }}
+    >
+      <input
+        {...edited}
+        {...(typeof reported === "number" && {
+          // A field of the type number would read "4,5" as 45 in some languages.
+          pattern: "-?[0-9]*[.]?[0-9]+",
+          title: "A number such as 4.5",
+        })}
+      />
+      {unit}
+      <button type="submit" aria-label={`Set ${label}`} disabled={isDisabled}>
+        Set
+      </button>
+      <small>{limitsText(min, max)}</small>
+    </form>
+  );
+}

@@ -1,0 +1,106 @@
+/** Loads what a chart shows, and keeps it current while its range reaches up to now. */
+import { useEffect, useState } from "preact/hooks";
+import type { HistoryPage } from "../../gateway/features/devices/types.ts";
+import type { LogEntry } from "../../gateway/log-search.ts";
+import { messageOf } from "../action.ts";
+import { every, nowMs } from "../clock.ts";
+import { findLogs } from "../log-data.ts";
+import { withQuery } from "../route.ts";
+import { ask, store } from "../store.ts";
+import { type Span, spanOf, type TimeRange } from "../time-range.ts";
+import { PAGE_POINTS, type Part, readParts, type SeriesName, seriesKey } from "./series.ts";
+
+/** For each device, and the same number of errors. */
+const EVENTS_MAX = 100;
+const RELOAD_MS = { min: 30_000, max: 3_600_000 };
+
+export interface Line extends SeriesName {
+  readonly parts: readonly Part[];
+}
+
+export interface GraphData {
+  /** What was asked for. */
+  readonly key: string;
+  readonly lines: readonly Line[];
+  readonly events: readonly LogEntry[];
+  readonly hasOlderEvents: boolean;
+  readonly failure: string;
+}
+
+const NOTHING: GraphData = { key: "", lines: [], events: [], hasOlderEvents: false, failure: "" };
+
+/** While it loads, what was loaded before stays. */
+export function useGraphData(
+  names: readonly SeriesName[],
+  range: TimeRange,
+): GraphData & { readonly isLoading: boolean } {
+  const [data, setData] = useState(NOTHING);
+  const key = JSON.stringify([names.map(seriesKey), range]);
+  const isConnected = store.connection === "live";
+  useEffect(() => {
+    if (!isConnected) return;
+    const asking = new AbortController();
+    const reload = async (): Promise<void> => {
+      const loaded = await load(names, spanOf(range, nowMs()), asking.signal);
+      if (!asking.signal.aborted) setData({ ...loaded, key });
+    };
+    void reload();
+    const { fromMs, toMs } = spanOf(range, nowMs());
+    // About when the chart has moved by a pixel.
+    const everyMs = Math.min(RELOAD_MS.max, Math.max(RELOAD_MS.min, (toMs - fromMs) / 1000));
+    const stop = range.to === "" ? every(everyMs, () => void reload()) : undefined;
+    return () => {
+      asking.abort();
+      stop?.();
+    };
+  }, [key, isConnected]);
+  useEffect(() => (range.to === "" ? follow(data.lines) : undefined), [data, range.to]);
+  return { ...data, isLoading: data.key !== key };
+}
+
+function follow(lines: readonly Line[]): () => void {
+  return store.onReadings(({ device, readings }) => {
+    for (const line of lines) {
+      const part = line.parts.at(-1);
+      if (line.device !== device || part?.resolution !== "raw") continue;
+      for (const { metric, timeMs, value } of readings)
+        if (metric === line.metric && timeMs > (part.points.at(-1)?.timeMs ?? 0))
+          part.points.push({ timeMs, value });
+    }
+  });
+}
+
+/** One line that fails, such as a removed device's, leaves the others. */
+async function load(
+  names: readonly SeriesName[],
+  span: Span,
+  signal: AbortSignal,
+): Promise<Omit<GraphData, "key">> {
+  let failure = "";
+  const failed = (error: unknown): [] => {
+    failure = messageOf(error);
+    return [];
+  };
+  const lines = names.map(async ({ device, metric }) => {
+    const parts = await readParts(span, (resolution, { fromMs, toMs }) => {
+      const query = { metric, resolution, from: fromMs, to: toMs, limit: PAGE_POINTS };
+      return ask<HistoryPage>(withQuery(`api/devices/${device}/telemetry`, query), { signal });
+    }).catch(failed);
+    return { device, metric, parts };
+  });
+  const searches = [...new Set(names.map(({ device }) => device))].flatMap((device) =>
+    ["event", "error"].map((type) =>
+      findLogs(
+        { device, type, from: span.fromMs, to: span.toMs },
+        { count: EVENTS_MAX, requestsMax: 3, signal },
+      ),
+    ),
+  );
+  const found = await Promise.all(searches).catch(failed);
+  return {
+    lines: await Promise.all(lines),
+    events: found.flatMap(({ entries }) => entries),
+    hasOlderEvents: found.some(({ next }) => next !== undefined),
+    failure,
+  };
+}

@@ -1,0 +1,127 @@
+/** The audit, for admins: search, and export as a table. */
+import { useEffect, useState } from "preact/hooks";
+import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
+import { Empty } from "../../components/parts.tsx";
+import { dateTimeText } from "../../format.ts";
+import { type Params, setParams, useRoute } from "../../route.ts";
+import { ApiError, ask } from "../../store.ts";
+
+const FIELDS = [
+  ["who", "User or address"],
+  ["device", "Device"],
+  ["text", "Command or argument"],
+] as const;
+
+/** Rows at once; more would help nobody who looks for something. */
+const ROWS = 200;
+
+export function Audit() {
+  const { params } = useRoute();
+  const query = queryOf(params);
+  const [entries, setEntries] = useState<readonly AuditEntry[] | undefined>(undefined);
+  const [status, setStatus] = useState("");
+  useEffect(() => {
+    ask<{ entries: readonly AuditEntry[] }>(`api/audit?limit=${ROWS}&${query}`).then(
+      (answer) => {
+        setStatus("");
+        setEntries(answer.entries);
+      },
+      (error: unknown) => setStatus(error instanceof ApiError ? error.message : String(error)),
+    );
+  }, [query]);
+  return (
+    <>
+      <h1>Audit</h1>
+      <form
+        class="filters"
+        onSubmit={(event) => {
+          event.preventDefault();
+          setParams({ failed: "", ...(Object.fromEntries(new FormData(event.currentTarget)) as Params) });
+        }}
+      >
+        {FIELDS.map(([name, label]) => (
+          <label key={name}>
+            {label}
+            <input name={name} defaultValue={params.get(name) ?? ""} />
+          </label>
+        ))}
+        <label>
+          From
+          <input name="from" type="date" defaultValue={params.get("from") ?? ""} />
+        </label>
+        <label>
+          To
+          <input name="to" type="date" defaultValue={params.get("to") ?? ""} />
+        </label>
+        <label class="tick">
+          <input name="failed" type="checkbox" value="true" defaultChecked={params.has("failed")} /> refused
+          or failed only
+        </label>
+        <button type="submit">Search</button>
+        <a class="button" href={`api/audit.csv?${query}`} download="audit.csv">
+          Download all matches as CSV
+        </a>
+      </form>
+      <p role="alert" class="status">
+        {status}
+      </p>
+      {entries?.length === 0 ? (
+        <Empty title="Nothing found">The audit log has no entry that matches this search.</Empty>
+      ) : null}
+      {entries?.length === ROWS ? (
+        <p>Showing the newest {ROWS}. Narrow the search, or download the CSV to see all.</p>
+      ) : null}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too */}
+      <section class="audit" aria-label="Entries, newest first" tabIndex={0}>
+        <table class="plain">
+          <thead>
+            <tr>
+              {["When", "Who", "From", "Action", "Target", "Arguments", "Outcome"].map((name) => (
+                <th key={name} scope="col">
+                  {name}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {entries?.map((entry, at) => (
+              <Row key={`${entry.timeMs} ${at}`} entry={entry} />
+            ))}
+          </tbody>
+        </table>
+      </section>
+    </>
+  );
+}
+
+function Row({ entry }: { readonly entry: AuditEntry }) {
+  const { timeMs, from, target, outcome, code, more } = entry;
+  const ended = code ?? outcome;
+  return (
+    <tr>
+      <td>{dateTimeText(timeMs)}</td>
+      <td>{whoOf(entry)}</td>
+      <td>{from}</td>
+      <td>{deedOf(entry)}</td>
+      <td>{target}</td>
+      <td>{argumentsOf(entry)}</td>
+      <td class={ended === "ok" || ended === "asked" ? "" : "warned"}>
+        {ended}
+        {more === undefined ? "" : `, and ${more} more`}
+      </td>
+    </tr>
+  );
+}
+
+/** Days are those of whoever looks; the last one belongs to them whole. */
+function queryOf(fields: URLSearchParams): string {
+  const query = new URLSearchParams();
+  for (const [name, value] of fields) {
+    const text = value.trim();
+    if (text === "") continue;
+    const day = new Date(`${text}T00:00:00`);
+    if (name === "to") day.setDate(day.getDate() + 1);
+    query.set(name, name === "from" || name === "to" ? String(day.getTime()) : text);
+  }
+  return query.toString();
+}

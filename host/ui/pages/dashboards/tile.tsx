@@ -1,0 +1,98 @@
+/** One tile of a saved dashboard. It says when its value is old or its device is gone. */
+
+import type { ComponentChildren } from "preact";
+import { isMeter } from "../../../gateway/features/consumption/types.ts";
+import type { Tile } from "../../../gateway/features/dashboards/schemas.ts";
+import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { StateMark } from "../../components/parts.tsx";
+import { ReadingAge } from "../../components/reading-age.tsx";
+import { Control } from "../../controls/control.tsx";
+import { valueText } from "../../format.ts";
+import { SmallGraph } from "../../graph/graph.tsx";
+import { withQuery } from "../../route.ts";
+import { store, useStore } from "../../store.ts";
+import { moodOf, titleOf as titleOfAlert } from "../../triage.ts";
+import { alertOfValue, stateText } from "../../values.ts";
+import { Periods } from "../device/consumption.tsx";
+import { useShadow } from "../device/shadow.tsx";
+import { Timeline } from "../device/timeline.tsx";
+
+export const titleOf = ({ title, device, name }: Tile): string =>
+  title || labelOfValue(store.model.devices.get(device), name);
+
+export function TileView({ tile, children }: { readonly tile: Tile; readonly children: ComponentChildren }) {
+  const device = useStore().model.devices.get(tile.device);
+  const alert = device && alertOfValue(store.model.alerts, device, tile.name);
+  const mood = alert && moodOf(alert.severity);
+  return (
+    <li
+      class={`panel tile ${tile.kind === "chart" || tile.kind === "consumption" ? "double" : ""}`}
+      data-alert={mood}
+    >
+      <h2>{titleOf(tile)}</h2>
+      {device === undefined ? (
+        <p class="warned">The site has no device {tile.device}.</p>
+      ) : (
+        <>
+          <small>
+            <a href={`#/device/${device.id}`}>{device.label ?? device.id}</a>{" "}
+            {device.state !== "online" && <StateMark state={device.state} servedBy={device.servedBy} />}
+          </small>
+          <Content tile={tile} device={device} />
+          {alert && <p class={`said ${mood}`}>Alert: {titleOfAlert(alert)}</p>}
+        </>
+      )}
+      {children}
+    </li>
+  );
+}
+
+interface ContentProps {
+  readonly tile: Tile;
+  readonly device: DeviceSummary;
+}
+
+function Content({ tile, device }: ContentProps) {
+  const { kind, name } = tile;
+  const metric = device.metrics.find((one) => one.name === name);
+  if (kind === "control" || (kind !== "consumption" && metric === undefined))
+    return <State tile={tile} device={device} />;
+  if (metric === undefined) return <p class="warned">The device has no metric {name}.</p>;
+  if (kind === "consumption")
+    return isMeter(metric) ? (
+      <div class="consumption">
+        <Periods path={withQuery(`api/devices/${device.id}/consumption`, { metric: name })} />
+      </div>
+    ) : (
+      <p class="warned">{name} is not a meter.</p>
+    );
+  return (
+    <>
+      <p class="reading">
+        <strong>{valueText(metric.value, metric.unit)}</strong>{" "}
+        <ReadingAge device={device.id} metric={metric} />
+      </p>
+      {kind === "chart" && <SmallGraph name={{ device: device.id, metric: name }} />}
+    </>
+  );
+}
+
+function State({ tile, device }: ContentProps) {
+  const shadow = useShadow(device.id);
+  const { kind, name } = tile;
+  const reported = shadow?.reported ?? device.reported;
+  if (reported === undefined || (kind === "control" && shadow === undefined))
+    return <p class="quiet">Waiting for the gateway …</p>;
+  if (!Object.hasOwn(reported, name)) return <p class="warned">The device has not reported {name}.</p>;
+  if (kind === "control" && shadow && !shadow.readOnly?.includes(name))
+    return <Control device={device} shadow={shadow} name={name} label={titleOf(tile)} range={tile} />;
+  return (
+    <>
+      <p class="reading">
+        <strong>{stateText(device, name, reported[name])}</strong>
+      </p>
+      {kind === "chart" && <Timeline device={device} name={name} range={{ from: "24h", to: "" }} />}
+    </>
+  );
+}

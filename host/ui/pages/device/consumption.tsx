@@ -1,0 +1,116 @@
+/** What a device's meters have counted, as a bar for each hour, day or month. */
+
+import { useState } from "preact/hooks";
+import {
+  type Consumption as Answer,
+  isMeter,
+  PERIOD_UNITS,
+  type PeriodUnit,
+  remarksOf,
+} from "../../../gateway/features/consumption/types.ts";
+import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { saveCsv } from "../../csv.ts";
+import { unitText, valueText } from "../../format.ts";
+import { usePolled } from "../../polled.ts";
+import { Corrections } from "./corrections.tsx";
+
+const ASK_AGAIN_MS = 60_000;
+const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };
+
+export function Consumption({ device }: { readonly device: DeviceSummary }) {
+  const { id, metrics } = device;
+  const meters = metrics.filter(isMeter).map(({ name }) => name);
+  const [chosen, choose] = useState("");
+  const [by, setBy] = useState<PeriodUnit>("day");
+  const metric = meters.includes(chosen) ? chosen : meters[0];
+  if (metric === undefined) return null;
+  const path = `api/devices/${id}/consumption?${new URLSearchParams({ metric, by })}`;
+  return (
+    <section class="panel consumption" aria-labelledby="consumption">
+      <h2 id="consumption">Consumption</h2>
+      <fieldset class="ranges" aria-label="Meter and periods">
+        <select aria-label="Meter" value={metric} onChange={(event) => choose(event.currentTarget.value)}>
+          {meters.map((name) => (
+            <option key={name} value={name}>
+              {labelOfValue(device, name)}
+            </option>
+          ))}
+        </select>
+        <div class="segments">
+          {PERIOD_UNITS.map((unit) => (
+            <button key={unit} type="button" aria-pressed={unit === by} onClick={() => setBy(unit)}>
+              {TITLES[unit]}
+            </button>
+          ))}
+        </div>
+      </fieldset>
+      <Periods key={path} path={path} canCorrect />
+    </section>
+  );
+}
+
+export function Periods({ path, canCorrect }: { readonly path: string; readonly canCorrect?: boolean }) {
+  const [edits, setEdits] = useState(0);
+  const [answer] = usePolled<Answer>(path, edits, ASK_AGAIN_MS);
+  if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
+  const { device, metric, unit, by, timeZone, total, periods } = answer;
+  const amounts = periods.map(({ amount = 0 }) => amount);
+  const [low, high] = [Math.min(0, ...amounts), Math.max(0, ...amounts)];
+  const percent = (amount: number): string => `${(100 * amount) / (high - low || 1)}%`;
+  const rows = periods.map((one) => [one.name, one.amount, remarksOf(one)]);
+  return (
+    <>
+      <p>
+        <strong>{valueText(total, unit)}</strong> in all, and at most {valueText(high, unit)} in one {by}.{" "}
+        <span class="quiet">
+          Times are in {timeZone}. A striped bar is estimated, incomplete or uncertain.
+        </span>
+      </p>
+      <div class="bars" role="img" aria-label={`${metric} by ${by}. The table below has the numbers.`}>
+        {periods.map((one) => (
+          <div key={one.fromMs} title={`${one.name}: ${valueText(one.amount, unit)} ${remarksOf(one)}`}>
+            <span
+              class={one.isEstimated || one.isIncomplete || one.isUncertain ? "doubtful" : undefined}
+              style={{
+                bottom: percent(Math.min(one.amount ?? 0, 0) - low),
+                height: percent(Math.abs(one.amount ?? 0)),
+              }}
+            />
+            <small>{by === "hour" ? one.name.slice(11, 13) : one.name.slice(-2)}</small>
+          </div>
+        ))}
+      </div>
+      <details>
+        <summary>Table</summary>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Period</th>
+              <th scope="col">Amount</th>
+              <th scope="col">Remarks</th>
+            </tr>
+          </thead>
+          <tbody>
+            {periods.toReversed().map((one) => (
+              <tr key={one.fromMs}>
+                <th scope="row">{one.name}</th>
+                <td>{valueText(one.amount, unit)}</td>
+                <td>{remarksOf(one)}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+        <button
+          type="button"
+          onClick={() =>
+            saveCsv(`${device}-${metric}`, [[by, unitText(unit) || "amount", "remarks"], ...rows])
+          }
+        >
+          Save as CSV
+        </button>
+      </details>
+      {canCorrect && <Corrections answer={answer} onChange={() => setEdits(edits + 1)} />}
+    </>
+  );
+}

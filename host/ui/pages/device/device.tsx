@@ -1,0 +1,119 @@
+/** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
+
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { isAdapterBoot } from "../../../gateway/ingest/adapter-boots.ts";
+import { nowMs } from "../../clock.ts";
+import { AlertCard } from "../../components/alert-card.tsx";
+import { BoardHealth } from "../../components/health.tsx";
+import { Empty, Figure, StateMark } from "../../components/parts.tsx";
+import { Silences } from "../../components/silences.tsx";
+import { DevicePlace } from "../../components/site.tsx";
+import { Commands } from "../../controls/commands.tsx";
+import { Controls } from "../../controls/control.tsx";
+import { agoText, countText, numberText } from "../../format.ts";
+import { useStore } from "../../store.ts";
+import { keyOf, openAlerts } from "../../triage.ts";
+import { DeviceLog } from "../logs/logs.tsx";
+import { Consumption } from "./consumption.tsx";
+import { Histograms } from "./histograms.tsx";
+import { Naming } from "./naming.tsx";
+import { RawMessages } from "./raw-messages.tsx";
+import { Readings } from "./readings.tsx";
+import { Shadow } from "./shadow.tsx";
+import { States } from "./states.tsx";
+
+export function Device({ id }: { readonly id: string }) {
+  const { model, connection } = useStore();
+  const device = model.devices.get(id);
+  if (device === undefined) {
+    return connection === "live" ? (
+      <Empty title={`No device ${id}`}>
+        No device with this id has connected to this gateway. <a href="#/">See all devices</a>.
+      </Empty>
+    ) : (
+      <p>Loading {id} …</p>
+    );
+  }
+  return (
+    <>
+      <h1>
+        {device.label ?? id} <StateMark state={device.state} servedBy={device.servedBy} />
+      </h1>
+      <DevicePlace device={device} />
+      {openAlerts(model.alerts)
+        .filter(({ devices }) => devices?.includes(id))
+        .map((alert) => (
+          <AlertCard key={keyOf(alert)} alert={alert} />
+        ))}
+      <Facts device={device} />
+      <Controls device={device} />
+      <Readings device={device} />
+      <States device={device} />
+      <Consumption device={device} />
+      <BoardHealth device={device} />
+      <Histograms id={id} />
+      {device.board === device.app && <RawMessages id={id} />}
+      <div class="columns">
+        <Shadow id={id} />
+        <Commands device={device} />
+      </div>
+      <DeviceLog id={id} />
+      <Naming device={device} />
+      <Pins device={device} />
+      <Silences device={id} />
+    </>
+  );
+}
+
+function Facts({ device }: { readonly device: DeviceSummary }) {
+  const { board, chipId, label, place, tags, app, version, boot, lastSeenMs, counts } = device;
+  return (
+    <dl class="summary">
+      {label !== undefined && <Figure label="Id" value={device.id} />}
+      {device.isOutOfService && <Figure label="Service" value="Out of service" />}
+      {place !== undefined && <Figure label="Place" value={place} />}
+      {tags !== undefined && <Figure label="Tags" value={tags.join(", ")} />}
+      <Figure label="Last seen" value={agoText(nowMs() - lastSeenMs)} />
+      <Figure
+        label="Firmware"
+        value={`${app} ${version}`}
+        note={
+          board === app ? undefined : chipId === undefined ? `on ${board}` : `on ${board}, chip ${chipId}`
+        }
+      />
+      {!isAdapterBoot(boot) && <Figure label="Boot" value={numberText(boot)} />}
+      <Figure label="Readings" value={countText(counts.readings)} />
+      <Figure
+        label="Dropped"
+        value={numberText(counts.dropped)}
+        note={counts.dropped > 0 ? "because its outbox was full" : undefined}
+      />
+      <Figure
+        label="Possibly lost"
+        value={numberText(counts.possibleGaps)}
+        note={counts.possibleGaps > 0 ? "at most, in power failures" : undefined}
+      />
+    </dl>
+  );
+}
+
+/** A board reports its ADC channels as the pins from this number on, without their values. */
+const ANALOG_BASE = 128;
+const PIN_MODES = ["off", "input", "output", "PWM", "analog"];
+
+function Pins({ device }: { readonly device: DeviceSummary }) {
+  if (device.pins.length === 0) return null;
+  return (
+    <section class="panel" aria-labelledby="pins">
+      <h2 id="pins">Pins</h2>
+      <ul class="pins">
+        {device.pins.map(({ pin, mode, value }) => (
+          <li key={pin}>
+            <strong>{pin < ANALOG_BASE ? pin : `ADC ${pin - ANALOG_BASE}`}</strong> {PIN_MODES[mode] ?? mode}{" "}
+            {pin < ANALOG_BASE && <span class="value">{numberText(value)}</span>}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,142 @@
+/** What people say of a device: what they call it and its values, where it is, and its tags. */
+
+import { useState } from "preact/hooks";
+import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { useAction } from "../../action.ts";
+import { Choice, Failure } from "../../components/fields.tsx";
+import { useRefusal } from "../../refusal.ts";
+import { ApiError, ask, store } from "../../store.ts";
+
+type Texts = { readonly [K in "label" | "place" | "tags"]?: string };
+
+const FIELDS = [
+  { key: "label", title: "Name", hint: "North house" },
+  { key: "place", title: "Place", hint: "behind the barn" },
+  { key: "tags", title: "Tags", hint: "greenhouse-2, valves" },
+] as const;
+
+export function Naming({ device }: { readonly device: DeviceSummary }) {
+  const refusal = useRefusal();
+  const { id, label = "", place = "", tags = [] } = device;
+  const known: Required<Texts> = { label, place, tags: tags.join(", ") };
+  /** Those that were typed in. */
+  const [typed, setTyped] = useState<Texts>({});
+  const [status, setStatus] = useState("");
+  const save = async (): Promise<void> => {
+    const { tags: typedTags, ...texts } = typed;
+    const words = typedTags?.split(/[,;]/).filter((word) => word.trim() !== "");
+    try {
+      setStatus("Saving …");
+      const body = words === undefined ? texts : { ...texts, tags: words };
+      const noted = await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body });
+      store.model.devices.set(id, noted);
+      store.changed();
+      setTyped({});
+      setStatus("Saved.");
+    } catch (error) {
+      setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
+    }
+  };
+  return (
+    <section class="panel" aria-labelledby="notes">
+      <h2 id="notes">Name and tags</h2>
+      <form
+        class="filters"
+        onSubmit={(event) => {
+          event.preventDefault();
+          save();
+        }}
+      >
+        {FIELDS.map(({ key, title, hint }) => (
+          <label key={key}>
+            {title}
+            <input
+              value={typed[key] ?? known[key]}
+              placeholder={hint}
+              disabled={refusal !== undefined}
+              onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
+            />
+          </label>
+        ))}
+        <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
+          Save
+        </button>
+      </form>
+      <ValueLabel device={device} isDisabled={refusal !== undefined} />
+      <Service device={device} isDisabled={refusal !== undefined} />
+      <p role="status" class="status">
+        {status}
+      </p>
+    </section>
+  );
+}
+
+interface PartProps {
+  readonly device: DeviceSummary;
+  readonly isDisabled: boolean;
+}
+
+function Service({ device: { id, isOutOfService }, isDisabled }: PartProps) {
+  const { run, failure } = useAction();
+  const toggle = async (): Promise<void> => {
+    const body = { isOutOfService: !isOutOfService };
+    store.model.devices.set(id, await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body }));
+    store.changed();
+  };
+  return (
+    <div class="filters">
+      <button type="button" disabled={isDisabled} onClick={() => run(toggle)}>
+        {isOutOfService ? "Put into service" : "Take out of service"}
+      </button>
+      <small>
+        Out of service, a device starts no automations, and raises alerts only for hazards and outputs.
+      </small>
+      <Failure text={failure} />
+    </div>
+  );
+}
+
+function ValueLabel({ device, isDisabled }: PartProps) {
+  const { id, metrics, events = [], reported = {} } = device;
+  const names = [...[...metrics, ...events].map((one) => one.name), ...Object.keys(reported)];
+  const [name = names[0], setName] = useState<string>();
+  const [label, setLabel] = useState("");
+  const { run, failure } = useAction();
+  if (name === undefined) return null;
+  const save = async (): Promise<void> => {
+    const body = { valueLabels: { [name]: label } };
+    store.model.devices.set(id, await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body }));
+    store.changed();
+    setLabel("");
+  };
+  return (
+    <form
+      class="filters"
+      onSubmit={(event) => {
+        event.preventDefault();
+        run(save);
+      }}
+    >
+      <Choice
+        label="Value"
+        value={name}
+        options={names.map((one) => [one, labelOfValue(device, one)] as const)}
+        onChange={setName}
+      />
+      <label>
+        Its label
+        <input
+          value={label}
+          placeholder="empty: its own"
+          disabled={isDisabled}
+          onInput={(event) => setLabel(event.currentTarget.value)}
+        />
+      </label>
+      <button type="submit" disabled={isDisabled}>
+        Relabel
+      </button>
+      <Failure text={failure} />
+    </form>
+  );
+}

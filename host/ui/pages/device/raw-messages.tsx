@@ -1,0 +1,113 @@
+/** The raw messages of a third-party device, and the topics that nothing matched. They load when opened. */
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { InspectedMessage, UnmatchedTopic } from "../../../gateway/raw-messages.ts";
+import { counted, dateTimeText, unitText } from "../../format.ts";
+import { ask } from "../../store.ts";
+
+export function RawMessages({ id }: { readonly id: string }) {
+  return (
+    <Asked<{ messages: readonly InspectedMessage[] }> title="Raw messages" path={`api/devices/${id}/inspect`}>
+      {({ messages }) =>
+        messages.length === 0 ? (
+          <p>No MQTT message has come from this device since the gateway started.</p>
+        ) : (
+          messages.map((message, at) => <Message key={at} message={message} />)
+        )
+      }
+    </Asked>
+  );
+}
+
+export function UnmatchedTopics() {
+  return (
+    <Asked<{ topics: readonly UnmatchedTopic[] }>
+      title="MQTT topics that nothing matched"
+      path="api/topics/inspect"
+    >
+      {({ topics }) =>
+        topics.length === 0 ? (
+          <p>
+            The gateway has used every message that it received. It looks at other topics only if the section
+            plain is set.
+          </p>
+        ) : (
+          topics.map(({ topic, payload, reason, count, timeMs }) => (
+            <div key={topic}>
+              <p>
+                <strong>{topic}</strong> · {counted(count, "message")}, the last at {dateTimeText(timeMs)}.{" "}
+                {reason}
+              </p>
+              {payload !== "" && <pre>{payload}</pre>}
+            </div>
+          ))
+        )
+      }
+    </Asked>
+  );
+}
+
+function Message({
+  message: { topic, timeMs, payload, note, fields },
+}: {
+  readonly message: InspectedMessage;
+}) {
+  return (
+    <div>
+      <p>
+        <strong>{topic}</strong> · {dateTimeText(timeMs)}. {note}
+      </p>
+      <pre>{payload}</pre>
+      <table>
+        <thead>
+          <tr>
+            {["Field", "Became", "Value", "Note"].map((title) => (
+              <th key={title} scope="col">
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {fields.map(({ path, became, name = "", value = "", unit = "", note: why }, at) => (
+            <tr key={at}>
+              <td>{path || "(payload)"}</td>
+              <td>{`${became} ${name}`}</td>
+              <td>{`${value} ${unitText(unit)}`}</td>
+              <td>{why}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Asked<T>({
+  title,
+  path,
+  children,
+}: {
+  readonly title: string;
+  readonly path: string;
+  readonly children: (answer: T) => ComponentChildren;
+}) {
+  const [isOpen, setOpen] = useState(false);
+  const [shown, setShown] = useState<{ readonly answer: T } | { readonly error: string }>();
+  useEffect(() => {
+    setShown(undefined);
+    if (!isOpen) return undefined;
+    const asking = new AbortController();
+    ask<T>(path, { method: "POST", body: {}, signal: asking.signal }).then(
+      (answer) => setShown({ answer }),
+      (error: Error) => asking.signal.aborted || setShown({ error: error.message }),
+    );
+    return () => asking.abort();
+  }, [isOpen, path]);
+  return (
+    <details class="raw" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{title}</summary>
+      {shown && ("answer" in shown ? children(shown.answer) : <p role="alert">{shown.error}</p>)}
+    </details>
+  );
+}

@@ -1,0 +1,48 @@
+/** What a device measures: a card a metric, and the chosen ones over time. */
+import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { Empty } from "../../components/parts.tsx";
+import { ReadingAge } from "../../components/reading-age.tsx";
+import { valueText } from "../../format.ts";
+import { Graph } from "../../graph/graph.tsx";
+import { SERIES_MAX, seriesKey } from "../../graph/series.ts";
+import { setParams, useRoute, withQuery } from "../../route.ts";
+
+export function Readings({ device }: { readonly device: DeviceSummary }) {
+  const { id, metrics } = device;
+  const { params } = useRoute();
+  const [first] = metrics;
+  if (first === undefined && device.reported !== undefined) return null;
+  if (first === undefined)
+    return <Empty title="No readings">This device's firmware declares no metric.</Empty>;
+  const chosen = params.has("metric") ? params.getAll("metric").slice(-SERIES_MAX) : [first.name];
+  const names = chosen.map((metric) => ({ device: id, metric }));
+  const toggle = (name: string): void =>
+    setParams({ metric: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  return (
+    <section aria-labelledby="readings">
+      <div class="heading">
+        <h2 id="readings">Readings</h2>
+        <a href={withQuery("#/charts", { s: names.map(seriesKey), metric: "" }, params)}>
+          Compare with other devices
+        </a>
+      </div>
+      <fieldset class="tiles" aria-label="Metrics to draw">
+        {metrics.map(({ name, unit, value, timeMs }) => (
+          <button
+            key={name}
+            type="button"
+            data-metric={name}
+            aria-pressed={chosen.includes(name)}
+            onClick={() => toggle(name)}
+          >
+            <small>{labelOfValue(device, name)}</small>
+            <span class="value">{valueText(value, unit)}</span>
+            <ReadingAge device={id} metric={{ name, timeMs }} />
+          </button>
+        ))}
+      </fieldset>
+      <Graph names={names} />
+    </section>
+  );
+}

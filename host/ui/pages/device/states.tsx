@@ -1,0 +1,53 @@
+/** A device's states: a card for each, and a timeline for the chosen ones. */
+import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { RangePicker } from "../../components/range-picker.tsx";
+import { SERIES_MAX } from "../../graph/series.ts";
+import { setParams, useRoute } from "../../route.ts";
+import { rangeOf } from "../../time-range.ts";
+import { rankedStates, stateText } from "../../values.ts";
+import { Timeline } from "./timeline.tsx";
+
+export function States({ device }: { readonly device: DeviceSummary }) {
+  const { params } = useRoute();
+  const names = rankedStates(device);
+  if (names.length === 0) return null;
+  const wanted = params.getAll("state").filter((name) => names.includes(name));
+  const chosen = wanted.length > 0 ? wanted.slice(-SERIES_MAX) : names.slice(0, 1);
+  const range = rangeOf(params, "24h");
+  const toggle = (name: string): void =>
+    setParams({ state: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  return (
+    <section aria-labelledby="states">
+      <div class="heading">
+        <h2 id="states">States</h2>
+      </div>
+      <fieldset class="tiles states" aria-label="States to draw">
+        {names.map((name) => (
+          <button
+            key={name}
+            type="button"
+            data-state={name}
+            aria-pressed={chosen.includes(name)}
+            onClick={() => toggle(name)}
+          >
+            <small>{labelOfValue(device, name)}</small>
+            <span class={device.state === "offline" ? "value quiet" : "value"}>
+              {stateText(device, name, device.reported?.[name])}
+            </span>
+            {device.state === "offline" && <small>before it went offline</small>}
+          </button>
+        ))}
+      </fieldset>
+      <div class="panel">
+        {device.metrics.length === 0 && <RangePicker range={range}>{null}</RangePicker>}
+        {chosen.map((name) => (
+          <div key={`${name} ${range.from} ${range.to}`}>
+            <h3>{labelOfValue(device, name)}</h3>
+            <Timeline device={device} name={name} range={range} />
+          </div>
+        ))}
+      </div>
+    </section>
+  );
+}

@@ -1,0 +1,73 @@
+/** Logging in and out. */
+import { useState } from "preact/hooks";
+import { Prose } from "../../components/parts.tsx";
+import { ApiError, ask, store } from "../../store.ts";
+
+const HINT =
+  "Enter your name and password, or leave the name empty and enter a token. An admin creates them under Setup, or with `tardi user add`.";
+
+export function Who({ name, role }: { readonly name: string; readonly role: string }) {
+  const logOut = (): void => {
+    ask("api/session", { method: "DELETE" }).finally(() => store.lostLogin());
+  };
+  return (
+    <span class="who">
+      <span>
+        {name} ({role})
+      </span>{" "}
+      <button type="button" onClick={logOut}>
+        Log out
+      </button>
+    </span>
+  );
+}
+
+export function Login({ hint = HINT, open = () => store.open() }) {
+  const [status, setStatus] = useState("");
+  const logIn = async (form: HTMLFormElement): Promise<void> => {
+    const fields = new FormData(form);
+    const text = (name: string): string => String(fields.get(name) ?? "");
+    const body =
+      text("user") === "" ? { token: text("secret") } : { user: text("user"), password: text("secret") };
+    try {
+      await ask("api/session", { method: "POST", body });
+      await open();
+    } catch (error) {
+      setStatus(error instanceof ApiError ? error.message : String(error));
+    }
+  };
+  return (
+    <form
+      class="login panel"
+      onSubmit={(event) => {
+        event.preventDefault();
+        logIn(event.currentTarget);
+      }}
+    >
+      <h1>Log in</h1>
+      <p>
+        <Prose text={hint} />
+      </p>
+      <label>
+        Name
+        <input
+          name="user"
+          autocomplete="username"
+          autocapitalize="none"
+          autocorrect="off"
+          spellcheck={false}
+        />
+      </label>
+      <label>
+        Password or token
+        <input name="secret" type="password" autocomplete="current-password" required />
+      </label>
+      <button type="submit" class="primary">
+        Log in
+      </button>
+      <p role="alert" class="status">
+        {status}
+      </p>
+    </form>
+  );
+}

@@ -1,0 +1,171 @@
+/** What the gateway runs with, for admins: each value with its origin, changes, and the way back. */
+import { useEffect, useState } from "preact/hooks";
+import type { ConfigService } from "../../../api/config-service.ts";
+import { every } from "../../clock.ts";
+import { Empty } from "../../components/parts.tsx";
+import { ApiError, ask } from "../../store.ts";
+
+type Settings = ReturnType<ConfigService["settings"]>;
+type Versions = ReturnType<ConfigService["versions"]>;
+type Version = Versions["versions"][number];
+
+/** While a version is on trial the gateway may begin anew, and not answer. */
+const LOOK_MS = 1000;
+const ORIGINS = {
+  default: "default",
+  environment: "the environment",
+  file: "tardigrade.yaml",
+  site: "the site",
+  set: "set here",
+} as const;
+
+export function Settings() {
+  const [settings, setSettings] = useState<Settings | undefined>(undefined);
+  const [versions, setVersions] = useState<Versions | undefined>(undefined);
+  const [status, setStatus] = useState("");
+  const state = versions?.versions[0]?.state;
+  const isDeciding = state === "waiting" || state === "trial";
+  const read = async (): Promise<void> => {
+    setVersions(await ask<Versions>("api/config/versions"));
+    setSettings(await ask<Settings>("api/config"));
+  };
+  const change = (path: string, method: string, body: unknown): void => {
+    setStatus("");
+    ask<{ warnings?: readonly string[] }>(path, { method, body })
+      .then(({ warnings = [] }) => setStatus(warnings.map((one) => `Warning: ${one}`).join(" ")))
+      .then(read)
+      .catch((error: unknown) => setStatus(error instanceof ApiError ? error.message : String(error)));
+  };
+  useEffect(() => {
+    read().catch((error: unknown) => setStatus(String(error)));
+  }, []);
+  useEffect(
+    () => (isDeciding ? every(LOOK_MS, () => void read().catch(() => undefined)) : undefined),
+    [isDeciding],
+  );
+  return (
+    <>
+      <h1>Settings</h1>
+      <form
+        class="filters"
+        onSubmit={(event) => {
+          event.preventDefault();
+          const fields = new FormData(event.currentTarget);
+          const key = String(fields.get("key")).trim();
+          change("api/config", "PATCH", { set: { [key]: typed(String(fields.get("value"))) } });
+        }}
+      >
+        <label>
+          Key
+          <input name="key" list="keys" required placeholder="log.level" />
+        </label>
+        <datalist id="keys">
+          {settings?.settings.map(({ key }) => (
+            <option key={key} value={key} />
+          ))}
+        </datalist>
+        <label>
+          Value
+          <input name="value" />
+        </label>
+        <button type="submit">Set</button>
+      </form>
+      <p role="status" class="status">
+        {status ||
+          (isDeciding ? "The gateway is trying the new settings, and may not answer for a moment." : "")}
+      </p>
+      <History versions={versions} back={(version) => change("api/config/rollback", "POST", { version })} />
+      <h2>Current settings</h2>
+      <table class="plain settings">
+        <tbody>
+          {settings?.settings.map(({ key, value, from }) => (
+            <tr key={key} data-key={key}>
+              <th scope="row">{key}</th>
+              <td>{words(value)}</td>
+              <td>{ORIGINS[from]}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </>
+  );
+}
+
+function History({
+  versions,
+  back,
+}: {
+  readonly versions: Versions | undefined;
+  readonly back: (version: number) => void;
+}) {
+  if (versions === undefined) return null;
+  if (versions.versions.length === 0)
+    return (
+      <Empty title="No setting has been changed yet">
+        The gateway uses the configuration file and the defaults.
+      </Empty>
+    );
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too
+    <section class="audit" aria-label="Versions, newest first" tabIndex={0}>
+      <table class="plain">
+        <thead>
+          <tr>
+            {["Version", "When", "Who", "State", "What changed", "Roll back"].map((name) => (
+              <th key={name} scope="col">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {versions.versions.map((version) => (
+            <tr key={version.number} data-version={version.number}>
+              <td>{version.number}</td>
+              <td>{new Date(version.timeMs).toLocaleString("sv-SE")}</td>
+              <td>{version.who}</td>
+              <td class={version.state === "taken back" ? "warned" : ""}>
+                {version.number === versions.version
+                  ? "current"
+                  : version.state.replace("taken back", "rolled back")}
+              </td>
+              <td>{told(version)}</td>
+              <td>
+                {version.number === versions.version ? null : (
+                  <button type="button" onClick={() => back(version.number)}>
+                    Roll back to {version.number}
+                  </button>
+                )}
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <button type="button" onClick={() => back(0)}>
+        Roll back to the configuration file
+      </button>
+    </section>
+  );
+}
+
+function told({ changes, backTo, reason }: Version): string {
+  return [
+    ...(backTo === undefined ? [] : [`rolled back to version ${backTo}`]),
+    ...changes.map(({ key, before, after }) => `${key} ${words(before)} → ${words(after)}`),
+    ...(reason === undefined ? [] : [reason.message]),
+  ].join("; ");
+}
+
+function words(value: unknown): string {
+  if (value === undefined) return "–";
+  return typeof value === "string" ? value : JSON.stringify(value);
+}
+
+/** `1884`, `true`, `null` and `["a"]` are what they look like; all else is text, as is what has quotes. */
+function typed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

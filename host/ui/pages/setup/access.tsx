@@ -1,0 +1,158 @@
+/** The forms for users, API tokens and device passwords. */
+import { useState } from "preact/hooks";
+import type { Access as AccessList, Changed } from "../../../api/admin/schemas.ts";
+import { nowMs } from "../../clock.ts";
+import { Failure } from "../../components/fields.tsx";
+import { counted, dateTimeText } from "../../format.ts";
+import { Form } from "../../forms/form.tsx";
+import { Remove, Secret, savedText, useAnswer, useBodySchema } from "../../forms/parts.tsx";
+import type { Values } from "../../forms/values.ts";
+import { ask, store, useStore } from "../../store.ts";
+
+export function Access() {
+  return useStore().session?.authentication ? <Lists /> : <FirstAdmin />;
+}
+
+function FirstAdmin() {
+  const schema = useBodySchema("post", "api/users");
+  const { role, ...properties } = schema?.properties ?? {};
+  const create = async ({ name, password }: Values): Promise<void> => {
+    await ask("api/users", { method: "POST", body: { name, password, role: "admin" } });
+    await ask("api/session", { method: "POST", body: { user: name, password } });
+    await store.open();
+  };
+  return (
+    <section class="panel" aria-labelledby="first-admin">
+      <h2 id="first-admin">Create the first admin</h2>
+      <p>
+        This turns authentication on for the dashboard, the API and the built-in MQTT broker. Devices that
+        connect without a password are refused from then on, so create their passwords next.
+      </p>
+      {schema && (
+        <Form
+          label="first admin"
+          schema={{ ...schema, properties }}
+          actions={{ "Create and log in": create }}
+        />
+      )}
+    </section>
+  );
+}
+
+function Lists() {
+  const { answer, failure, reload } = useAnswer<AccessList>("api/access");
+  if (answer === undefined) return <Failure text={failure} />;
+  const users = answer.users.map(({ name, role, shownTo }) => ({
+    shownTo,
+    id: name,
+    name,
+    about: role,
+    editable: { role },
+  }));
+  const tokens = answer.tokens.map(({ id, name, role, expiresMs, shownTo }) => ({
+    shownTo,
+    id,
+    name,
+    about: `${role} · ${id} · ${expiryText(expiresMs)}`,
+  }));
+  const devices = answer.devices.map(({ id, topics, shownTo }) => ({
+    shownTo,
+    id,
+    name: id,
+    about: topics.join(", "),
+  }));
+  return (
+    <>
+      <Credentials one="user" path="api/users" rows={users} reload={reload} />
+      <Credentials one="token" path="api/tokens" rows={tokens} reload={reload} />
+      <Credentials one="device password" path="api/device-passwords" rows={devices} reload={reload} />
+    </>
+  );
+}
+
+function expiryText(expiresMs: number | undefined): string {
+  if (expiresMs === undefined) return "never expires";
+  return `${expiresMs > nowMs() ? "expires" : "expired"} ${dateTimeText(expiresMs)}`;
+}
+
+interface Row {
+  readonly id: string;
+  readonly name: string;
+  readonly about: string;
+  readonly shownTo: string | undefined;
+  readonly editable?: Values;
+}
+
+interface CredentialsProps {
+  readonly one: string;
+  readonly path: string;
+  readonly rows: readonly Row[];
+  readonly reload: () => Promise<void>;
+}
+
+function Credentials({ one, path, rows, reload }: CredentialsProps) {
+  const [forNew, forChange] = [useBodySchema("post", path), useBodySchema("patch", `${path}/{id}`)];
+  /** The empty id stands for a new one. */
+  const [openId, setOpenId] = useState<string>();
+  const [changed, setChanged] = useState<Changed>();
+  const close = (): void => setOpenId(undefined);
+  const send = async (method: string, id: string, body?: Values): Promise<void> => {
+    setChanged(undefined);
+    setChanged(await ask<Changed>(id === "" ? path : `${path}/${encodeURIComponent(id)}`, { method, body }));
+    close();
+    await reload();
+  };
+  return (
+    <section class="panel" aria-label={`${one}s`}>
+      <div class="heading">
+        <h2>{counted(rows.length, one)}</h2>
+        <button type="button" onClick={() => setOpenId("")}>
+          Add a {one}
+        </button>
+      </div>
+      {openId === "" && forNew && (
+        <Form
+          label={one}
+          schema={forNew}
+          actions={{ Save: (body) => send("POST", "", body) }}
+          onCancel={close}
+        />
+      )}
+      <div role="status">
+        {changed && <p class="status">{savedText(changed)}</p>}
+        {changed?.secret && (
+          <Secret label={`Copy the ${one} now. It is not shown again.`} text={changed.secret} />
+        )}
+      </div>
+      <ul class="rows">
+        {rows.map(({ id, name, about, shownTo, editable }) => (
+          <li key={id}>
+            <span class="grow">
+              <strong>{name}</strong>
+              <small>
+                {[about, shownTo && shownTo !== "anonymous" && `set by ${shownTo}`]
+                  .filter(Boolean)
+                  .join(" · ")}
+              </small>
+            </span>
+            {editable && (
+              <button type="button" aria-label={`Edit ${name}`} onClick={() => setOpenId(id)}>
+                Edit
+              </button>
+            )}
+            <Remove verb="Revoke" what={`the ${one} ${name}`} remove={() => send("DELETE", id)} />
+            {openId === id && forChange && (
+              <Form
+                label={name}
+                schema={forChange}
+                initial={editable}
+                actions={{ Save: (body) => send("PATCH", id, body) }}
+                onCancel={close}
+              />
+            )}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

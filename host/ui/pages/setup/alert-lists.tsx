@@ -1,0 +1,200 @@
+/** The forms for alert rules and for receivers. */
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { AlertEdit, AlertLists, Changed } from "../../../api/admin/schemas.ts";
+import type { ReceiverTest } from "../../../gateway/features/alerts/types.ts";
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { RulePreview } from "../../../gateway/features/rule-preview/types.ts";
+import { useAction } from "../../action.ts";
+import { Failure } from "../../components/fields.tsx";
+import { counted, dateTimeText } from "../../format.ts";
+import { Form, type FormProps } from "../../forms/form.tsx";
+import { Remove, savedText, useAnswer } from "../../forms/parts.tsx";
+import { labelOf, textOf, type Values } from "../../forms/values.ts";
+import { ask, store } from "../../store.ts";
+
+const SUGGESTIONS: Readonly<Record<string, (device: DeviceSummary) => readonly string[]>> = {
+  device: ({ id }) => [id],
+  tag: ({ tags = [] }) => tags,
+  place: ({ place }) => (place === undefined ? [] : [place]),
+  metric: ({ metrics }) => metrics.map(({ name }) => name),
+  state: ({ states = [] }) => states.map(({ name }) => name),
+  event: ({ events = [] }) => events.map(({ name }) => name),
+};
+const RECEIVER_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  email: ["url", "from", "to", "username", "password"],
+  telegram: ["token", "chat"],
+  mqtt: ["topic"],
+};
+
+export function suggest(name: string): readonly string[] {
+  const namesOf = SUGGESTIONS[name];
+  return namesOf === undefined ? [] : [...new Set([...store.model.devices.values()].flatMap(namesOf))];
+}
+
+export function Rules() {
+  return (
+    <List list="rules" one="rule" Editor={RuleForm}>
+      <p class="quiet">
+        Silent devices, crashes and low batteries raise alerts without any rule. To pause notifications, plan
+        maintenance under <a href="#/alerts">Alerts</a>.
+      </p>
+    </List>
+  );
+}
+
+function RuleForm(props: FormProps) {
+  const [preview, setPreview] = useState<RulePreview>();
+  const Preview = async ({ name, severity, advice, ...body }: Values): Promise<void> => {
+    setPreview(undefined);
+    setPreview(await ask<RulePreview>("api/rules/preview", { method: "POST", body }));
+  };
+  const main = ["name", "metric", "above", "below", "forSeconds", "device", "tag", "severity"];
+  return (
+    <div onInput={() => setPreview(undefined)}>
+      <Form {...props} main={() => main} actions={{ ...props.actions, Preview }}>
+        <div role="status">{preview && <Firings {...preview} />}</div>
+      </Form>
+    </div>
+  );
+}
+
+export function Firings({ devices, checked, fromMs, count, newest }: RulePreview) {
+  if (devices === 0)
+    return <p class="warned">No device that the rule applies to has this metric or state.</p>;
+  return (
+    <>
+      <p>
+        The rule would have fired {counted(count, "time")}. This covers{" "}
+        {checked < devices && `${checked} of `}
+        {counted(devices, "device")}, with all readings since {dateTimeText(fromMs)}.
+      </p>
+      <ol class="past">
+        {newest.map(({ device, sinceMs, summary }) => (
+          <li key={`${device} ${sinceMs}`}>
+            <time>{dateTimeText(sinceMs)}</time> {device} {summary}
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}
+
+export function Receivers() {
+  const { run, failure, isBusy } = useAction();
+  const [results, setResults] = useState<readonly ReceiverTest[]>();
+  const test = async (): Promise<void> => {
+    setResults(undefined);
+    setResults(
+      (await ask<{ receivers: ReceiverTest[] }>("api/receivers/test", { method: "POST", body: {} }))
+        .receivers,
+    );
+  };
+  return (
+    <List list="receivers" one="receiver" Editor={ReceiverForm}>
+      <button type="button" aria-busy={isBusy} onClick={() => run(test)}>
+        Send a test to all receivers
+      </button>
+      <div role="status">
+        {results?.length === 0 && <p>Add a receiver first.</p>}
+        {results?.map(({ receiver, ok, reason }) => (
+          <p key={receiver} class={ok ? "said good" : "said bad"}>
+            {receiver} {ok ? "accepted the test." : `did not get the test: ${reason}`}
+          </p>
+        ))}
+      </div>
+      <Failure text={failure} />
+    </List>
+  );
+}
+
+function ReceiverForm(props: FormProps) {
+  return (
+    <Form
+      {...props}
+      main={({ type }) => ["name", "type", ...(RECEIVER_FIELDS[String(type)] ?? ["url"]), "severity"]}
+    />
+  );
+}
+
+export function Maintenance() {
+  return (
+    <List list="maintenance" one="window" Editor={Form}>
+      <p class="quiet">
+        Nobody is notified during these windows, which recur each week. Plan a single one under{" "}
+        <a href="#/alerts">Alerts</a>.
+      </p>
+    </List>
+  );
+}
+
+interface ListProps {
+  readonly list: AlertEdit["list"];
+  readonly one: string;
+  readonly Editor: typeof Form;
+  readonly children: ComponentChildren;
+}
+
+export function List({ list, one, Editor, children }: ListProps) {
+  const { answer, failure, reload } = useAnswer<AlertLists>("api/config/alerts");
+  const [edited, setEdited] = useState<Values>();
+  const [status, setStatus] = useState("");
+  if (answer === undefined) return <Failure text={failure} />;
+  const { schema, entries } = answer[list];
+  const change = async (replaces: unknown, entry?: Values): Promise<void> => {
+    setStatus("");
+    const changed = await ask<Changed>("api/config/alerts", {
+      method: "PATCH",
+      body: { list, replaces, entry },
+    });
+    await reload();
+    setStatus(savedText(changed));
+    setEdited(undefined);
+  };
+  return (
+    <section class="panel" aria-labelledby={list}>
+      <div class="heading">
+        <h2 id={list}>{counted(entries.length, one)}</h2>
+        <button type="button" onClick={() => setEdited({})}>
+          Add {/^[aeiou]/.test(one) ? "an" : "a"} {one}
+        </button>
+      </div>
+      {edited && (
+        <Editor
+          key={String(edited.name)}
+          label={one}
+          schema={schema}
+          initial={edited}
+          suggest={suggest}
+          actions={{ Save: (entry) => change(edited.name, entry) }}
+          onCancel={() => setEdited(undefined)}
+        />
+      )}
+      <ul class="rows">
+        {entries.map(({ name, ...rest }) => (
+          <li key={String(name)}>
+            <span class="grow">
+              <strong>{String(name)}</strong>
+              <small>
+                {Object.entries(rest)
+                  .map(
+                    ([key, value]) =>
+                      `${labelOf(key, {})}: ${["steps", "triggers"].includes(key) ? (value as unknown[]).length : textOf(value)}`,
+                  )
+                  .join(" · ")}
+              </small>
+            </span>
+            <button type="button" aria-label={`Edit ${name}`} onClick={() => setEdited({ name, ...rest })}>
+              Edit
+            </button>
+            <Remove what={`the ${one} ${name}`} remove={() => change(name)} />
+          </li>
+        ))}
+      </ul>
+      <p role="status" class="status">
+        {status}
+      </p>
+      {children}
+    </section>
+  );
+}

@@ -1,0 +1,177 @@
+/** The part of an automation's form that edits its steps and its list of triggers. */
+import { parseArguments } from "../../format.ts";
+import { Field } from "../../forms/field.tsx";
+import { type Problems, readForm, type Schema, textOf, type Values } from "../../forms/values.ts";
+import { store } from "../../store.ts";
+import { suggest } from "./alert-lists.tsx";
+
+/** The keys of each kind of step and trigger. The first is the one that makes it that kind. */
+const STEPS = {
+  "Set a state": ["set", "device", "onFailure", "always"],
+  "Send a command": ["command", "device", "args", "onFailure", "always"],
+  Publish: ["publish", "payload", "retain", "onFailure", "always"],
+  Notify: ["notify", "title", "link", "picture", "key", "receiver", "severity", "always"],
+  "Withdraw a notice": ["withdraw", "always"],
+  "Stop an automation": ["stop", "device", "always"],
+  Wait: ["waitSeconds", "always"],
+  "Wait for a condition": ["waitUntil", "forSeconds", "timeoutSeconds", "onTimeout"],
+};
+const TRIGGERS = {
+  "A condition": ["when", "forSeconds"],
+  "A change": ["change", "from", "to", "forSeconds"],
+  "An event": ["event", "equals"],
+  "Offline or online": ["goes", "forSeconds"],
+  "A time": ["at", "days"],
+  "An interval": ["everyMinutes", "days"],
+  "The gateway's start": ["gateway"],
+};
+const KINDS: Readonly<Record<string, readonly string[]>> = { ...STEPS, ...TRIGGERS };
+const LISTS = {
+  step: { legend: "Step", chooser: "action", kinds: STEPS, least: 1 },
+  trigger: { legend: "Trigger", chooser: "kind", kinds: TRIGGERS, least: 0 },
+};
+export const TRIGGER_KEYS: readonly string[] = Object.values(TRIGGERS).flat();
+/** These are typed as name=value. */
+const PAIRS = ["set", "args"];
+
+export interface Draft {
+  readonly kind: string;
+  readonly initial: Values;
+  readonly typed: Readonly<Record<string, string>>;
+  readonly problems: Problems;
+}
+
+export function draftOf(initial: Values, one: keyof typeof LISTS): Draft {
+  const kinds = Object.entries(LISTS[one].kinds);
+  const [kind = ""] = kinds.find(([, [key = ""]]) => key in initial) ?? kinds[0] ?? [];
+  return { kind, initial, typed: {}, problems: {} };
+}
+
+export function readStep({ kind, initial, typed }: Draft, schema: Schema): ReturnType<typeof readForm> {
+  const read = readForm(
+    { properties: fieldsOf({ kind, initial }, schema), required: KINDS[kind]?.slice(0, 1) ?? [] },
+    initial,
+    typed,
+  );
+  const [values, problems] = [{ ...read.values }, { ...read.problems }];
+  if (Array.isArray(values.device) && values.device.length === 1) values.device = values.device[0];
+  for (const key of PAIRS) {
+    if (typeof values[key] !== "string") continue;
+    const parsed = parseArguments(values[key]);
+    if ("args" in parsed) values[key] = parsed.args;
+    else problems[key] = `Write ${parsed.wrong} as name=value, and quote a value that has spaces.`;
+  }
+  return { values, problems };
+}
+
+interface StepsProps {
+  readonly one: keyof typeof LISTS;
+  readonly schema: Schema;
+  readonly drafts: readonly Draft[];
+  readonly onChange: (drafts: Draft[]) => void;
+}
+
+export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
+  const { legend, chooser, kinds, least } = LISTS[one];
+  return (
+    <>
+      {drafts.length === 0 && (
+        <div class="actions">
+          <button type="button" onClick={() => onChange([draftOf({}, one)])}>
+            Add another {one}
+          </button>
+        </div>
+      )}
+      {drafts.map((draft, at) => (
+        <fieldset key={at} class="step">
+          <legend>
+            {legend} {at + 1}
+          </legend>
+          <div class="fields">
+            <Field
+              name={chooser}
+              schema={{ enum: Object.keys(kinds) }}
+              text={draft.kind}
+              problem={draft.problems[""]}
+              suggestions={[]}
+              hasSlider={false}
+              onChange={(kind) => onChange(drafts.with(at, { ...draft, kind: kind || draft.kind }))}
+            />
+            {Object.entries(fieldsOf(draft, schema)).map(([name, field]) => (
+              <Field
+                key={name}
+                name={name}
+                schema={field}
+                text={textIn(draft, name)}
+                problem={draft.problems[name]}
+                suggestions={suggestionsFor(draft, name)}
+                hasSlider={false}
+                onChange={(text) =>
+                  onChange(drafts.with(at, { ...draft, typed: { ...draft.typed, [name]: text } }))
+                }
+              />
+            ))}
+          </div>
+          <div class="actions">
+            <button type="button" onClick={() => onChange(drafts.toSpliced(at + 1, 0, draftOf({}, one)))}>
+              Add a {one} below
+            </button>
+            {at > 0 && (
+              <button
+                type="button"
+                onClick={() => onChange(drafts.toSpliced(at, 1).toSpliced(at - 1, 0, draft))}
+              >
+                Move up
+              </button>
+            )}
+            {drafts.length > least && (
+              <button type="button" onClick={() => onChange(drafts.toSpliced(at, 1))}>
+                Remove this {one}
+              </button>
+            )}
+          </div>
+        </fieldset>
+      ))}
+    </>
+  );
+}
+
+/** A key that belongs to no kind, such as `if`, has a field in all of them. */
+function fieldsOf(
+  { kind, initial }: Pick<Draft, "kind" | "initial">,
+  { properties = {} }: Schema,
+): Record<string, Schema> {
+  const special = Object.values(kind in STEPS ? STEPS : TRIGGERS).flat();
+  return Object.fromEntries(
+    Object.entries(properties)
+      .filter(([name]) => KINDS[kind]?.includes(name) || !special.includes(name))
+      .map(([name, field]) => [name, typedField(name, field, initial)]),
+  );
+}
+
+/** Says how to read a field whose key takes several types. */
+export function typedField(name: string, field: Schema, initial: Values): Schema {
+  if (PAIRS.includes(name)) return { type: "string", description: `${field.description}, as name=value` };
+  if (name === "device" && !field.type) return { ...field, type: "array", items: { type: "string" } };
+  if (name === "payload")
+    return { ...field, type: typeof initial.payload === "object" ? "object" : "string" };
+  return name === "from" || name === "to" ? { ...field, type: "array" } : field;
+}
+
+function textIn({ typed, initial }: Draft, name: string): string {
+  if (name === "payload" && Array.isArray(initial[name])) return typed[name] ?? JSON.stringify(initial[name]);
+  const pairs = Object.entries(PAIRS.includes(name) ? (initial[name] ?? {}) : {});
+  return (
+    typed[name] ??
+    (pairs.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(" ") || textOf(initial[name]))
+  );
+}
+
+function suggestionsFor(draft: Draft, name: string): readonly string[] {
+  const { commands = [], reported = {} } =
+    store.model.devices.get(textIn(draft, "device").replace(/,.*/, "")) ?? {};
+  if (name !== "set") return name === "command" ? commands : suggest(name);
+  return Object.entries(reported).flatMap(([state, value]) =>
+    (typeof value === "boolean" ? [false, true] : [value]).map((one) => `${state}=${one}`),
+  );
+}
