@@ -26,7 +26,7 @@ const TEXT_CHARS_MAX = 40;
 const COLUMNS: readonly (readonly [key: SortKey | undefined, label: string, kind: string])[] = [
   ["state", "State", "presence"],
   ["id", "Device", "id"],
-  ["place", "Place", "place"],
+  ["place", "Place and tags", "place"],
   [undefined, "Newest values", "values"],
   ["seen", "Last seen", "number seen"],
   ["app", "Firmware", "app wide"],

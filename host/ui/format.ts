@@ -28,10 +28,18 @@ export function numberText(value: number): string {
   return NUMBER_FORMATS[maximumFractionDigits].format(value);
 }
 
+const THOUSANDTHS = new Intl.NumberFormat(undefined, { minimumFractionDigits: 3 });
+
+/** A ratio near 1, such as a specific gravity, is read in thousandths: 1.050. A bare 1 may be a count. */
+function isRatio(value: number, unit: string): boolean {
+  return value > 0.9 && value < 1.2 && (unit === "" ? value !== 1 : /^\{?sg\}?$/i.test(unit));
+}
+
 export function valueText(value: number | undefined, unit: string): string {
   if (value === undefined) return "–";
   const shown = unitText(unit);
-  return shown === "" ? numberText(value) : `${numberText(value)} ${shown}`;
+  const number = isRatio(value, shown) ? THOUSANDTHS.format(value) : numberText(value);
+  return shown === "" ? number : `${number} ${shown}`;
 }
 
 /** `now`, `12 s`, `4 min`, `3 h`, `9 d`. */

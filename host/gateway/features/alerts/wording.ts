@@ -1,5 +1,6 @@
 /** An incident in words: what, where, the last values, a likely cause, the next step. */
 
+import { unitText } from "../../../../protocols/unit-text.ts";
 import type { Incident } from "./grouping.ts";
 import { KINDS, type Kind } from "./kinds.ts";
 import { rankOf } from "./match.ts";
@@ -90,7 +91,7 @@ function commonSuspect(members: readonly Condition[]): string | undefined {
 }
 
 export function quantity(value: number, unit: string): string {
-  const shown = unit === "Cel" ? "°C" : unit === "1" ? "" : unit.replaceAll(/[[\]]/g, "");
+  const shown = unitText(unit);
   return `${Math.abs(value) >= 1000 ? Math.round(value) : Number(value.toPrecision(4))} ${shown}`.trim();
 }
 
