@@ -44,7 +44,14 @@ export async function takeUp(
       "INVITATION_INVALID",
       "That is not an invitation: copy the whole line that `tardi cluster invite` prints, HOST:PORT/…/….",
     );
-  const { data } = currentConfig(openConfig(options));
+  const file = openConfig(options);
+  const { data } = file;
+  try {
+    currentConfig(file);
+  } catch (error) {
+    // The node needs no log-ins of its own, because it gets those of the site.
+    if (!isTardigradeError(error) || error.code !== "AUTH_REQUIRED") throw error;
+  }
   if (isMember(data) && readRemoval(data) === undefined)
     throw new TardigradeError(
       "REQUEST_INVALID",

@@ -237,6 +237,17 @@ test("a node that joins has TLS under the same authority, and a board follows it
   expect([await connects(both), await connects(onlyNew), await connects(ca)]).toEqual([true, true, false]);
 });
 
+test("a node joins with a copy of the file that the command wrote", async () => {
+  const { node } = await initialized("original");
+  const second = new SiteNode(root, "copy", await freePorts(3));
+  onTestFinished(() => node.stop());
+  await node.start();
+  const { invitation } = JSON.parse((await node.cluster("invite", "--json")).stdout);
+  // It does not run, so it opens no port.
+  writeFileSync(second.file, readFileSync(node.file, "utf8").replaceAll("127.0.0.1", "0.0.0.0"));
+  expect(await second.cluster("join", invitation, "--no-run")).toMatchObject({ code: 0 });
+});
+
 test("the command overwrites nothing, and leaves no configuration when it is refused", async () => {
   const node = new SiteNode(root, "refused", []);
   expect((await node.tardi("gateway", "init", "--admin", "Not a name!")).code).toBe(1);
