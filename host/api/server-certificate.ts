@@ -6,6 +6,7 @@
 import { statSync } from "node:fs";
 import type { ErrorCode } from "../../protocols/table.ts";
 import type { ErrorMonitor } from "../gateway/runtime/error-monitor.ts";
+import { BELIEVED_FROM_MS } from "../gateway/time/wall-clock.ts";
 import type { Clock, Dispose, Logger } from "../io/seams.ts";
 import {
   type CertificateFiles,
@@ -150,7 +151,10 @@ export class ServerCertificate {
   }
 
   #validity(): Condition | undefined {
-    const found = validityOf(this.#current.leaf, this.#options.clock.wallMs());
+    const nowMs = this.#options.clock.wallMs();
+    const found = validityOf(this.#current.leaf, nowMs);
+    // Clients judge a certificate by their own clocks, so they connect although this one is not set.
+    if (found?.code === "CERTIFICATE_INVALID" && nowMs < BELIEVED_FROM_MS.certificate) return undefined;
     return (
       found && { code: found.code, message: `${this.#options.server}: ${found.message}. ${found.advice}` }
     );

@@ -89,6 +89,15 @@ export function renewIfDue(config: Config, nowMs: number): void {
   for (const kind of keyKindsOf(config)) renewOne(config, kind, authority, nowMs);
 }
 
+/** Returns whether the folder has the key with which the gateway renews its certificate. */
+export function canRenew(data: string): boolean {
+  try {
+    return pairOf(signerIn(data, readAuthorities(data))?.pem) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns a warning if the site's nodes use different authorities. Throws CERTIFICATE_INVALID. */
 export function findSplit(data: string): { readonly message: string; readonly advice: string } | undefined {
   if (inState(readAuthorities(data), "in use").length < 2) return undefined;
@@ -126,7 +135,10 @@ function renewOne(config: Config, kind: KeyKind, authority: Pair, nowMs: number)
 }
 
 /** The names and IPv4 addresses by which clients may reach this machine. */
-export function hostsOf({ authority, http }: Config): string[] {
+export function hostsOf({
+  authority,
+  http,
+}: Pick<Config, "authority"> & { readonly http: Pick<Config["http"], "publicUrl"> }): string[] {
   const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
     all.filter(({ family }) => family === "IPv4").map(({ address }) => address),
   );

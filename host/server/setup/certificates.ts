@@ -10,12 +10,13 @@ import type { Config } from "../../config/load.ts";
 import { AUTO_TLS } from "../../config/sections/authority.ts";
 import { every } from "../../gateway/every.ts";
 import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
+import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
 import { serverKeyPath } from "../authority/files.ts";
-import { findSplit, renewIfDue, rsaFileOf } from "./authority.ts";
+import { canRenew, findSplit, renewIfDue, rsaFileOf } from "./authority.ts";
 
 type TlsConfig = NonNullable<Config["http"]["tls"]>;
 
@@ -108,6 +109,12 @@ export function checkCertificates(config: Config, nowMs: number): readonly Certi
     try {
       const { leaf, warnings } = readIdentification(tls, { nowMs, ...more });
       const validity = validityOf(leaf, nowMs);
+      if (validity?.code === "CERTIFICATE_INVALID" && nowMs < BELIEVED_FROM_MS.certificate) {
+        const detail = `its dates cannot be checked, because this machine's clock says ${dateOf(nowMs)}`;
+        return [{ server, state: "warning", detail, advice: "Set the clock." }];
+      }
+      if (validity !== undefined && tls.cert === serverKeyPath(config.data) && canRenew(config.data))
+        return [{ server, state: "ok", detail: "the gateway renews it when it starts", advice: "" }];
       const until = dateOf(leaf.validToDate.getTime());
       const state = validity?.code === "CERTIFICATE_EXPIRING" ? "warning" : "failed";
       return [

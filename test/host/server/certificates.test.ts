@@ -11,6 +11,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { type Config, loadConfig } from "../../../host/config/load.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { keyIn } from "../../../host/io/tls/pem.ts";
+import { prepareAuthority } from "../../../host/server/setup/authority.ts";
 import { checkCertificates, openCertificates } from "../../../host/server/setup/certificates.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
@@ -294,4 +295,26 @@ describe("what a gateway begins with all the same", () => {
     expect(states(former, [69, 71])).toEqual(["ok", "warning"]);
     expect(states(short, [4, 5])).toEqual(["ok", "warning"]);
   });
+});
+
+test("a clock in 1970 raises no alert about the certificate, and the doctor names the clock", () => {
+  const config = configOf({});
+  const raised: string[] = [];
+  const opened = openCertificates(config, {
+    clock: new SimulatedClock({ wallMs: 60_000 }),
+    logger: quietLogger,
+  });
+  opened.notify(Object({ raise: (id: string) => raised.push(id), clear: () => undefined }));
+  opened.close();
+  expect(raised).toEqual([]);
+  expect(checkCertificates(config, 60_000)).toMatchObject([{ state: "warning", advice: "Set the clock." }]);
+});
+
+test("after 400 days, the doctor asks for a renewal only if the gateway cannot make it", async () => {
+  const data = mkdtempSync(join(folder, "data-"));
+  const config = { ...loadConfig("authority: {}\nhttp: { tls: { cert: auto, key: auto } }", "t.yaml"), data };
+  await prepareAuthority(config, nowMs);
+  expect(checkCertificates(config, nowMs + 400 * DAY_MS)).toMatchObject([{ state: "ok" }]);
+  rmSync(join(data, "authority.key"));
+  expect(checkCertificates(config, nowMs + 400 * DAY_MS)).toMatchObject([{ state: "failed" }]);
 });
