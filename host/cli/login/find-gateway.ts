@@ -1,5 +1,5 @@
 /**
- * Chooses the gateway of a command that has no --url: that of --config, the one that runs in this folder, or
+ * Chooses the gateway of a command that has no --url: that of --config, the one of this folder, or
  * the remembered one. A saved password goes only to the address with which it was saved.
  */
 
@@ -35,10 +35,13 @@ async function gatewayFor(
     const { gatewayOfFolder, stateOfFolder } = await import("../../server/access/folder-gateway.ts");
     if (config !== undefined) return withSavedLogin(gatewayOfFolder({ config }));
     const state = stateOfFolder();
-    if (state === "stopped") return undefined;
-    if (state === "running")
+    if (state !== "unused")
       try {
-        return [withSavedLogin(gatewayOfFolder({}))].find(fits);
+        const found = gatewayOfFolder({});
+        // Without TLS, another program on a stopped gateway's port would get the token. And in the folders of
+        // earlier versions, which have no token, commands keep their default.
+        if (state === "stopped" && !(found.tls && found.password)) return undefined;
+        return [withSavedLogin(found)].find(fits);
       } catch (error) {
         return void note(`The configuration in this folder is not used: ${(error as Error).message}`);
       }

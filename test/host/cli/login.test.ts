@@ -66,6 +66,8 @@ test("commands need no options, and a saved password goes only to its own gatewa
 
   await gateway.close();
   process.chdir("farm");
+  expect(await optionsOf()).toMatchObject({ url });
+  writeFileSync("tardigrade.yaml", text.replaceAll("tls: { cert: auto, key: auto }", ""));
   expect(await optionsOf()).toEqual(unset);
   process.chdir(root);
   writeFileSync(saved, "{");
