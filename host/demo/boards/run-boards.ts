@@ -25,6 +25,7 @@ import { assemble, type Parts, type Wiring } from "../../testing/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
 import { seriesOf } from "./csv-series.ts";
 import { playKeys } from "./keyboard.ts";
+import { readLogins } from "./logins.ts";
 import type { PicoBoards } from "./pico-boards.ts";
 import type { UnoBoard } from "./uno-boards.ts";
 
@@ -42,6 +43,8 @@ export interface BoardsRunOptions {
   readonly prefix: string;
   readonly username?: string;
   readonly password?: string;
+  /** A file with a log-in for each board. */
+  readonly logins?: string;
   /** Emulated Picos: their flash image, and a TCP port for the UART of each. */
   readonly picoImage?: string;
   readonly picoPort?: readonly number[];
@@ -181,6 +184,11 @@ async function readImage(folder: string) {
 async function openBoards(options: BoardsRunOptions): Promise<Opened> {
   const common = await readImage(options.image);
   const weather = options.weatherImage === undefined ? undefined : await readImage(options.weatherImage);
+  const ids = Array.from({ length: options.count }, (_, index) => deviceName(options.prefix, index));
+  const logins =
+    options.logins === undefined
+      ? undefined
+      : await readLogins(options.logins, weather ? [...ids, WEATHER_STATION] : ids);
   const series = options.csv === undefined ? [] : await seriesOf(options.csv, options.columns, note);
   const clock = systemClock();
   const random = systemRandom();
@@ -195,7 +203,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     });
   const picos = await openPicos(options, common.wiring, (index) => analogOf(options.count + index));
   const uno = await openUno(options, analogOf(0));
-  const reportStatus = statusReporter();
+  const reportStatus = statusReporter(options);
   const open = (id: string, { system, image, wiring }: typeof common): Running => {
     const { circuit, parts } = assemble(wiring);
     const link = new MqttLink({
@@ -207,6 +215,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       onWarning: (code) => reportStatus(id, code),
       ...(options.username === undefined ? {} : { username: options.username }),
       ...(options.password === undefined ? {} : { password: options.password }),
+      ...logins?.get(id),
     });
     const before = { produced: 0, dropped: 0, traps: 0 };
     const board = new VirtualBoard({
@@ -234,8 +243,8 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     link.open(board);
     return { board, link, parts, before };
   };
-  for (let index = 0; index < options.count; index += 1) {
-    boards.push(open(deviceName(options.prefix, index), common));
+  for (const [index, id] of ids.entries()) {
+    boards.push(open(id, common));
     if (index % CONNECT_BATCH === CONNECT_BATCH - 1)
       await new Promise<void>((resolve) => clock.alarm(100, resolve));
   }
@@ -244,13 +253,21 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
 }
 
 /** Prints each cause once, because all boards use the same broker. The figures show an ordinary outage. */
-function statusReporter(): (id: string, status: MqttLinkStatus) => void {
+function statusReporter({
+  username,
+  logins,
+}: BoardsRunOptions): (id: string, status: MqttLinkStatus) => void {
   const skipped = new Set<string>(["MQTT_CLOSED", "MQTT_UNREACHABLE", "MQTT_SILENT"]);
   return (id, status) => {
     if (status === "connecting" || status === "connected" || status === "closed" || skipped.has(status))
       return;
     skipped.add(status);
-    process.stderr.write(`${id}: ${status}: ${ERRORS[status].help}\n`);
+    const isBorrowed = logins === undefined && username !== undefined && username !== id;
+    const help =
+      isBorrowed && (status === "MQTT_TOPIC_REFUSED" || status === "MQTT_LOGIN")
+        ? `The broker refused the log-in ${username} for this board. If the password is right, give each board its own log-in with --logins.`
+        : ERRORS[status].help;
+    process.stderr.write(`${id}: ${status}: ${help}\n`);
   };
 }
 

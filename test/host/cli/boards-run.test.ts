@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -6,10 +7,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { writeImage } from "../../../host/develop/image-folder.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { Credentials } from "../../../host/server/access/credentials.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
+import { tardi } from "../../support/command-line.ts";
 import { ask } from "../../support/gateway/api-rig.ts";
-import { running } from "../../support/processes.ts";
+import { MAIN, running } from "../../support/processes.ts";
 
 test("`tardi boards run` still counts a trap after the board has restarted", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
@@ -42,4 +45,34 @@ test("`tardi boards run` still counts a trap after the board has restarted", asy
   boards.stdin?.write("stop\n");
   const lines = (await text(boards.stdout as NodeJS.ReadableStream)).trim().split("\n");
   expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ type: "final", traps: 1 });
+});
+
+test("each board logs in with its own password, and a person's log-in is told so", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const image = join(folder, "image");
+  const data = join(folder, "data");
+  const logins = join(folder, "logins.json");
+  await writeImage(image, await builtApp("firmware/apps/check/app.ts"));
+  for (const id of ["board-01", "board-02"])
+    appendFileSync(logins, await tardi(`device add ${id} --data ${data} --json`));
+  const password = await new Credentials(data).addUser("ana", "admin", undefined);
+  const port = await freePort();
+  const text = `data: ${data}\nlog: { level: silent }\nmqtt: { port: ${port} }\nhttp: { port: 0 }\n`;
+  const gateway = await runGateway(loadConfig(text, "x.yaml"));
+  onTestFinished(() => gateway.close());
+  const line = `boards run --image ${image} --url mqtt://127.0.0.1:${port}`;
+  expect(await tardi(`${line} --logins ${logins} --count 3`)).toContain("has no log-in for board-03");
+  const boards = await running(`${line} --logins ${logins} --count 2`.split(" "), /"connected":2/, folder);
+  boards.kill("SIGKILL");
+
+  const env = { ...process.env, TARDIGRADE_MQTT_PASSWORD: password };
+  const asAdmin = spawn(process.execPath, [MAIN, ...`${line} --username ana`.split(" ")], { env });
+  onTestFinished(() => void asAdmin.kill("SIGKILL"));
+  let said = "";
+  for await (const chunk of asAdmin.stderr) {
+    said += chunk;
+    if (said.includes("board-01:")) break;
+  }
+  expect(said).toContain("--logins");
 });
