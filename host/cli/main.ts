@@ -265,6 +265,10 @@ function addBuild(program: Command): void {
       "--username <name>",
       "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
     )
+    .option(
+      "--logins <file>",
+      "file with the output of `tardi device add ID --json` for each board, instead of --username",
+    )
     .action(async (options) => {
       const { runBoards } = await import("../demo/boards/run-boards.ts");
       await runBoards(withPassword({ ...options, columns: options.column ?? [] }));
@@ -332,23 +336,24 @@ function addGateway(program: Command): void {
     });
   config(program.command("backup <file>"))
     .description(
-      "back up a gateway's data to one file; if the gateway is running, a temporary copy is made next to that file",
+      "back up a gateway's data, configuration and keys to one file; a running gateway's data is first copied next to that file",
     )
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
       const { backupCommand } = await import("../server/data/backup.ts");
-      await backupCommand(data, file, options.json === true, options.config);
+      await backupCommand(data, file, options.json === true, { config: options.config });
     });
   config(program.command("restore <file>"))
-    .description("restore a backup file, or an unpacked backup, into an empty data folder")
+    .description(
+      "restore a backup file, or an unpacked backup, into an empty data folder, and write its configuration if there is none",
+    )
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
-      const data = (await import("../config/config-file.ts")).dataOf(options);
-      const { restoreCommand } = await import("../server/data/restore.ts");
-      await restoreCommand(file, data, options.json === true, options.config);
+      const { restoreCommand, restoreFolderOf } = await import("../server/data/restore.ts");
+      await restoreCommand(file, restoreFolderOf(options), options.json === true, options.config);
     });
 }
 

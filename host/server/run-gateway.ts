@@ -6,6 +6,7 @@ import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
+import { noteOrigin } from "./data/config-origin.ts";
 import { startScans } from "./data/scan.ts";
 import { closedOnFailure } from "./node/closers.ts";
 import { systemMachine } from "./node/machine.ts";
@@ -34,6 +35,11 @@ async function serve(
   place: ConfigPlace | undefined,
 ): Promise<GatewayProcess> {
   const { gateway, broker, shared, certificates, token, core, clock, logger, metrics, closers } = node;
+  try {
+    if (place !== undefined) noteOrigin(config.data, place.config);
+  } catch (error) {
+    logger.warn(`backups may lack the configuration until the next start: ${(error as Error).message}`);
+  }
   const damaged = Promise.withResolvers<"damaged">();
   closers.unshift(
     startScans({

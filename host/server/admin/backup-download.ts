@@ -22,7 +22,7 @@ export async function backupForDownload(data: string): ReturnType<AdminService["
     await requireSpace(data);
     await mkdir(folder, { mode: 0o700 });
     const path = join(folder, "backup.tar.gz");
-    await backUpInChild(data, path, { priority: "normal" }).catch(
+    await backUpInChild(data, path, { priority: "normal", purpose: "download" }).catch(
       ({ stderr, message }: Error & { stderr?: string }) => {
         throw new TardigradeError(
           "BACKUP_FAILED",

@@ -1,5 +1,5 @@
 /**
- * `tardi backup`: a gateway's data folder as one gzipped tar, whose own checksums tell a
+ * `tardi backup`: a gateway's data folder and configuration as one gzipped tar, whose own checksums tell a
  * damaged file. A stopped gateway's folder is locked meanwhile; a running one's is copied first.
  */
 
@@ -8,7 +8,7 @@ import { mkdtemp, open, readdir, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { create, list } from "tar";
+import { create, list, ReadEntry } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { RUNS_FOLDER } from "../../gateway/features/automations/types.ts";
 import { codeOf } from "../../gateway/ports.ts";
@@ -16,9 +16,11 @@ import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { nextStep } from "../../terminal/next-step.ts";
-import { print, printJson, progress } from "../../terminal/output.ts";
+import { note, print, printJson, progress } from "../../terminal/output.ts";
 import { LOCAL_TOKEN } from "../access/local-token.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
+import { CONFIG_FOLDER, type ConfigChoice, collectConfig } from "./backup-config.ts";
+import { ORIGIN_FILE } from "./config-origin.ts";
 import { START_RESERVE } from "./disk-space.ts";
 import { keepPrivate } from "./private-files.ts";
 import { snapshot } from "./snapshot.ts";
@@ -35,6 +37,8 @@ const OF_FILE_SYSTEM =
   /^(?:lost\+found|\.zfs|\.snapshots?|\.Trash(?:es|-\d+)|\.fseventsd|\.Spotlight-V100|\.DS_Store|System Volume Information|\$RECYCLE\.BIN)$/;
 /** Spare copies are made again, and a repaired database has all that its damaged one had. */
 const OF_REPAIRS = /^(\..+\.spare|state\.(damaged-|repair)[^/]*)$/;
+/** Scheduled backups may hold files that a download must not, and `backup.folder` may be in the data. */
+const OF_SCHEDULE = /(^|\/)tardigrade-[\dT-]{17}Z\.tar\.gz/;
 const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
 
 export function isOfFileSystem(name: string): boolean {
@@ -49,6 +53,7 @@ export function isLeftOut(path: string): boolean {
     path === DOWNLOAD_FOLDER ||
     path === START_RESERVE ||
     path === LOCAL_TOKEN ||
+    path === ORIGIN_FILE ||
     // A restored run would repeat the steps that it has taken since.
     path === RUNS_FOLDER ||
     isLock(path) ||
@@ -61,7 +66,7 @@ export async function backupCommand(
   data: string,
   file: string,
   json: boolean,
-  config?: string,
+  choice: ConfigChoice = {},
 ): Promise<void> {
   if (!existsSync(join(data, LOG_FOLDER))) {
     throw new TardigradeError(
@@ -70,16 +75,21 @@ export async function backupCommand(
     );
   }
   const line = json ? undefined : progress(`Backing up ${data}`);
-  const files = await writeBackup(data, file);
+  const { files, warnings } = await writeBackup(data, file, choice);
   const { size } = await stat(file);
   line?.done(`${files} files, ${size} bytes`);
-  const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config }}`;
-  if (json) printJson({ file: resolve(file), files, bytes: size });
+  const restore = nextStep`tardi restore ${file} --data FOLDER ${{ config: choice.config }}`;
+  if (json) printJson({ file: resolve(file), files, bytes: size, warnings });
   else print(`Written to ${file}. Restore with \`${restore}\`.`);
+  if (!json) for (const warning of warnings) note(warning);
 }
 
-/** Returns the number of files in the archive. */
-export async function writeBackup(data: string, file: string): Promise<number> {
+/** Returns the number of files in the archive. Without `choice`, it holds only the data. */
+export async function writeBackup(
+  data: string,
+  file: string,
+  choice?: ConfigChoice,
+): Promise<{ readonly files: number; readonly warnings: readonly string[] }> {
   keepPrivate(data);
   const lock = await nodeDisk(data)
     .lock(LOCK)
@@ -91,23 +101,37 @@ export async function writeBackup(data: string, file: string): Promise<number> {
     throw error;
   });
   const partial = join(work, "archive");
-  let files = 0;
   try {
     const cwd = lock ? data : await mkdtemp(join(work, "data-"));
-    const skips = (path: string): boolean => isLeftOut(path) || resolve(data, path) === work;
+    const skips = (path: string): boolean =>
+      isLeftOut(path) || path === CONFIG_FOLDER || OF_SCHEDULE.test(path) || resolve(data, path) === work;
     if (!lock) await snapshot(data, { into: cwd, skips });
+    const names = (await readdir(cwd)).filter((name) => !skips(name)).sort();
+    const warnings = choice === undefined ? [] : await collectConfig(data, work, choice);
+    if (existsSync(join(work, CONFIG_FOLDER))) {
+      const inner = join(work, "config.tar");
+      await create({ file: inner, cwd: work, portable: true }, [CONFIG_FOLDER]);
+      // With @, tar takes over the entries of another archive.
+      names.unshift(`@${inner}`);
+    }
     await create(
-      { gzip: true, file: partial, cwd, portable: true, filter: (path) => !skips(path) },
-      (await readdir(cwd)).filter((name) => !skips(name)).sort(),
+      {
+        gzip: true,
+        file: partial,
+        cwd,
+        portable: true,
+        filter: (path, entry) => entry instanceof ReadEntry || !skips(path),
+      },
+      names,
     );
-    ({ files } = await countEntries(partial));
+    const { files } = await countEntries(partial);
     await syncPath(partial);
     await renameDurably(partial, file);
+    return { files, warnings };
   } finally {
     await lock?.release();
     await rm(work, { recursive: true, force: true });
   }
-  return files;
 }
 
 /** Reads the whole archive, so that damage shows before anything depends on it. */

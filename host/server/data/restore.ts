@@ -11,54 +11,67 @@ import { cp, lchown, mkdir, readdir, rm, stat, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type ConfigPlace, dataOf } from "../../config/config-file.ts";
 import { RESTORED_MARK } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath, syncTree } from "../../io/machine/durable-files.ts";
 import { baseOfName } from "../../store/segment.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
+import { Credentials } from "../access/credentials.ts";
+import { LOCAL_TOKEN } from "../access/local-token.ts";
 import { readAccess } from "../setup/access.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
 import { takeNewerCredentials } from "./backup-credentials.ts";
 import { RESTORING, setMark } from "./folder-marks.ts";
 import { keepPrivate } from "./private-files.ts";
+import { type RestoredConfig, restoreConfig, type SavedConfig, takeSavedConfig } from "./restore-config.ts";
 
 /** What macOS adds to an archive or folder: these hold no data of ours. */
 const OF_MACOS = /^(?:\._.*|\.DS_Store|__MACOSX)$/;
+
+/** Returns the folder to restore into. --config may name a file that the restore has yet to write. */
+export function restoreFolderOf(place: ConfigPlace): string {
+  return place.config === undefined || existsSync(place.config) ? dataOf(place) : (place.data ?? "data");
+}
 
 /** Writes into an absent or empty folder only: a restore never overwrites. */
 export async function restoreCommand(
   backup: string,
   data: string,
   json: boolean,
-  config?: string,
+  named?: string,
 ): Promise<void> {
   if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
   if (existsSync(data)) await mustBeEmpty(data);
   const line = json ? undefined : progress(`Restoring ${backup}`);
-  const { hasNewerCredentials } = await restoreBackup(backup, data);
+  const { hasNewerCredentials, config, notes } = await restoreBackup(backup, data, named);
   line?.done();
-  if (json) printJson({ data: resolve(data) });
+  if (json) printJson({ data: resolve(data), config, notes });
   else {
+    for (const text of notes) note(text);
     const run = nextStep`tardi gateway run ${{ data, config }}`;
     print(`The backup is restored into the folder "${data}". Start the gateway on it with \`${run}\`.`);
   }
   if (hasNewerCredentials)
     note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
   else warnOfCredentials(data);
+  await restoreLocalToken(data);
 }
 
 /** The folder must be empty or missing. */
 export async function restoreBackup(
   backup: string,
   data: string,
-): Promise<{ readonly hasNewerCredentials: boolean }> {
+  config?: string,
+): Promise<RestoredConfig & { readonly hasNewerCredentials: boolean }> {
   const existed = existsSync(data);
   const source = (await stat(backup)).isDirectory() ? await folderAt(backup, data) : await archiveAt(backup);
   const work = join(data, RESTORING);
   await rm(work, { recursive: true, force: true });
   await mkdir(work, { recursive: true });
   let root: string;
+  let saved: SavedConfig | undefined;
   let hasNewerCredentials: boolean;
   try {
     await checkRoom(work, source.bytes, data);
@@ -67,6 +80,7 @@ export async function restoreBackup(
     for (const path of await readdir(root, { recursive: true }))
       if (isLeftOut(path.replaceAll(sep, "/")) || OF_MACOS.test(basename(path)))
         await rm(join(root, path), { recursive: true, force: true });
+    saved = await takeSavedConfig(root);
     keepPrivate(root);
     setMark(root, "restored");
     setMark(root, RESTORED_MARK);
@@ -81,10 +95,11 @@ export async function restoreBackup(
     });
   }
   for (const name of await readdir(root)) await renameDurably(join(root, name), join(data, name));
+  const restored = await restoreConfig(saved, data, config);
   await rm(work, { recursive: true });
   await syncPath(data);
   await syncPath(dirname(resolve(data)));
-  return { hasNewerCredentials };
+  return { ...restored, hasNewerCredentials };
 }
 
 interface Source {
@@ -159,6 +174,14 @@ async function mustBeEmpty(data: string): Promise<void> {
     "FILE_UNREADABLE",
     `${data} is not empty (it holds ${first}); a restore writes into an empty folder only. Move its contents away first.`,
   );
+}
+
+/** A backup has only the hash of the token with which commands in the gateway's folder log in. */
+async function restoreLocalToken(data: string): Promise<void> {
+  if (!readAccess(data)?.tokens.some(({ name }) => name === LOCAL_TOKEN)) return;
+  await new Credentials(data, (error) => note(`The audit log cannot be written: ${error.message}`))
+    .renewLocalToken()
+    .catch((error: Error) => note(`Commands in this folder will need a log-in: ${error.message}`));
 }
 
 /** Nothing that survived knows what was revoked after the backup, so the operator has to. */

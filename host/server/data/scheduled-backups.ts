@@ -45,7 +45,7 @@ export function scheduleBackups(
       for (const left of await readdir(folder))
         if (INTERRUPTED.test(left)) await rm(join(folder, left), { recursive: true });
       const name = `tardigrade-${new Date(clock.wallMs()).toISOString().replace(/:|\.\d+/g, "")}.tar.gz`;
-      await backUpInChild(data, join(folder, name), { priority: "low", signal });
+      await backUpInChild(data, join(folder, name), { priority: "low", purpose: "schedule", signal });
       names.push(name);
       for (const old of names.slice(0, -keep)) await rm(join(folder, old));
     }
@@ -91,8 +91,16 @@ export function scheduleBackups(
 export async function backUpInChild(
   data: string,
   file: string,
-  { priority, signal }: { readonly priority: "low" | "normal"; readonly signal?: AbortSignal },
+  {
+    priority,
+    purpose,
+    signal,
+  }: {
+    readonly priority: "low" | "normal";
+    readonly purpose: "schedule" | "download";
+    readonly signal?: AbortSignal;
+  },
 ): Promise<void> {
   const program = fileURLToPath(codeFile("backup-process", import.meta.url));
-  await promisify(execFile)(process.execPath, [program, data, file, priority], { signal });
+  await promisify(execFile)(process.execPath, [program, data, file, priority, purpose], { signal });
 }

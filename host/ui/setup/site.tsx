@@ -37,8 +37,9 @@ function Backup() {
     <section class="panel" aria-labelledby="backup">
       <h2 id="backup">Backup</h2>
       <p>
-        A backup has this node's readings, dashboards, log-ins and changed settings, including their secrets.
-        It does not have <code>tardigrade.yaml</code>. To restore it, run <code>tardi restore FILE</code>.
+        A backup has this node's readings, dashboards, log-ins and configuration, including secrets and
+        private keys. It has no environment variables, and no key files that only a changed setting names. To
+        restore it, run <code>tardi restore FILE</code>.
       </p>
       <button type="button" aria-busy={isBusy} onClick={() => run(download)}>
         Download a backup
