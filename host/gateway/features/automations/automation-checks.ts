@@ -4,7 +4,7 @@ import { LIMITS } from "../../../../protocols/table.ts";
 import { problemOf } from "../../outside-values.ts";
 import { hasSelector } from "../alerts/match.ts";
 import { expressionProblem } from "../expressions/expression.ts";
-import { DAY_SECONDS, NAME, WEEK_SECONDS } from "./config.ts";
+import { AUTOMATION_NAME, DAY_SECONDS, WEEK_SECONDS } from "./config.ts";
 import { type Add, checkEach, type Report } from "./config-checks.ts";
 import { isSameBranch } from "./runs/branches.ts";
 import { fixedSeconds, perDevice, withDevice, withSingleTriggers } from "./short-forms.ts";
@@ -194,14 +194,14 @@ function durationProblem(given: Seconds | undefined, least: number, most: number
 }
 
 function nameProblem(name: string): string | false {
-  if (new RegExp(NAME.pattern).test(name)) return false;
+  if (new RegExp(AUTOMATION_NAME.pattern).test(name)) return false;
   const words = name
     .normalize("NFD")
     .replace(/\p{M}/gu, "")
     .toLowerCase()
     .match(/[a-z0-9]+/g);
   const proposal = words?.join("-").slice(0, 31).replace(/-$/, "") ?? "hall-light";
-  return `must have at most 31 lower-case letters, digits and hyphens, because it is part of URLs; write ${proposal}`;
+  return `must have at most 31 letters, digits, spaces and hyphens, because it is part of URLs; write ${proposal}`;
 }
 
 /** YAML reads {{ name }} without quotes as a map whose key is a map. */

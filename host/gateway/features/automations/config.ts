@@ -7,6 +7,9 @@ import { MaxAgeSeconds } from "../alerts/config.ts";
 import { DEFAULTS } from "./types.ts";
 
 export const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
+const LETTER = "A-Za-z0-9\\u00c0-\\u1fff\\u3040-\\ud7a3";
+/** An automation's name is part of keys, URLs and the ids of alerts, so it has no punctuation. */
+export const AUTOMATION_NAME = { pattern: `^[${LETTER}](?:[${LETTER} -]{0,29}[${LETTER}-])?$` };
 export const DEVICE = { pattern: "^(?!bridge$)[a-z0-9][a-z0-9-]{0,30}$" };
 export const VALUE_NAME = { pattern: "^[a-z][a-zA-Z0-9_-]{0,23}$" };
 export const DAY_SECONDS = 86_400;

@@ -18,7 +18,7 @@ import {
 } from "../../operations/schema-parts.ts";
 import { RANKS } from "../outputs/types.ts";
 import { Preview } from "../rule-preview/index.ts";
-import { Automation, NAME } from "./config.ts";
+import { AUTOMATION_NAME, Automation } from "./config.ts";
 import { type AutomationService, OUTCOMES, STEP_STATES } from "./types.ts";
 
 /** A device gets this long to confirm one attempt at a step. */
@@ -26,7 +26,7 @@ export const ATTEMPT_MS = 5000;
 
 const operation = operationsOn<AutomationService>();
 const AT_COORDINATOR = { device: () => "bridge" };
-const Name = Type.String({ ...NAME, description: "Name of the automation" });
+const Name = Type.String({ ...AUTOMATION_NAME, description: "Name of the automation" });
 const Text = Type.Optional(Type.String());
 const Flag = Type.Optional(Type.Boolean());
 const U32 = Type.Integer({ minimum: 0, maximum: 2 ** 32 - 1 });

@@ -186,6 +186,19 @@ test.each([{ when: "level > 5" }, { event: "press" }])(
   },
 );
 
+test("an automation's name may have capitals, spaces and accents, like that of a rule", async () => {
+  const name = "Kühler Tank 2";
+  const { site, seen, wet } = await rig({ name, steps: [ON, DOSE, OFF] }, 3);
+  await wet(true, false);
+  await site.pass(10);
+  expect((await site.settle(site.request("automation/runs", { name }))).runs).toMatchObject([
+    { automation: name, outcome: "done" },
+  ]);
+  await site.settle(site.request("automation/pause", { name, isPaused: true }));
+  await wet(true, false);
+  expect(seen.doses).toBe(1);
+});
+
 test("a site that is restored without its runs switches nothing, and keeps its settings and pauses", async () => {
   const { site, automation, seen, wet } = await rig({}, 3);
   await site.configure({ automations: [automation, { ...automation, name: "b" }] });

@@ -143,5 +143,6 @@ export class RunAlerts {
 }
 
 function idOf({ name, device }: Runner, key: string): string {
-  return `${PREFIX}${name} ${key} ${device}`.trim();
+  // Spaces separate the parts, and no name has an underscore.
+  return `${PREFIX}${name.replaceAll(" ", "_")} ${key} ${device}`.trim();
 }
