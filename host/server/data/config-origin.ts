@@ -3,7 +3,7 @@
  * its relative paths, from whichever folder it is made.
  */
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { dataOf } from "../../config/config-file.ts";
 import { configFilesHere } from "../../config/file-names.ts";
 import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
@@ -28,6 +28,14 @@ export function findOrigin(data: string, named: string | undefined): ConfigOrigi
   if (named !== undefined) return { config: named, folder };
   if (config !== undefined && existsSync(config)) return { config, folder };
   return { config: isNamedHere(data) ? configFilesHere()[0] : undefined, folder };
+}
+
+/** Returns the data folder of a configuration whose gateway may have been started in that file's folder. */
+export function findData(config: string): string {
+  const data = dataOf({ config });
+  const beside = resolve(dirname(config), data);
+  const isBeside = existsSync(data) ? readOrigin(beside).config === resolve(config) : existsSync(beside);
+  return isBeside ? beside : data;
 }
 
 function readOrigin(data: string): Partial<ConfigOrigin> {

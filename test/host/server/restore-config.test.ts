@@ -94,6 +94,9 @@ test("a client of the old gateway connects to the one that any kind of backup br
   const login = { ca, username, password, clientId: "pot", reconnectPeriod: 0 };
   await (await connectAsync(`mqtts://127.0.0.1:${mqtt}`, login)).endAsync();
   expect(await tardi("devices --json")).not.toMatch(/exit \d/);
+  const config = join(process.cwd(), "tardigrade.yaml");
+  enter(LOG);
+  expect(await tardi(`devices --config ${config}`)).not.toMatch(/exit \d/);
 });
 
 const SITE = "site: farm\nhttp: { tls: { cert: cert.pem, key: keys/key.pem } } # ours\n";
