@@ -101,9 +101,3 @@ export function parseArguments(
   }
   return { args };
 }
-
-/** A range of whole numbers moves in ones, unless it is as short as 0 to 1. */
-export function sliderStep(low: number, high: number): number {
-  if (Number.isInteger(low) && Number.isInteger(high) && high - low > 1) return 1;
-  return Math.min(0.1, 10 ** Math.floor(Math.log10((high - low) / 100 || 1)));
-}

@@ -1,9 +1,11 @@
 /** The page: which view the address names, around it the state of the connection and of whoever looks. */
+
 import { render } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { isClockSimulated, nowMs } from "./clock.ts";
 import { Icon } from "./components/icons.tsx";
 import { lazy } from "./components/lazy.tsx";
+import { Navigation } from "./components/navigation.tsx";
 import { dateTimeText } from "./format.ts";
 import { Alerts } from "./pages/alerts/alerts.tsx";
 import { Charts } from "./pages/charts/charts.tsx";
@@ -34,17 +36,16 @@ const VIEWS = [
   { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards },
   { path: "/charts", name: "Charts", icon: "charts", Content: Charts },
   { path: "/reports", name: "Reports", icon: "report", Content: Reports },
-  { path: "/logs", name: "Logs", icon: "logs", Content: Logs },
-  { path: "/automations", name: "Automations", icon: "bolt", Content: Automations },
-  { path: "/insight", name: "Insight", icon: "insight", Content: Insight },
-  { path: "/traces", name: "Traces", icon: "traces", Content: Traces },
-  { path: "/firmware", name: "Firmware", icon: "download", Content: Firmware },
-  { path: "/gateway", name: "Gateway", icon: "gateway", Content: Gateway },
-  { path: "/errors", name: "Errors", icon: "warned", Content: Errors },
-  { path: "/audit", name: "Audit", icon: "audit", Content: Audit },
-  { path: "/setup", name: "Setup", icon: "setup", Content: Setup },
+  { path: "/logs", name: "Logs", icon: "logs", Content: Logs, group: "Diagnose" },
+  { path: "/automations", name: "Automations", icon: "bolt", Content: Automations, group: "Manage" },
+  { path: "/insight", name: "Insight", icon: "insight", Content: Insight, group: "Diagnose" },
+  { path: "/traces", name: "Traces", icon: "traces", Content: Traces, group: "Diagnose" },
+  { path: "/firmware", name: "Firmware", icon: "download", Content: Firmware, group: "Manage" },
+  { path: "/gateway", name: "Gateway", icon: "gateway", Content: Gateway, group: "Diagnose" },
+  { path: "/errors", name: "Errors", icon: "warned", Content: Errors, group: "Diagnose" },
+  { path: "/audit", name: "Audit", icon: "audit", Content: Audit, group: "Manage", isForAdmins: true },
+  { path: "/setup", name: "Setup", icon: "setup", Content: Setup, group: "Manage", isForAdmins: true },
 ] as const;
-const FOR_ADMINS = ["/audit", "/setup"];
 const TAB_COLORS = { good: "seagreen", plain: "gray", warned: "orange", bad: "crimson" } as const;
 
 function View({ path }: { readonly path: string }) {
@@ -69,8 +70,6 @@ function useTab(title: string, color: string): void {
 function App() {
   const { connection, session, model, verdict, isLoaded } = useStore();
   const { path } = useRoute();
-  // On a phone, all views are offered until another is chosen.
-  const [isOpen, setOpen] = useState(false);
   const waiting = connection === "login" ? 0 : model.alerts.filter(isUnanswered).length;
   const name = VIEWS.find((view) => view.path === path)?.name ?? path.split("/").at(-1);
   useTab(
@@ -78,7 +77,6 @@ function App() {
     TAB_COLORS[verdict.mood],
   );
   useScrollMemory(path);
-  useLayoutEffect(() => setOpen(false), [path]);
   return (
     <>
       <header>
@@ -88,24 +86,7 @@ function App() {
         <strong class="brand">
           Tardigrade <small>{model.info?.site}</small>
         </strong>
-        <nav aria-label="Views">
-          {VIEWS.filter((view) => !FOR_ADMINS.includes(view.path) || session?.role === "admin").map(
-            (view) => (
-              <a
-                key={view.path}
-                href={`#${view.path}`}
-                aria-current={view.path === path ? "page" : undefined}
-              >
-                <Icon name={view.icon} />
-                {view.name}
-                {view.path === "/alerts" && waiting > 0 && <span class="badge">{waiting}</span>}
-              </a>
-            ),
-          )}
-          <button type="button" class="more" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {isOpen ? "Less" : "More"}
-          </button>
-        </nav>
+        <Navigation views={VIEWS} waiting={waiting} />
         <span class={`connection ${connection}`}>
           {connection === "live" && isClockSimulated()
             ? `simulated, ${dateTimeText(nowMs())}`

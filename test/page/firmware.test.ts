@@ -78,7 +78,7 @@ test("a device's page shows its signal, and how far its commands have got", asyn
     const command = { device: "gh-1", name: "water", sentMs: Date.now(), id, state, percent };
     rig.service.tell({ type: "command", offset: -1, command });
   }
-  await page.locator('progress[value="40"]').waitFor();
+  await page.locator('progress[value="40"]').first().waitFor();
   const rows = await page.getByRole("region", { name: "Commands" }).getByRole("listitem").allTextContents();
   expect(rows.join("\n")).toMatch(/^water acked [^%]*\nwater failed at 80 % .*\nwater running 40 % /);
   await page.getByText(/67 dBm/).waitFor();

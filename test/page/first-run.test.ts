@@ -63,7 +63,10 @@ afterAll(async () => {
 
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const press = (name: string) => pressOn(button(name));
-const follow = (name: string) => pressOn(page.getByRole("link", { name, exact: true }));
+const follow = async (name: string) => {
+  if (name === "Setup") await press("More");
+  await pressOn(page.getByRole("link", { name, exact: true }));
+};
 const sees = (text: string | RegExp) => page.locator("main").getByText(text).first().waitFor();
 const field = (label: string) => page.locator("form").getByLabel(label, { exact: true });
 const api = (role: keyof typeof tokens, path: string, method = "GET", body?: object) =>
@@ -222,11 +225,13 @@ test("a saved dashboard shows values, and its controls are pending until the dev
   await publish("stat/plug/RESULT", { POWER: "ON" });
   await sees("Confirmed");
   expect(await page.getByRole("switch").isChecked()).toBe(true);
-  await pressOn(page.getByRole("slider", { name: "Level" }), "ArrowRight");
+  await press("Raise Level");
+  await press("Set Level");
   await until("the plug has the level", () => commands.includes("cmnd/plug/Dimmer 21"));
   await publish("stat/plug/RESULT", { Dimmer: 21 });
   // A dimmer takes no boolean, so the gateway refuses this choice.
   await typeInto(page.getByRole("combobox", { name: "Step" }), "t");
+  await press("Set Step");
   await sees(`Refused: ${PLUG} has no control "dimmer" that accepts true`);
   expect(await page.getByRole("combobox", { name: "Step" }).inputValue()).toBe("21");
   await sees("in all");

@@ -60,6 +60,7 @@ test("an operator finds and commands a device, and follows a bad and a good rele
   const check = (name: string) => expectUsable(page, `sites-${name}`);
   const follow = async (name: string) => {
     await saveCounters(page);
+    if (name === "Jobs") await press("More");
     await page.getByRole("link", { name: new RegExp(`^${name} ?\\d*$`) }).click();
   };
   const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -72,6 +73,7 @@ test("an operator finds and commands a device, and follows a bad and a good rele
   await page.getByRole("searchbox").fill("gat 17");
   await expect.poll(() => page.locator("tbody tr").count(), PATIENT).toBe(1);
   await follow("gate-17");
+  await press("Open");
   await press("Run");
   await page.getByText("open was acknowledged with 1").waitFor();
   await page.locator(".plot").first().waitFor();

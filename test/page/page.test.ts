@@ -50,6 +50,8 @@ let site = "";
 let nginx: Nginx;
 const failures: string[] = [];
 
+const commandButton = (page: Page, name: string) =>
+  page.getByRole("group", { name: "Commands" }).getByRole("button", { name, exact: true });
 const startGateway = () => running(["gateway", "run", "--announce"], /"ready"/, folder);
 const ended = (child: ChildProcess, signal: NodeJS.Signals) =>
   new Promise<void>((resolve) => {
@@ -149,13 +151,14 @@ describe("an operator", () => {
 
   test("runs a command and sees it acknowledged with its result", async () => {
     const { page, context } = await open(tokens.operator, "/device/greenhouse-01");
-    await page.getByLabel("Command", { exact: true }).selectOption("water");
+    await commandButton(page, "Water").click();
     await page.getByText("From 0.1 to 600").waitFor(WAIT);
-    await page.getByRole("slider", { name: "seconds" }).fill("5");
+    await page.getByLabel("Seconds", { exact: true }).fill("5");
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText(/water was acknowledged with 5 after [0-9]+ ms/).waitFor(WAIT);
     await page.locator(".past .acked").first().waitFor(WAIT);
-    await page.getByLabel("seconds", { exact: true }).fill("nonsense");
+    await commandButton(page, "Water").click();
+    await page.getByLabel("Seconds", { exact: true }).fill("nonsense");
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText("Enter a number").waitFor(WAIT);
     await context.close();
@@ -176,7 +179,7 @@ describe("an operator", () => {
   });
 });
 
-test("controls offer what a device declares, and send only the value at which the arrow keys stop", async () => {
+test("controls offer what a device declares, and send nothing before the user presses Set", async () => {
   const bridge = await connectAsync(`mqtt://127.0.0.1:${mqttPort}`);
   onTestFinished(() => bridge.endAsync(true));
   const say = (topic: string, payload: object) =>
@@ -195,16 +198,22 @@ test("controls offer what a device declares, and send only the value at which th
   await say("bridge/devices", [{ friendly_name: "radiator", ieee_address: "0x1", definition: { exposes } }]);
   await say("radiator", { target: 20, boost: 300, mode: "off", local_temperature: 19.4 });
   const { page, context } = await open(tokens.operator, "/device/zigbee2mqtt-radiator");
-  await pressOn(page.getByRole("slider", { name: "target" }), "ArrowRight");
+  const target = page.getByRole("textbox", { name: /^target$/i }).first();
+  await target.click();
+  await page.mouse.wheel(0, 100);
+  for (const key of ["ArrowUp", "PageDown", "End"]) await page.keyboard.press(key);
+  await target.fill("35");
+  await page.keyboard.press("Enter");
+  await page.getByText("Enter a number from 5 to 30.").waitFor(WAIT);
+  await page.keyboard.press("Escape");
+  for (const name of ["Raise", "Raise", "Lower"])
+    await pressOn(page.getByRole("button", { name: `${name} target` }));
+  await page.getByText("This is not sent yet. The device reports 20 °C.").waitFor(WAIT);
+  for (const _ of [1, 2]) await pressOn(page.getByRole("combobox", { name: "mode" }), "ArrowDown");
+  await pressOn(page.getByRole("button", { name: "Set target" }));
   await page.getByText("Confirmed").waitFor(WAIT);
-  await page.locator(".control form").getByText("0 to 43200").waitFor(WAIT);
-  // Both steps happen in one task, so that a busy machine cannot put a pause between them.
-  await page.getByRole("combobox", { name: "mode" }).evaluate((list: HTMLSelectElement) => {
-    for (const at of [1, 2]) {
-      list.selectedIndex = at;
-      for (const type of ["input", "change"]) list.dispatchEvent(new Event(type));
-    }
-  });
+  expect([sets, await page.getByRole("slider").count()]).toEqual([[{ target: 20.5 }], 0]);
+  await pressOn(page.getByRole("button", { name: "Set mode" }));
   await page.getByText("Confirmed").nth(1).waitFor(WAIT);
   expect(sets).toEqual([{ target: 20.5 }, { mode: "heat" }]);
   await expectUsable(page, "controls");
@@ -250,7 +259,8 @@ describe("an operator with an Uno", () => {
       before,
       WAIT,
     );
-    await page.getByLabel("Command", { exact: true }).selectOption("set");
+    await commandButton(page, "Set").click();
+    await page.getByText("More options").click();
     await page.getByLabel("Arguments, as name=value").fill("nonsense");
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText('"nonsense" is not name=value').waitFor(WAIT);
@@ -294,6 +304,7 @@ describe("an operator with an Uno", () => {
 test("a viewer sees everything and can command nothing, on the page and behind it", async () => {
   const { page, context } = await open(tokens.viewer, "/device/greenhouse-01");
   await shownValue(page, "temperature").filter({ hasText: "°C" }).waitFor(WAIT);
+  await commandButton(page, "Water").click();
   expect(await page.getByRole("button", { name: "Run" }).isDisabled()).toBe(true);
   expect(await page.locator('[data-key="fanOnC"] input').isDisabled()).toBe(true);
   expect(await page.getByText("Your role, viewer, is read-only").count()).toBeGreaterThan(0);
@@ -318,8 +329,8 @@ test("behind nginx, at a path: a log-in, a command, many live tabs; and all of t
   await page.getByText("live", { exact: true }).waitFor(WAIT);
   const [cookie] = await context.cookies();
   expect(cookie).toMatchObject({ path: "/tardi/", secure: true, httpOnly: true, sameSite: "Strict" });
-  await page.getByLabel("Command", { exact: true }).selectOption("water");
-  await page.getByLabel("seconds", { exact: true }).fill("5");
+  await commandButton(page, "Water").click();
+  await page.getByLabel("Seconds", { exact: true }).fill("5");
   await page.getByRole("button", { name: "Run" }).click();
   await page.getByText(/water was acknowledged with 5 after [0-9]+ ms/).waitFor(WAIT);
   // On a busy machine, many tabs that start at once take much longer than one.

@@ -98,7 +98,7 @@ test("a dashboard shows every device's state, and commands a device of each node
       await page.goto(`${url}#/device/${id}`);
       await page.getByRole("heading", { name: `${id} online` }).waitFor();
       const answered = page.waitForResponse(`**/${id}/commands`);
-      await page.getByRole("button", { name: "Run", exact: true }).click();
+      for (const name of ["Blink", "Run"]) await page.getByRole("button", { name, exact: true }).click();
       expect(await (await answered).json()).toMatchObject({ device: id, state: "acked" });
       await page.getByText(`blink was acknowledged with ${IDS.indexOf(id) + 100} `).waitFor();
       expect(commands()).toBe(before + 1);

@@ -13,6 +13,8 @@ const PATHS = {
   gateway: "M4 4h16v6H4zM4 14h16v6H4zM7 7h1M7 17h1",
   audit: "M6 3h9l4 4v14H6zM9.5 14l2 2l4-5",
   report: "M6 3h12v18H6zM9 8h6M9 12h6M9 16h3",
+  more: "M4 7h16M4 12h16M4 17h16",
+  run: "M8 5l11 7l-11 7z",
   theme: `${RING}v18M12 9h5M12 12h6M12 15h5`,
   download: "M12 4v11M8 11l4 4l4-4M5 20h14",
   good: `${RING}M8 12l3 3l5-6`,

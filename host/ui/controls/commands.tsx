@@ -1,8 +1,10 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
+
 import { useState } from "preact/hooks";
 import type { CommandView } from "../../gateway/features/commands/types.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { nowMs } from "../clock.ts";
+import { Icon } from "../components/icons.tsx";
 import { agoText, numberText, parseArguments } from "../format.ts";
 import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
@@ -12,11 +14,11 @@ import { ApiError, ask, useStore } from "../store.ts";
 const UNDECLARED: Schema = { properties: { pairs: { type: "string", title: "Arguments, as name=value" } } };
 
 function schemaOf(takes: readonly DeclaredArgument[]): Schema {
-  const fieldOf = ({ name: title, low, high, text }: DeclaredArgument): Schema =>
+  const fieldOf = ({ name, low, high, text }: DeclaredArgument): Schema =>
     text
-      ? { title, type: "string", description: `A string of up to ${high} bytes` }
+      ? { title: wordsOf(name), type: "string", description: `A text of up to ${high} bytes` }
       : {
-          title,
+          title: wordsOf(name),
           type: "number",
           minimum: low,
           maximum: high,
@@ -27,12 +29,21 @@ function schemaOf(takes: readonly DeclaredArgument[]): Schema {
     : { properties: Object.fromEntries(takes.map((one) => [one.name, fieldOf(one)])) };
 }
 
-export function Commands({ device }: { readonly device: DeviceSummary }) {
+/** A button only opens its command's form, so that a stray tap runs nothing. */
+export function Commands({
+  device,
+  names = device.commands,
+}: {
+  readonly device: DeviceSummary;
+  readonly names?: readonly string[];
+}) {
   const { model } = useStore();
   const refusal = useRefusal();
-  const [name = device.commands[0], setName] = useState<string>();
+  const [name, setName] = useState<string>();
   const [status, setStatus] = useState("");
-  const past = model.commands.get(device.id) ?? [];
+  const running = model.commands
+    .get(device.id)
+    ?.filter(({ state, percent }) => state === "sent" && percent !== undefined);
   const takes = (device.arguments ?? []).filter(({ command }) => command === name);
   const run = async (values: Values): Promise<void> => {
     const parsed = takes.length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
@@ -43,6 +54,7 @@ export function Commands({ device }: { readonly device: DeviceSummary }) {
         method: "POST",
         body: { name, args: parsed.args },
       });
+      setName(undefined);
       const result = view.result === undefined ? "" : ` with ${view.result}`;
       setStatus(
         `${name} was acknowledged${result} after ${Math.round((view.endedMs ?? view.sentMs) - view.sentMs)} ms.`,
@@ -51,37 +63,62 @@ export function Commands({ device }: { readonly device: DeviceSummary }) {
       setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
     }
   };
+  if (names.length === 0) return null;
   return (
-    <section class="panel" aria-labelledby="commands">
-      <h2 id="commands">Commands</h2>
-      {device.commands.length === 0 ? (
-        <p class="quiet">This device's firmware declares no commands.</p>
-      ) : (
-        <>
-          <select
-            aria-label="Command"
-            value={name}
-            onChange={(event) => setName(event.currentTarget.value)}
-            disabled={refusal !== undefined}
+    <fieldset class="commands" aria-label="Commands">
+      <div class="actions">
+        {names.map((one) => (
+          <button
+            key={one}
+            type="button"
+            aria-expanded={one === name}
+            onClick={() => setName(one === name ? undefined : one)}
           >
-            {device.commands.map((one) => (
-              <option key={one}>{one}</option>
-            ))}
-          </select>
+            <Icon name="run" />
+            {wordsOf(one)}
+          </button>
+        ))}
+      </div>
+      {name !== undefined && (
+        <div class="panel">
           <Form
             key={name}
             label={`Run ${name}`}
             schema={schemaOf(takes)}
+            main={() => takes.map((one) => one.name)}
             actions={{ Run: run }}
+            onCancel={() => setName(undefined)}
             isDisabled={refusal !== undefined}
-            hasSliders
           />
-        </>
+          {refusal !== undefined && <p class="refusal">{refusal}</p>}
+        </div>
       )}
-      {refusal === undefined ? null : <p class="refusal">{refusal}</p>}
       <p role="status" class="status">
         {status}
       </p>
+      {running?.map((command) => (
+        <p key={command.id} class="past">
+          {wordsOf(command.name)}: <Outcome {...command} />
+        </p>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Turns start-batch and startBatch into "Start batch". */
+function wordsOf(name: string): string {
+  const words = name
+    .replace(/[-_]/g, " ")
+    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+export function PastCommands({ id }: { readonly id: string }) {
+  const past = useStore().model.commands.get(id) ?? [];
+  if (past.length === 0) return null;
+  return (
+    <section class="panel" aria-labelledby="commands">
+      <h2 id="commands">Recent commands</h2>
       <ul class="past">
         {past.map((command) => (
           <li key={command.id}>

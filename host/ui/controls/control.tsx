@@ -1,9 +1,9 @@
 /**
- * A switch, slider, list or field for one value of a device. It shows what the device reports, and says
+ * The control of one value of a device. It shows what the device reports, and says
  * whether a change is pending, confirmed or refused.
  */
 
-import { useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { StateModel } from "../../gateway/device-model.ts";
 import { labelOfValue } from "../../gateway/features/devices/labels.ts";
@@ -12,20 +12,14 @@ import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
 import { DETECTED_CLASSES } from "../../gateway/value-classes.ts";
 import { messageOf } from "../action.ts";
-import { after } from "../clock.ts";
-import { parseDesired, sliderStep, unitText } from "../format.ts";
+import { unitText } from "../format.ts";
 import { useShadow } from "../pages/device/shadow.tsx";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask } from "../store.ts";
 import { stateOf, stateText } from "../values.ts";
+import type { Range } from "./range.ts";
+import { ValueInput } from "./value-input.tsx";
 import { useOutput, Why } from "./why.tsx";
-
-export interface Range {
-  readonly min?: number;
-  readonly max?: number;
-  readonly step?: number;
-  readonly choices?: readonly Value[];
-}
 
 interface Change {
   readonly value: Value;
@@ -34,10 +28,6 @@ interface Change {
 }
 
 const PERCENT: Range = { min: 0, max: 100 };
-/** A range with more steps gets a field, because nobody could hit a value on its slider. */
-const SLIDER_STEPS_MAX = 1000;
-/** Arrow keys pass through values that the device must not get, so a value is sent once it has stayed. */
-const SETTLE_MS = 500;
 /** After these errors the device may still have made the change. */
 const UNCERTAIN = ["COMMAND_TIMEOUT", "COMMAND_OUTCOME_UNKNOWN", "GATEWAY_UNREACHABLE"];
 
@@ -130,7 +120,7 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
       : statusOf(change, wanted, reported);
   return (
     <div class="control">
-      <Input
+      <ValueInput
         {...rangeOf(stateOf(device, name), range)}
         label={label}
         reported={reported}
@@ -201,112 +191,4 @@ function statusOf(
   return isUncertain ? ["bad", `Not confirmed: ${messageOf(error)}`] : ["plain", ""];
 }
 
-function limitsText(min: number | undefined, max: number | undefined): string {
-  if (min === undefined) return max === undefined ? "" : `at most ${max}`;
-  return max === undefined ? `at least ${min}` : `${min} to ${max}`;
-}
-
 const onOff = (isOn: boolean): string => (isOn ? "on" : "off");
-
-interface InputProps extends Range {
-  readonly label: string;
-  readonly reported: Value | undefined;
-  readonly wanted: Value | undefined;
-  /** The reported value with its unit. */
-  readonly text: string;
-  readonly unit: string;
-  readonly isDisabled: boolean;
-  readonly set: (value: Value) => void;
-}
-
-type Edit = { readonly currentTarget: { readonly value: string } };
-
-function Input({
-  label,
-  reported,
-  wanted = reported,
-  text,
-  unit,
-  min,
-  max,
-  step,
-  choices = [],
-  isDisabled,
-  set,
-}: InputProps) {
-  // The page is painted every second, which must not move a slider under the user's finger.
-  const [draft, setDraft] = useState<string>();
-  const edits = useRef(0);
-  const common = { "aria-label": label, disabled: isDisabled };
-  const edited = {
-    ...common,
-    value: draft ?? String(wanted ?? ""),
-    onInput: (event: Edit) => {
-      edits.current += 1;
-      setDraft(event.currentTarget.value);
-    },
-  };
-  const commit = (typed: string): void => {
-    const isWord = typeof reported === "string" && choices.includes(typed);
-    const value = isWord ? typed : parseDesired(typed, reported);
-    if (value !== undefined) set(value);
-    setDraft(undefined);
-  };
-  const settle = ({ currentTarget: { value } }: Edit): void => {
-    const edit = edits.current;
-    after(SETTLE_MS, () => edit === edits.current && commit(value));
-  };
-  if (typeof reported === "boolean")
-    return (
-      <button {...common} type="button" role="switch" aria-checked={reported} onClick={() => set(!wanted)}>
-        {text}
-      </button>
-    );
-  if (choices.length > 0)
-    return (
-      <select {...edited} onChange={settle}>
-        {[...new Set([...choices.map(String), edited.value])].map((one) => (
-          <option key={one} value={one}>
-            {one}
-          </option>
-        ))}
-      </select>
-    );
-  if (min !== undefined && max !== undefined && (max - min) / (step ?? 1) <= SLIDER_STEPS_MAX)
-    return (
-      <div class="edit">
-        <input
-          type="range"
-          min={min}
-          max={max}
-          step={step ?? sliderStep(min, max)}
-          {...edited}
-          onChange={settle}
-        />
-        <strong>{draft ?? text}</strong>
-      </div>
-    );
-  return (
-    <form
-      class="edit"
-      onSubmit={(event) => {
-        event.preventDefault();
-        commit(edited.value);
-      }}
-    >
-      <input
-        {...edited}
-        {...(typeof reported === "number" && {
-          // A field of the type number would read "4,5" as 45 in some languages.
-          pattern: "-?[0-9]*[.]?[0-9]+",
-          title: "A number such as 4.5",
-        })}
-      />
-      {unit}
-      <button type="submit" aria-label={`Set ${label}`} disabled={isDisabled}>
-        Set
-      </button>
-      <small>{limitsText(min, max)}</small>
-    </form>
-  );
-}

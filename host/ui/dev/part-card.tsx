@@ -76,7 +76,13 @@ function Control({ part, control, act }: PartProps & { readonly control: Control
       {(high - low) / step <= SLIDER_STEPS_MAX && (
         <input type="range" aria-label={name} step={step} {...input} />
       )}
-      <input type="number" aria-label={name} step="any" {...input} />
+      <input
+        type="number"
+        aria-label={name}
+        step="any"
+        onWheel={(event) => event.currentTarget.blur()}
+        {...input}
+      />
     </div>
   );
 }

@@ -1,6 +1,5 @@
 /** One field of a generated form, with its label, its hint and its error. */
 import { useId } from "preact/hooks";
-import { sliderStep } from "../format.ts";
 import { isSecret, labelOf, type Schema, textOf } from "./values.ts";
 
 const SUGGESTIONS_MAX = 30;
@@ -11,13 +10,11 @@ interface FieldProps {
   readonly text: string;
   readonly problem: string | undefined;
   readonly suggestions: readonly string[];
-  readonly hasSlider: boolean;
   readonly onChange: (text: string) => void;
 }
 
-export function Field({ name, schema, text, problem, suggestions, hasSlider, onChange }: FieldProps) {
+export function Field({ name, schema, text, problem, suggestions, onChange }: FieldProps) {
   const id = useId();
-  const { minimum, maximum } = schema;
   const label = labelOf(name, schema);
   const choices = schema.type === "boolean" ? ["true", "false"] : schema.enum;
   const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void =>
@@ -58,17 +55,6 @@ export function Field({ name, schema, text, problem, suggestions, hasSlider, onC
           <option key={one} value={one} />
         ))}
       </datalist>
-      {hasSlider && minimum !== undefined && maximum !== undefined && (
-        <input
-          type="range"
-          aria-label={`Slider for ${label}`}
-          min={minimum}
-          max={maximum}
-          step={sliderStep(minimum, maximum)}
-          value={text || minimum}
-          onInput={onInput}
-        />
-      )}
       <small id={`${id}-about`}>
         {problem !== undefined && <strong role="alert">{problem}</strong>} {schema.description}
         {schema.items?.enum && `. Choose from ${schema.items.enum.join(", ")}`}

@@ -20,7 +20,6 @@ export interface FormProps {
   /** A form that can be cancelled was opened by a click, so it takes the focus and later gives it back. */
   readonly onCancel?: () => void;
   readonly isDisabled?: boolean;
-  readonly hasSliders?: boolean;
   /** Further fields, which the caller reads itself. */
   readonly after?: ComponentChildren;
   readonly children?: ComponentChildren;
@@ -53,7 +52,6 @@ export function Form(props: FormProps) {
       text={typed[name] ?? textOf(initial[name])}
       problem={problems[name]}
       suggestions={suggest?.(name, read.values) ?? []}
-      hasSlider={props.hasSliders === true}
       onChange={(text) => setTyped((before) => ({ ...before, [name]: text }))}
     />
   );

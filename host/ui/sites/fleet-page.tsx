@@ -4,10 +4,10 @@
  */
 
 import { render } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import type { Session } from "../../api/schemas.ts";
 import { every } from "../clock.ts";
-import { Icon } from "../components/icons.tsx";
+import { Navigation } from "../components/navigation.tsx";
 import { Audit } from "../pages/audit/audit.tsx";
 import { Charts } from "../pages/charts/charts.tsx";
 import { Dashboards } from "../pages/dashboards/dashboards.tsx";
@@ -34,11 +34,11 @@ const FLEET_VIEWS = [
   ALERTS,
   { path: "/devices", name: "Devices", icon: "fleet", Content: Devices },
   { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: () => <Dashboards View={FleetTile} /> },
-  CHARTS,
   REPORTS,
-  { path: "/desired", name: "Desired state", icon: "setup", Content: DesiredStates },
-  { path: "/jobs", name: "Jobs", icon: "download", Content: Jobs },
-  { path: "/audit", name: "Audit", icon: "audit", Content: Audit },
+  { ...CHARTS, group: "Diagnose" },
+  { path: "/desired", name: "Desired state", icon: "setup", Content: DesiredStates, group: "Manage" },
+  { path: "/jobs", name: "Jobs", icon: "download", Content: Jobs, group: "Manage" },
+  { path: "/audit", name: "Audit", icon: "audit", Content: Audit, group: "Manage", isForAdmins: true },
 ] as const;
 const SITE_VIEWS = [
   { path: "/", name: "Devices", icon: "fleet", Content: Overview },
@@ -82,13 +82,11 @@ function App() {
   const { connection, session, model } = useStore();
   const { path } = useRoute();
   useScrollMemory(path);
-  const [isOpen, setOpen] = useState(false);
   const waiting = session === undefined ? 0 : model.alerts.filter(isUnanswered).length;
   useLayoutEffect(() => {
     document.title = `${waiting > 0 ? `(${waiting}) ` : ""}${SITE ?? "All sites"} – Tardigrade`;
   }, [waiting]);
   useLayoutEffect(() => {
-    setOpen(false);
     const [, site, id] = /^\/device\/([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(path) ?? [];
     if (site !== undefined) location.replace(`${ROOT}sites/${site}/#/device/${id}`);
   }, [path]);
@@ -100,26 +98,7 @@ function App() {
         <strong class="brand">
           Tardigrade <small>{SITE ?? "all sites"}</small>
         </strong>
-        <nav aria-label="Views">
-          {[...VIEWS]
-            .filter((view) => view.path !== "/audit" || session?.role === "admin")
-            .map((view) => (
-              <a
-                key={view.path}
-                href={`#${view.path}`}
-                aria-current={view.path === path ? "page" : undefined}
-              >
-                <Icon name={view.icon} />
-                {view.name}
-                {view === ALERTS && waiting > 0 && <span class="badge">{waiting}</span>}
-              </a>
-            ))}
-          {SITE === undefined && (
-            <button type="button" class="more" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-              {isOpen ? "Less" : "More"}
-            </button>
-          )}
-        </nav>
+        <Navigation views={VIEWS} waiting={waiting} />
         <span class="grow" />
         {SITE !== undefined && <a href={ROOT}>All sites</a>}
         {session?.authentication && <Who name={session.name} role={session.role} />}

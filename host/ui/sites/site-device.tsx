@@ -1,17 +1,12 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
-import { AlertCard } from "../components/alert-card.tsx";
-import { Empty, Figure, StateMark } from "../components/parts.tsx";
-import { Commands } from "../controls/commands.tsx";
-import { Readings } from "../pages/device/readings.tsx";
+import { Empty, Figure } from "../components/parts.tsx";
+import { Daily } from "../pages/device/daily.tsx";
 import { Shadow } from "../pages/device/shadow.tsx";
-import { States } from "../pages/device/states.tsx";
-import { useStore } from "../store.ts";
-import { keyOf, openAlerts } from "../triage.ts";
 import { useDevices } from "./devices.tsx";
 
 export function SiteDevice({ id }: { readonly id: string }) {
-  const [{ model }, found] = [useStore(), useDevices({ id })];
+  const found = useDevices({ id });
   if (found === undefined) return <p>Loading {id} …</p>;
   const [device] = found;
   if (device === undefined)
@@ -19,14 +14,8 @@ export function SiteDevice({ id }: { readonly id: string }) {
   const { label, place, tags, app, version } = device;
   return (
     <>
-      <h1>
-        {label ?? id} <StateMark state={device.state} />
-      </h1>
-      {openAlerts(model.alerts)
-        .filter(({ devices }) => devices?.includes(id))
-        .map((alert) => (
-          <AlertCard key={keyOf(alert)} alert={alert} />
-        ))}
+      <Daily device={device} mayOperate={device.state !== "unknown"} />
+      <h2>About this device</h2>
       <dl class="summary">
         {Object.entries({
           Id: label && id,
@@ -35,15 +24,10 @@ export function SiteDevice({ id }: { readonly id: string }) {
           Firmware: `${app} ${version}`,
         }).map(([name, value]) => value && <Figure key={name} label={name} value={value} />)}
       </dl>
-      <Readings device={device} />
-      <States device={device} />
       {device.state === "unknown" ? (
         <p class="quiet">Settings and commands return when the site reports the device again.</p>
       ) : (
-        <div class="columns">
-          <Shadow id={id} />
-          <Commands device={device} />
-        </div>
+        <Shadow id={id} />
       )}
     </>
   );

@@ -95,4 +95,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "REASON_WATCHDOG ? 0 : 0",
     test: OUTPUTS,
   },
+  {
+    name: "controls: a step is sent without Set",
+    file: "host/ui/controls/value-input.tsx",
+    find: 'type="button"\n        aria-label={`$',
+    replace: 'type="submit"\n        aria-label={`$',
+    test: "test/page/page.test.ts",
+  },
 ];

@@ -1,26 +1,22 @@
-/** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
+/** A device's page. Daily work comes first, and diagnosis and set-up follow. */
 
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
 import { isAdapterBoot } from "../../../gateway/ingest/adapter-boots.ts";
 import { nowMs } from "../../clock.ts";
-import { AlertCard } from "../../components/alert-card.tsx";
 import { BoardHealth } from "../../components/health.tsx";
-import { Empty, Figure, StateMark } from "../../components/parts.tsx";
+import { Empty, Figure } from "../../components/parts.tsx";
 import { Silences } from "../../components/silences.tsx";
 import { DevicePlace } from "../../components/site.tsx";
-import { Commands } from "../../controls/commands.tsx";
-import { Controls } from "../../controls/control.tsx";
+import { PastCommands } from "../../controls/commands.tsx";
 import { agoText, countText, numberText } from "../../format.ts";
 import { useStore } from "../../store.ts";
-import { keyOf, openAlerts } from "../../triage.ts";
 import { DeviceLog } from "../logs/logs.tsx";
 import { Consumption } from "./consumption.tsx";
+import { Daily } from "./daily.tsx";
 import { Histograms } from "./histograms.tsx";
 import { Naming } from "./naming.tsx";
 import { RawMessages } from "./raw-messages.tsx";
-import { Readings } from "./readings.tsx";
 import { Shadow } from "./shadow.tsx";
-import { States } from "./states.tsx";
 
 export function Device({ id }: { readonly id: string }) {
   const { model, connection } = useStore();
@@ -36,26 +32,17 @@ export function Device({ id }: { readonly id: string }) {
   }
   return (
     <>
-      <h1>
-        {device.label ?? id} <StateMark state={device.state} servedBy={device.servedBy} />
-      </h1>
-      <DevicePlace device={device} />
-      {openAlerts(model.alerts)
-        .filter(({ devices }) => devices?.includes(id))
-        .map((alert) => (
-          <AlertCard key={keyOf(alert)} alert={alert} />
-        ))}
-      <Facts device={device} />
-      <Controls device={device} />
-      <Readings device={device} />
-      <States device={device} />
+      <Daily device={device} />
       <Consumption device={device} />
+      <h2>About this device</h2>
+      <DevicePlace device={device} />
+      <Facts device={device} />
       <BoardHealth device={device} />
       <Histograms id={id} />
       {device.board === device.app && <RawMessages id={id} />}
       <div class="columns">
         <Shadow id={id} />
-        <Commands device={device} />
+        <PastCommands id={id} />
       </div>
       <DeviceLog id={id} />
       <Naming device={device} />

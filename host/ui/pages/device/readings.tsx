@@ -15,10 +15,7 @@ export function Readings({ device }: { readonly device: DeviceSummary }) {
   if (first === undefined && device.reported !== undefined) return null;
   if (first === undefined)
     return <Empty title="No readings">This device's firmware declares no metric.</Empty>;
-  const chosen = params.has("metric") ? params.getAll("metric").slice(-SERIES_MAX) : [first.name];
-  const names = chosen.map((metric) => ({ device: id, metric }));
-  const toggle = (name: string): void =>
-    setParams({ metric: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  const names = chosenOf(device, params).map((metric) => ({ device: id, metric }));
   return (
     <section aria-labelledby="readings">
       <div class="heading">
@@ -27,22 +24,38 @@ export function Readings({ device }: { readonly device: DeviceSummary }) {
           Compare with other devices
         </a>
       </div>
-      <fieldset class="tiles" aria-label="Metrics to draw">
-        {metrics.map(({ name, unit, value, timeMs }) => (
-          <button
-            key={name}
-            type="button"
-            data-metric={name}
-            aria-pressed={chosen.includes(name)}
-            onClick={() => toggle(name)}
-          >
-            <small>{labelOfValue(device, name)}</small>
-            <span class="value">{valueText(value, unit)}</span>
-            <ReadingAge device={id} metric={{ name, timeMs }} />
-          </button>
-        ))}
-      </fieldset>
       <Graph names={names} />
     </section>
   );
+}
+
+export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
+  const { id, metrics } = device;
+  const chosen = chosenOf(device, useRoute().params);
+  if (metrics.length === 0) return null;
+  const toggle = (name: string): void =>
+    setParams({ metric: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  return (
+    <fieldset class="tiles" aria-label="Metrics to draw">
+      {metrics.map(({ name, unit, value, timeMs }) => (
+        <button
+          key={name}
+          type="button"
+          data-metric={name}
+          aria-pressed={chosen.includes(name)}
+          onClick={() => toggle(name)}
+        >
+          <small>{labelOfValue(device, name)}</small>
+          <span class="value">{valueText(value, unit)}</span>
+          <ReadingAge device={id} metric={{ name, timeMs }} />
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+function chosenOf({ metrics }: DeviceSummary, params: URLSearchParams): readonly string[] {
+  return params.has("metric")
+    ? params.getAll("metric").slice(-SERIES_MAX)
+    : metrics.slice(0, 1).map(({ name }) => name);
 }

@@ -12,33 +12,13 @@ export function States({ device }: { readonly device: DeviceSummary }) {
   const { params } = useRoute();
   const names = rankedStates(device);
   if (names.length === 0) return null;
-  const wanted = params.getAll("state").filter((name) => names.includes(name));
-  const chosen = wanted.length > 0 ? wanted.slice(-SERIES_MAX) : names.slice(0, 1);
+  const chosen = chosenOf(names, params);
   const range = rangeOf(params, "24h");
-  const toggle = (name: string): void =>
-    setParams({ state: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
   return (
     <section aria-labelledby="states">
       <div class="heading">
         <h2 id="states">States</h2>
       </div>
-      <fieldset class="tiles states" aria-label="States to draw">
-        {names.map((name) => (
-          <button
-            key={name}
-            type="button"
-            data-state={name}
-            aria-pressed={chosen.includes(name)}
-            onClick={() => toggle(name)}
-          >
-            <small>{labelOfValue(device, name)}</small>
-            <span class={device.state === "offline" ? "value quiet" : "value"}>
-              {stateText(device, name, device.reported?.[name])}
-            </span>
-            {device.state === "offline" && <small>before it went offline</small>}
-          </button>
-        ))}
-      </fieldset>
       <div class="panel">
         {device.metrics.length === 0 && <RangePicker range={range}>{null}</RangePicker>}
         {chosen.map((name) => (
@@ -50,4 +30,36 @@ export function States({ device }: { readonly device: DeviceSummary }) {
       </div>
     </section>
   );
+}
+
+export function StateCards({ device }: { readonly device: DeviceSummary }) {
+  const names = rankedStates(device);
+  const chosen = chosenOf(names, useRoute().params);
+  if (names.length === 0) return null;
+  const toggle = (name: string): void =>
+    setParams({ state: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  return (
+    <fieldset class="tiles states" aria-label="States to draw">
+      {names.map((name) => (
+        <button
+          key={name}
+          type="button"
+          data-state={name}
+          aria-pressed={chosen.includes(name)}
+          onClick={() => toggle(name)}
+        >
+          <small>{labelOfValue(device, name)}</small>
+          <span class={device.state === "offline" ? "value quiet" : "value"}>
+            {stateText(device, name, device.reported?.[name])}
+          </span>
+          {device.state === "offline" && <small>before it went offline</small>}
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+function chosenOf(names: readonly string[], params: URLSearchParams): readonly string[] {
+  const wanted = params.getAll("state").filter((name) => names.includes(name));
+  return wanted.length > 0 ? wanted.slice(-SERIES_MAX) : names.slice(0, 1);
 }

@@ -94,7 +94,6 @@ export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
               text={draft.kind}
               problem={draft.problems[""]}
               suggestions={[]}
-              hasSlider={false}
               onChange={(kind) => onChange(drafts.with(at, { ...draft, kind: kind || draft.kind }))}
             />
             {Object.entries(fieldsOf(draft, schema)).map(([name, field]) => (
@@ -105,7 +104,6 @@ export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
                 text={textIn(draft, name)}
                 problem={draft.problems[name]}
                 suggestions={suggestionsFor(draft, name)}
-                hasSlider={false}
                 onChange={(text) =>
                   onChange(drafts.with(at, { ...draft, typed: { ...draft.typed, [name]: text } }))
                 }

@@ -17,7 +17,7 @@ export const VariableList = Type.Array(
       label: optionalText("Name that people see", { pattern: LABEL }),
       min: number("Lowest value of a number"),
       max: number("Highest value of a number"),
-      step: number("Step of a number's slider"),
+      step: number("Step of the buttons that raise and lower a number"),
       unit: Unit,
       choices: Type.Optional(
         Type.Array(text("A word", { pattern: LABEL }), {

@@ -1,0 +1,41 @@
+/** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
+import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { AlertCard } from "../../components/alert-card.tsx";
+import { StateMark } from "../../components/parts.tsx";
+import { Commands } from "../../controls/commands.tsx";
+import { Controls } from "../../controls/control.tsx";
+import { useStore } from "../../store.ts";
+import { keyOf, openAlerts } from "../../triage.ts";
+import { ReadingCards, Readings } from "./readings.tsx";
+import { StateCards, States } from "./states.tsx";
+
+export function Daily({
+  device,
+  mayOperate = true,
+}: {
+  readonly device: DeviceSummary;
+  readonly mayOperate?: boolean;
+}) {
+  const { model } = useStore();
+  const alerts = openAlerts(model.alerts).filter(({ devices }) => devices?.includes(device.id));
+  return (
+    <>
+      <h1>
+        {device.label ?? device.id} <StateMark state={device.state} servedBy={device.servedBy} />
+        {device.isOutOfService && <span class="pill plain">out of service</span>}
+        {alerts.length > 0 && (
+          <span class="pill bad">{alerts.length === 1 ? "1 alert" : `${alerts.length} alerts`}</span>
+        )}
+      </h1>
+      {mayOperate && <Commands device={device} />}
+      <ReadingCards device={device} />
+      <StateCards device={device} />
+      {alerts.map((alert) => (
+        <AlertCard key={keyOf(alert)} alert={alert} />
+      ))}
+      {mayOperate && <Controls device={device} />}
+      <Readings device={device} />
+      <States device={device} />
+    </>
+  );
+}
