@@ -28,6 +28,7 @@ import { Connection, type ConnectionHost } from "./connection.ts";
 import type { PayloadOf } from "./lazy-retained.ts";
 import { type FailedConnection, type ListenerOptions, openListener } from "./listener.ts";
 import { ChunkPool } from "./outbox.ts";
+import { Posts } from "./posts.ts";
 import { type BrokerStorage, openJournal } from "./restore.ts";
 import { Router } from "./router.ts";
 import { SystemTopics } from "./system-topics.ts";
@@ -114,6 +115,7 @@ export interface LinkableBroker {
 
 export interface EmbeddedBroker<P = unknown> extends Broker, LinkableBroker {
   readonly port: number;
+  readonly posts: Posts;
   /** Something of what was stored could not be read. */
   readonly isDamaged: boolean;
   /** Serves those who have connected meanwhile to one that is held. */
@@ -152,6 +154,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   readonly meter: Meter;
   readonly limits: EmbeddedBrokerLimits;
   readonly chunks = new ChunkPool();
+  readonly posts: Posts = new Posts(this);
   port = 0;
   isDamaged = false;
   readonly #options: EmbeddedBrokerOptions<P>;
@@ -166,6 +169,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   /** Have written in this turn. */
   readonly #dirty: Connection[] = [];
   #heldBytes = 0;
+  #isClosed = false;
   #stopLooking: Dispose = ignore;
 
   constructor(
@@ -212,6 +216,10 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     const held = this.#waiting ?? [];
     this.#waiting = undefined;
     for (const { socket, port } of held) if (!socket.destroyed) this.#serve(socket, port);
+  }
+
+  get isServing(): boolean {
+    return this.#waiting === undefined && !this.#isClosed;
   }
 
   get journal(): Broker["journal"] {
@@ -294,6 +302,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#stopLooking();
     const closed = Promise.all(this.#listeners.map((listener) => listener.close()));
     for (const { socket } of this.#waiting ?? []) socket.destroy();
@@ -306,6 +315,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   /** Something came to the disk. */
   go(): void {
     for (const connection of this.#connections) connection.go();
+    this.posts.synced();
     this.router.relay?.durable();
   }
 

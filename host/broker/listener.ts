@@ -11,7 +11,12 @@ export interface ListenerOptions {
   readonly tls?: ServerTls | undefined;
 }
 
-/** A client that was turned away before its log-in was looked at. */
+interface OpenListener {
+  readonly port: number;
+  close(): Promise<void>;
+}
+
+/** A client that was turned away for another reason than its log-in. */
 export interface FailedConnection {
   readonly reason:
     | "tls-expected"
@@ -22,6 +27,7 @@ export interface FailedConnection {
     | "tls-client-certificate"
     | "tls-failed"
     | "bad-connect"
+    | `http-${"expected" | "path" | "malformed" | "forbidden" | "oversize" | "unread"}`
     | "too-many-clients";
   readonly address: string;
   readonly port?: number | undefined;
@@ -42,9 +48,19 @@ export async function openListener(
   { host, port, tls }: ListenerOptions,
   onSocket: (socket: Socket, port: number) => void,
   onTlsError: (failed: FailedConnection | undefined) => void,
-): Promise<{ readonly port: number; close(): Promise<void> }> {
-  const take = (socket: Socket): void => onSocket(socket, bound);
+): Promise<OpenListener> {
+  const take = (socket: Socket): void => onSocket(socket, listener.port);
   const server: Server = tls === undefined ? createServer(take) : tlsServer(tls, take);
+  const listener = await listenWith(server, { host, port }, onTlsError);
+  return listener;
+}
+
+/** Does the same as openListener() for a server that handles its own sockets. */
+export async function listenWith(
+  server: Server,
+  { host, port }: ListenerOptions,
+  onTlsError: (failed: FailedConnection | undefined) => void,
+): Promise<OpenListener> {
   // A closed socket knows its peer's address only if it was asked while it was open.
   server.on("connection", (socket) => void socket.remoteAddress);
   const bound = await listen(server, host, port);

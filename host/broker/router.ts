@@ -50,11 +50,12 @@ export interface Published {
 export interface Origin {
   readonly who: Identity;
   readonly decision: "take" | "route";
-  /** Undefined for a will. */
+  /** It is undefined for a will, and for a sender without a connection. */
   readonly session: Session | undefined;
   /** Disconnects the client. */
   readonly shed?: () => void;
   readonly isPatient?: boolean;
+  readonly receipt?: Delivery["receipt"];
 }
 
 /** Links to other brokers (mesh/mesh.ts). */
@@ -142,6 +143,7 @@ export class Router {
       isPatient: origin.isPatient === true,
     };
     if (packet.properties !== undefined) delivery.traceparent = traceparentIn(packet.properties);
+    if (origin.receipt !== undefined) delivery.receipt = origin.receipt;
     if (packet.qos > 0) delivery.hold = this.#holding.hold;
     if (this.relay !== undefined) {
       if (decision === "route" && who.principal !== undefined)

@@ -227,6 +227,15 @@ export interface Delivery {
    * The message came before and was not stored. Only its readings count: newer messages may have come since.
    */
   readonly isRedelivered?: boolean;
+  /** It is present if the sender can be told what became of the message. */
+  readonly receipt?: Receipt | undefined;
+}
+
+/** The gateway fills this in before it lets the broker acknowledge the message. */
+export interface Receipt {
+  isRead: boolean;
+  /** Why some of the values were not stored, in whole sentences. */
+  loss?: string;
 }
 
 /** A publish that a broker refused on behalf of the gateway's topic rules. */

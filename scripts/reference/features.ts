@@ -108,6 +108,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "Readings by HTTP, as JSON, forms or InfluxDB's line protocol",
+      limits: "They need the embedded broker. Of InfluxDB's clients, only the one for JavaScript was tested.",
+      tests: ["host/server/http-readings.test.ts", "packages/secure-gateway.test.ts"],
+    },
+    {
       name: "Devices that describe themselves through Home Assistant's discovery",
       limits:
         "They were tested with messages in the form that six firmwares write, and not with real devices.",

@@ -14,7 +14,7 @@ import { Credentials } from "../../host/server/access/credentials.ts";
 import { encodeFrame } from "../../protocols/frame.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import { LIMITS } from "../../protocols/table.ts";
-import { httpEntrance, routesOf } from "../support/fuzz/http.ts";
+import { httpEntrance, readingsEntrance, routesOf } from "../support/fuzz/http.ts";
 import { boardSession, modbusAnswer, packets, request, thirdParty } from "../support/fuzz/messages.ts";
 import type { Mutator } from "../support/fuzz/mutator.ts";
 import { nodeEntrances } from "../support/fuzz/nodes.ts";
@@ -49,7 +49,9 @@ homeAssistant: {}
 store: { syncDelayMs: 20 }
 plain:
   families: [${FAMILIES}]
-  rules: [{ family: meter, topic: "meter/{device}", fields: [{ path: n, metric: n }] }]
+  rules:
+    - { family: meter, topic: "meter/{device}", fields: [{ path: n, metric: n }] }
+    - { family: hub, topic: raw/hub, fields: [{ path: id, as: device }, { path: k, as: k }, { path: v, metric: "{k}" }] }
 ${yaml}`,
   );
   const { token } = await tardi(cwd, "token", "add", "fuzzer", "--role", "operator");
@@ -183,7 +185,11 @@ test("a gateway survives its devices, its users and its uplink", LONG, async () 
     }),
   );
   const devicePort = await freePort();
-  const listeners = [{ port: devicePort, tls: false }];
+  const readingsPort = await freePort();
+  const listeners = [
+    { port: devicePort, tls: false },
+    { port: readingsPort, tls: false, protocol: "http" },
+  ];
   const gateway = await prepare(`mqtt: ${JSON.stringify({ port, listeners, ...LOGIN })}
 forward: { url: "${uplink.url}", preset: fleet, requests: operator }
 sparkplug: { url: "${sparkplug.url}", group: g, node: n, primaryHost: h }
@@ -199,7 +205,10 @@ modbus:
     username: "own",
     password: await credentials.addDevice("own", ["homeassistant/#", "tasmota/#", "found/#"]),
   };
-  const plug = { username: "plug", password: await credentials.addDevice("plug", ["raw/#"]) };
+  const plug = {
+    username: "plug",
+    password: await credentials.addDevice("plug", ["raw/#", "influx/#", "devices/hub/+"]),
+  };
   await credentials.addDevice("radio", []);
   const running = await gateway.start();
   await until(
@@ -256,6 +265,7 @@ modbus:
         await Promise.all(all.map((bytes) => sendAndEnd(devicePort, bytes)));
         return all.flat().length;
       },
+      "a listener for HTTP": readingsEntrance(readingsPort, `u=plug&p=${plug.password}`),
       HTTP: httpEntrance(gateway.httpPort, gateway.token, routesOf(await gateway.get("/openapi.json"))),
       uplink: (mutator) =>
         uplink.deliver(

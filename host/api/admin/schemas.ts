@@ -109,6 +109,7 @@ export const Discovery = Type.Object({
     Type.Object({
       host: Type.String(),
       port: Count,
+      protocol: oneOf(["mqtt", "http"] as const),
       hasTls: Type.Boolean(),
       allow: Type.Array(oneOf(LOGIN_KINDS)),
     }),

@@ -181,7 +181,7 @@ export class Mesh implements Relay {
    */
   #storeHere(
     { packet, publisher }: Envelope,
-    { shed, isPatient = false }: Pick<Origin, "shed" | "isPatient">,
+    { shed, isPatient = false, receipt }: Pick<Origin, "shed" | "isPatient" | "receipt">,
     more?: Pick<Delivery, "keep" | "isRedelivered">,
   ): Promise<void> | undefined {
     const { topic, payload, qos } = packet;
@@ -195,6 +195,7 @@ export class Mesh implements Relay {
       retain: false,
       storeAt: "here",
       isPatient,
+      receipt,
       traceparent: traceparentIn(packet.properties),
       ...publisher,
       ...more,

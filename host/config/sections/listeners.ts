@@ -4,6 +4,7 @@ import { LOGIN_KINDS, type LoginKind } from "../../gateway/access/principal.ts";
 import { closed, oneOf, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const LISTENERS_MAX = 8;
+const PROTOCOLS = ["mqtt", "http"] as const;
 
 export const allowedLogins = (description: string) =>
   Type.Optional(
@@ -21,10 +22,17 @@ export const Listeners = Type.Array(
     {
       host: Type.Optional(text("Address to listen on (default: mqtt.host)")),
       port: whole("TCP port", { minimum: 1, maximum: 65535 }),
+      protocol: Type.Optional(
+        oneOf(PROTOCOLS, {
+          description: "With http, the port takes JSON, forms and InfluxDB's line protocol (default: mqtt)",
+        }),
+      ),
       tls: Type.Boolean({
         description: "Whether this port uses the settings in mqtt.tls, or is unencrypted",
       }),
-      allow: allowedLogins("Log-ins that this port allows (default: all with TLS, and only devices without)"),
+      allow: allowedLogins(
+        "Log-ins that this port allows (default: all for MQTT with TLS, and otherwise only devices)",
+      ),
     },
     closed,
   ),
@@ -37,6 +45,7 @@ export const Listeners = Type.Array(
 export interface Listener {
   readonly host: string;
   readonly port: number;
+  readonly protocol: (typeof PROTOCOLS)[number];
   readonly hasTls: boolean;
   readonly allow: LoginKind[];
 }
@@ -51,7 +60,8 @@ export function furtherListeners({ host, listeners = [] }: ListenerKeys): Listen
   return listeners.map((one) => ({
     host: one.host ?? host,
     port: one.port,
+    protocol: one.protocol ?? "mqtt",
     hasTls: one.tls,
-    allow: one.allow ?? (one.tls ? [...LOGIN_KINDS] : ["devices"]),
+    allow: one.allow ?? (one.tls && one.protocol !== "http" ? [...LOGIN_KINDS] : ["devices"]),
   }));
 }

@@ -17,7 +17,8 @@
  * it hears only the responses to its own log-in. No client hears what the nodes ask each other.
  *
  * Outside tardi/, a device may use its app's topics below `apps/<device>/`, and those that it was granted.
- * Its discovery messages may name only those topics, too.
+ * Its discovery messages may name only those topics, too. If a rule takes the device from a payload,
+ * naming another device needs the topic `devices/<family>/<name>`.
  *
  * The shared log-in `mqtt.username` is an operator, and also the device that its client id names. With
  * `mqtt.role: device` it is only that device, and may use topics outside tardi/ as third-party devices do,
@@ -101,7 +102,8 @@ export function topicRules(
   };
   const mayName = ({ principal }: BrokerClient, named: NamedTopic): boolean =>
     principal.kind === "device"
-      ? [`${appTopicPrefix(principal.device)}#`, ...principal.topics].some((own) =>
+      ? named.owners?.includes(principal.device) ||
+        [`${appTopicPrefix(principal.device)}#`, ...principal.topics].some((own) =>
           filterCovers(own, named.topic),
         )
       : !named.isCommand || !devices().some(({ topics }) => matchesOne(topics, named.topic));

@@ -2,5 +2,7 @@
 export interface NamedTopic {
   readonly topic: string;
   readonly isCommand: boolean;
+  /** The devices with these ids need no grant for it. */
+  readonly owners?: readonly string[];
 }
 export type NamedTopics = (topic: string, payload: Uint8Array) => readonly NamedTopic[];

@@ -85,6 +85,8 @@ export class LogAppender {
   /** The log has refused a record, and will do so until its next sync. */
   #refused = false;
 
+  /** The offset of the last record that is not a copy of another node's. */
+  lastOwnOffset = -1;
   readonly syncs: SharedSyncs;
   readonly format: LogFormat;
   readonly #takeStep: TakeStep;
@@ -282,6 +284,7 @@ export class LogAppender {
     };
     const bytes = encodeRecord(record, context && options.isFullyDecoded ? undefined : options.raw);
     const offset = this.#write(bytes, record.device, raised !== undefined);
+    this.lastOwnOffset = offset;
     this.#cover?.appended(offset, bytes, body, options.continues);
     if (options.continues) this.#continue(record.device);
     this.#tail.push({

@@ -170,7 +170,7 @@ function reasonOf({ code, topic, named, sender }: Refusal): string {
   if (topic === "")
     return "could not log in: its user name, password and client id must match those from `tardi device add` or `tardi user add`.";
   if (named !== undefined)
-    return `may not use "${named.slice(0, 80)}", which its discovery message on ${quoted} names. Grant that topic with \`tardi device add --topic\`.`;
+    return `may not use "${named.slice(0, 80)}", which its message on ${quoted} names. Grant that topic with \`tardi device add --topic\`.`;
   if (code !== "FORBIDDEN") return `may not publish on ${quoted}.`;
   return `is logged in as ${sender}, whose role does not allow ${quoted}. Reading needs the role viewer and changing needs operator: see \`tardi user role\` and mqtt.role.`;
 }

@@ -28,6 +28,8 @@ import type {
 /** At the gateway's end the log gets so long for what its devices said last. */
 const END_MS = 2000;
 const LOOK_MS = 5;
+/** A sender of states is told to try again if their adapter has no welcome by then. */
+const WELCOME_MS = 30_000;
 const TOO_FAST =
   "Readings arrived faster than the disk could store them, and the sender does not wait for " +
   "acknowledgements. Check the disk, or publish with QoS 1.";
@@ -72,7 +74,7 @@ export interface ProxiesOptions {
   /** Returns when the device's reported states were stored. */
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
-  readonly appender: Pick<LogAppender, "append">;
+  readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset">;
   readonly onObserved: (device: string, observation: Observation) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -166,6 +168,23 @@ export class Proxies {
       await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
   }
 
+  /** Reports of states have no acknowledgement, so this waits for the end of the log. Throws QUEUE_FULL. */
+  async #statesStored(id: string): Promise<void> {
+    const { appender, clock, ingest } = this.#options;
+    const endMs = clock.monotonicMs() + WELCOME_MS;
+    let wasWelcome = false;
+    while (appender.accepts && (wasWelcome || clock.monotonicMs() < endMs)) {
+      const session = ingest.sessions.get(id);
+      const isWelcome = session !== undefined && (!session.open || session.greeting === undefined);
+      await appender.durable(appender.lastOwnOffset);
+      // An adapter with a new description reports only in the turn after its welcome.
+      if (wasWelcome && isWelcome) return;
+      wasWelcome = isWelcome;
+      await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
+    }
+    throw new TardigradeError("QUEUE_FULL", "The gateway cannot write its log fast enough. Try again soon.");
+  }
+
   /** What it heard of the device goes to the log now. */
   flush(id: string): void {
     this.#devices.get(id)?.device.flush();
@@ -230,6 +249,7 @@ export class Proxies {
       discards,
       history,
       time,
+      statesStored: (id) => this.#statesStored(id),
       lastMove: () => time.lastMove,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,

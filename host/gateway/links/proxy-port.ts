@@ -151,9 +151,11 @@ export interface ProxyHost {
   serves(id: string): boolean;
   readonly storing: Pick<
     Storing,
-    "attendsTo" | "fateOf" | "hasGainedWithin" | "isShedding" | "storesStatesAtEntry"
+    "attendsTo" | "fateOf" | "hasGainedWithin" | "isFull" | "isShedding" | "storesStatesAtEntry"
   >;
   readonly discards: Pick<Discards, "add">;
+  /** Resolves when the states that were reported so far are on the disk. Await ProxyPort.stored() first. */
+  statesStored(id: string): Promise<void>;
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
   readonly time: GatewayTime;

@@ -75,6 +75,10 @@ export class Storing {
     return [...(await this.#heartbeats.subscribe()), every(TICK_MS, this.#clock, () => this.tick())];
   }
 
+  get isFull(): boolean {
+    return this.#parts.isFull();
+  }
+
   get isShedding(): boolean {
     return this.#isShedding;
   }

@@ -33,8 +33,8 @@ export function gatewayOfFolder(place: ConfigPlace): BridgeOptions {
   // The gateway's own log-in at another broker is not for people.
   if (mqtt.mode !== "embedded") return { site, url: (mqtt.url ?? "").replace(/^(\w+:\/\/).*@/, "$1") };
   const main = { ...mqtt, hasTls: mqtt.tls !== undefined };
-  const listener =
-    [main, ...furtherListeners(mqtt)].find(({ allow }) => allow?.includes("users") ?? true) ?? main;
+  const further = furtherListeners(mqtt).filter(({ protocol }) => protocol === "mqtt");
+  const listener = [main, ...further].find(({ allow }) => allow?.includes("users") ?? true) ?? main;
   const host = ["0.0.0.0", "::"].includes(listener.host) ? "127.0.0.1" : listener.host;
   const token = readLocalToken(file.data);
   return {

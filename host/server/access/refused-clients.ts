@@ -48,6 +48,21 @@ const EXPLANATIONS: Readonly<Record<Reason, readonly [cause: string, advice: str
     "The client sent no CONNECT packet that the broker accepts.",
     "Use MQTT 3.1.1 or 5 without WebSocket or extended authentication, and a client id of 1 to 256 bytes.",
   ],
+  "http-expected": [
+    "The client sent something other than HTTP.",
+    "Check its protocol, and its setting for TLS.",
+  ],
+  "http-path": [
+    "This port has no such path or method.",
+    "Send a POST to /publish/TOPIC, /write or /api/v2/write.",
+  ],
+  "http-malformed": ["The request is malformed.", "Send the same request with curl, which shows the cause."],
+  "http-forbidden": [
+    "This log-in may not use the topic, or the device that the payload names.",
+    "Grant it the topic with `tardi device add --topic`.",
+  ],
+  "http-oversize": ["The request is too large.", "Send less at once, or raise limits.mqttPacketBytes."],
+  "http-unread": ["Some or all values of a request were not stored.", "`tardi device inspect` shows why."],
   "too-many-clients": ["The broker has reached its limit of clients.", "Raise limits.mqttClients."],
   "no-login": [
     "The client sent no user name.",
@@ -101,7 +116,7 @@ export class RefusedClients {
     const [oldest = ""] = this.#clients.keys();
     if (this.#clients.size > REFUSED_CLIENTS_MAX) this.#clients.delete(oldest);
     if (this.#takeLine(key))
-      this.#logger.warn(`an MQTT client was turned away. ${cause} ${advice}`, { ...who, count });
+      this.#logger.warn(`a client was turned away. ${cause} ${advice}`, { ...who, count });
   }
 
   /** Lists the most recent first. */

@@ -13,12 +13,13 @@ import { topicRules } from "../../gateway/access/acl.ts";
 import type { Audit } from "../../gateway/access/audit.ts";
 import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.ts";
 import { type BrokerLoginOptions, brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
+import type { KeyedLimiter } from "../../gateway/access/keyed-limiter.ts";
 import { readCarried } from "../../gateway/ingest/carried-journal.ts";
 import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
-import type { RefusedClients } from "../access/refused-clients.ts";
+import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
 import type { Closers } from "../node/closers.ts";
 import type { Machine } from "../node/machine.ts";
 import { packageVersion } from "../process/package-version.ts";
@@ -45,6 +46,7 @@ export async function openBroker(
     readonly closers: Closers;
     readonly access: AccessControl;
     readonly audit: Audit;
+    readonly requests: KeyedLimiter;
     readonly refused: RefusedClients;
     readonly tls: ServerTls | undefined;
     readonly onFatal: (error: Error) => void;
@@ -68,7 +70,10 @@ export async function openBroker(
     });
   }
   const isPassword = password === undefined ? () => false : bearerCheck(password);
-  const listeners = furtherListeners(mqtt);
+  const listeners = furtherListeners(mqtt).map((one) => ({
+    ...one,
+    tls: one.hasTls ? parts.tls : undefined,
+  }));
   const asked: BrokerLoginOptions = {
     access,
     allowedAt: (port) => listeners.find((one) => one.port === port)?.allow ?? mqtt.allow,
@@ -87,6 +92,9 @@ export async function openBroker(
   };
   if (asked.required || asked.shared !== undefined) access.require("mqtt");
   const disk = machine.disk(resolve(config.data));
+  const authenticate = auditedLogin(brokerLogin(asked), parts);
+  const limits = { clientsMax: config.limits.mqttClients, packetBytesMax: config.limits.mqttPacketBytes };
+  const onFailed = (failed: RefusedAttempt): void => parts.refused.add(failed);
   const broker = await openEmbeddedBroker({
     host: mqtt.host,
     port: mqttNetwork === undefined ? mqtt.port : undefined,
@@ -101,17 +109,13 @@ export async function openBroker(
         devices: () => access.devices,
       },
     ),
-    authenticate: auditedLogin(brokerLogin(asked), parts),
-    listeners: listeners.map(({ host, port, hasTls }) => ({
-      host,
-      port,
-      tls: hasTls ? parts.tls : undefined,
-    })),
-    onFailedConnection: (failed) => parts.refused.add(failed),
+    authenticate,
+    listeners: listeners.filter(({ protocol }) => protocol === "mqtt"),
+    onFailedConnection: onFailed,
     onRouted: auditCommands(audit),
     ...(parts.tls === undefined ? {} : { tls: parts.tls }),
     isHeld: true,
-    limits: { clientsMax: config.limits.mqttClients, packetBytesMax: config.limits.mqttPacketBytes },
+    limits,
     storage: {
       disk,
       readCarried: (from, to) => readCarried(disk, from, to),
@@ -124,6 +128,16 @@ export async function openBroker(
     meter,
     logger,
   });
+  for (const one of listeners) {
+    if (one.protocol !== "http" || mqttNetwork !== undefined) continue;
+    const { openHttpListener } = await import("../../api/ingest/http-listener.ts");
+    const options = { ...parts, ...one, posts: broker.posts, authenticate, limits, onFailed };
+    const { close } = await openHttpListener(options).catch(async (error: unknown) => {
+      await broker.close();
+      throw error;
+    });
+    parts.closers.unshift(close);
+  }
   const listener = await mqttNetwork?.listen(mqtt, (stream) => broker.accept(stream));
   if (listener !== undefined) parts.closers.unshift(listener.close);
   if (parts.shared?.brokers !== undefined) {

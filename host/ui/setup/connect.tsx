@@ -16,6 +16,9 @@ const NAMES: Readonly<Record<Family, string>> = {
   zigbee2mqtt: "Zigbee2MQTT",
   homie: "Homie",
   rtl433: "rtl_433",
+  ttn: "The Things Stack",
+  chirpstack: "ChirpStack",
+  influx: "InfluxDB clients",
   homeassistant: "Home Assistant discovery",
 };
 
@@ -38,7 +41,9 @@ export function Connect() {
 function Steps({ broker, listeners }: Discovery) {
   const { session } = useStore();
   const host = /^(0\.0\.0\.0|::)$/.test(broker?.host ?? "") ? location.hostname : broker?.host;
-  const plain = listeners.find(({ hasTls, allow }) => !hasTls && allow.includes("devices"));
+  const forDevices = listeners.filter(({ allow }) => allow.includes("devices"));
+  const plain = forDevices.find(({ hasTls, protocol }) => !hasTls && protocol === "mqtt");
+  const http = forDevices.find(({ protocol }) => protocol === "http");
   const access = "#/setup?part=access";
   return (
     <section class="panel" aria-labelledby="connect">
@@ -67,6 +72,7 @@ function Steps({ broker, listeners }: Discovery) {
               <code>{broker.port}</code>
               {broker.hasTls && ", with TLS"}.
               {plain && ` Another vendor's device that has no TLS can use the port ${plain.port}.`}
+              {http && ` The port ${http.port} takes readings by ${http.hasTls ? "HTTPS" : "HTTP"}.`}
             </>
           ) : (
             "Connect the device to the external broker that this gateway uses."

@@ -97,6 +97,24 @@ test("a token counts as a user, whatever name comes with it", async () => {
   expect(await outcome(plain, "plug", { password })).toBe("wrong-password");
 });
 
+test("a role means the same on a further port", async () => {
+  const { token: password } = await credentials.addToken("wall", "viewer", undefined);
+  await expect.poll(() => outcome(forUsers, "any", { password }), PATIENCE).toBe("ok");
+  const viewer = await logIn(forUsers, "any", { password });
+  await viewer.subscribeAsync("tardi/home/+/telemetry");
+  for (const topic of ["cmnd/plug/POWER", "tardi/home/plug/set"])
+    await expect(viewer.publishAsync(topic, "{}", { qos: 1 })).rejects.toThrow("Not authorized");
+  await (await logIn(forUsers, "ana")).publishAsync("cmnd/plug/POWER", "ON", { qos: 1 });
+});
+
+test("a packet beyond the limit ends a connection on a further port", async () => {
+  const plug = await logIn(plain, "plug", { protocolVersion: 4 });
+  plug
+    .on("error", () => undefined)
+    .publish("tele/plug/STATE", Buffer.alloc(config.limits.mqttPacketBytes + 1));
+  await expect.poll(() => plug.connected, PATIENCE).toBe(false);
+});
+
 test("without TLS a device has only its topics, and stays connected until its password is revoked", async () => {
   passwords.lamp = await credentials.addDevice("lamp", ["tele/lamp/#"]);
   await expect.poll(() => outcome(plain, "lamp"), PATIENCE).toBe("ok");
@@ -239,6 +257,10 @@ test("tardi doctor warns of users without TLS, and a joining node gets the liste
 
 test("commands in the gateway's folder use a port that allows users", () => {
   const file = join(root, "tardigrade.yaml");
-  writeFileSync(file, "mqtt: { allow: [boards], listeners: [{ port: 1884, tls: false, allow: [users] }] }");
+  const http = "{ port: 8086, protocol: http, tls: false, allow: [users] }";
+  writeFileSync(
+    file,
+    `mqtt: { allow: [boards], listeners: [${http}, { port: 1884, tls: false, allow: [users] }] }`,
+  );
   expect(gatewayOfFolder({ config: file, data }).url).toBe("mqtt://127.0.0.1:1884");
 });

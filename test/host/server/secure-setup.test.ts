@@ -1,5 +1,5 @@
 // @module-tag own-process
-// @needs bearssl gcc mbedtls openssl
+// @needs gcc mbedtls openssl
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.
  */
@@ -8,7 +8,6 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
-import { generate } from "mqtt-packet";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { authorityOf } from "../../../boards/flashers/wifi-console.ts";
 import { configOf } from "../../../host/config/config-file.ts";
@@ -32,12 +31,9 @@ const MONTH_MS = 30.5 * 86_400_000;
 const PATIENCE = { limitMs: 120_000 };
 
 /** Only the addresses are changed, so that the test stays on loopback. */
-async function initialized(name: string, { hasPlainPort = false } = {}) {
-  const node = new SiteNode(root, name, await freePorts(4));
-  const more = hasPlainPort ? ["--plain-port", `${node.ports[3]}`] : [];
-  const { password } = JSON.parse(
-    (await node.tardi("gateway", "init", "--site", "farm", "--json", ...more)).stdout,
-  );
+async function initialized(name: string) {
+  const node = new SiteNode(root, name, await freePorts(3));
+  const { password } = JSON.parse((await node.tardi("gateway", "init", "--site", "farm", "--json")).stdout);
   expect(findWeaknesses(configOf(node.file, node.data).config)).toEqual([]);
   const text = readFileSync(node.file, "utf8").replaceAll("0.0.0.0", "127.0.0.1");
   writeFileSync(
@@ -54,81 +50,6 @@ async function initialized(name: string, { hasPlainPort = false } = {}) {
 
 const certificateOf = (data: string): X509Certificate =>
   new X509Certificate(readFileSync(serverKeyPath(data)));
-
-test("a board over TLS, BearSSL with only RSA and a device without TLS all deliver readings", async () => {
-  const { node, config, ca, password } = await initialized("mixed", { hasPlainPort: true });
-  const [tlsPort, , , plainPort] = node.ports;
-  const credentials = new Credentials(node.data);
-  const add = async (id: string, ...topics: string[]) => ({
-    username: id,
-    password: await credentials.addDevice(id, topics),
-  });
-  const logins = {
-    pot: await add("pot"),
-    bear: await add("bear", "tele/bear/#"),
-    plug: await add("plug", "tele/plug/#"),
-  };
-  const { n: modulus = "" } = new X509Certificate(
-    readFileSync(serverKeyPath(node.data, "rsa")),
-  ).publicKey.export({ format: "jwk" });
-  // The new name renews the certificates after the key was pinned.
-  const running = await runGateway({
-    ...config,
-    authority: { names: ["new.example"] },
-    plain: { ...config.plain, families: ["tasmota"] },
-  });
-  onTestFinished(() => running.close());
-  const board = await linuxBoard({
-    ...logins.pot,
-    site: "farm",
-    ca,
-    brokers: `mqtts://127.0.0.1:${tlsPort}`,
-  });
-  onTestFinished(() => board.close());
-
-  const payload = JSON.stringify({ ENERGY: { Power: 23 } });
-  const program = join(node.folder, "bearssl-client");
-  expect(await run("gcc", ["test/fixtures/bearssl-client.c", "-lbearssl", "-o", program])).toMatchObject({
-    code: 0,
-  });
-  const packets = Buffer.concat([
-    generate({
-      cmd: "connect",
-      clientId: "DVES_1",
-      username: "bear",
-      password: Buffer.from(logins.bear.password),
-    }),
-    generate({
-      cmd: "publish",
-      topic: "tele/bear/SENSOR",
-      payload,
-      qos: 1,
-      messageId: 1,
-      dup: false,
-      retain: false,
-    }),
-  ]);
-  const answer = await run(program, [
-    `${tlsPort}`,
-    Buffer.from(modulus, "base64url").toString("hex"),
-    packets.toString("hex"),
-  ]);
-  expect(answer.stdout, "CONNACK and PUBACK").toBe("2002000040020001");
-
-  const url = `mqtt://127.0.0.1:${plainPort}`;
-  const plug = await connectAsync(url, logins.plug);
-  await plug.publishAsync("tele/plug/SENSOR", payload, { qos: 1 });
-  await plug.endAsync();
-  await expect(connectAsync(url, { username: "admin", password, reconnectPeriod: 0 })).rejects.toThrow(
-    "Not authorized",
-  );
-  for (const id of ["pot", "tasmota-bear", "tasmota-plug"])
-    await until(
-      `${id} has a reading`,
-      () => running.gateway.device(id)?.metrics.some(({ value }) => value !== undefined) === true,
-      PATIENCE,
-    );
-});
 
 test("boards stay connected, and can connect again, through three years of renewals", async () => {
   const { node, config, ca } = await initialized("years");

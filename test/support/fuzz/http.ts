@@ -1,5 +1,6 @@
 /** Sends wrong requests to HTTP routes. None may get the status 500. */
 import { request } from "node:http";
+import { gzipSync } from "node:zlib";
 import { expect } from "vitest";
 import type { Mutator, Schema } from "./mutator.ts";
 import { sendAndEnd, times } from "./servers.ts";
@@ -33,6 +34,39 @@ export function routesOf({ paths }: { paths: Record<string, Record<string, Descr
       };
     }),
   );
+}
+
+/** Sends damaged readings to an HTTP listener. `login` is a query. */
+export function readingsEntrance(port: number, login: string) {
+  const lines = Buffer.from('m\\ 1,a=b x=1.5,n=2i,s="a \\"b",t=T 1700000000\n# note\nm value=-1e3\n');
+  const send = async (mutator: Mutator): Promise<number> => {
+    const [path, body, headers] = mutator.pick<[string, Uint8Array, Record<string, string>]>([
+      ["/write?db=a&precision=s", mutator.bytes(lines), {}],
+      ["/api/v2/write?bucket=a&precision=s", mutator.bytes(gzipSync(lines)), { "content-encoding": "gzip" }],
+      ["/publish/raw/hub?", mutator.json({ id: "a", k: "b", v: 1 }), {}],
+      [
+        "/publish/raw/hub?",
+        mutator.bytes(Buffer.from("id=a&k=%C3%A4&v=1")),
+        { "content-type": "application/x-www-form-urlencoded" },
+      ],
+    ]);
+    const head = `POST ${path}&${login} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`;
+    // A damaged password would soon lock the log-in out.
+    const damaged = mutator.bytes(Buffer.from(head.replace(login, "u=a&p=b")));
+    await sendAndEnd(port, [
+      mutator.random.chance(0.5) ? damaged : Buffer.from(head),
+      Buffer.from(body.subarray(1)),
+    ]);
+    const response = await fetch(`http://127.0.0.1:${port}${path}&${login}`, {
+      method: "POST",
+      headers,
+      body: Buffer.from(body),
+    });
+    expect.soft([200, 204, 400, 403, 413, 422], await response.text()).toContain(response.status);
+    return response.status;
+  };
+  return async (mutator: Mutator): Promise<number> =>
+    (await Promise.all(times(40, () => send(mutator)))).length;
 }
 
 export function httpEntrance(port: number, token: string, routes: readonly Route[]) {

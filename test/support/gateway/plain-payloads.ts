@@ -782,6 +782,78 @@ export const PAYLOADS: Readonly<
       },
     ],
   },
+  ttn: {
+    name: "The Things Stack",
+    manual: "https://www.thethingsindustries.com/docs/integrations/data-formats/",
+    cases: [
+      {
+        of: "uplink with a decoded and a normalized payload",
+        topic: "v3/farm@ttn/devices/barn/up",
+        payload: {
+          end_device_ids: { device_id: "barn", application_ids: { application_id: "farm" } },
+          uplink_message: {
+            f_cnt: 41,
+            decoded_payload: { TempC: "18.25", door: "open" },
+            normalized_payload: [{ air: { temperature: 18.25 } }],
+            rx_metadata: [
+              { rssi: -110, snr: -3 },
+              { rssi: -82, snr: 7.5 },
+            ],
+            last_battery_percentage: { value: 90 },
+          },
+        },
+        metrics: {
+          tempc: [18.25, ""],
+          "air-temperature": [18.25, "Cel"],
+          "battery-level": [90, "%"],
+          rssi: [-82, "dBm"],
+          snr: [7.5, "dB"],
+          "frame-count": [41, ""],
+        },
+        states: { door: true },
+      },
+    ],
+  },
+  chirpstack: {
+    name: "ChirpStack",
+    manual: "https://github.com/chirpstack/chirpstack/blob/master/api/proto/integration/integration.proto",
+    cases: [
+      {
+        of: "first uplink of a session",
+        topic: "application/7c1e/device/a84041000181c0de/event/up",
+        payload: {
+          deviceInfo: { deviceName: "Tank", devEui: "a84041000181c0de" },
+          object: { level: 1.4, leak: false },
+          rxInfo: [{ rssi: -97, snr: 4 }],
+        },
+        metrics: { level: [1.4, ""], rssi: [-97, "dBm"], snr: [4, "dB"], "frame-count": [0, ""] },
+        states: { leak: false },
+      },
+      {
+        of: "status, by a webhook",
+        topic: "chirpstack/webhook",
+        payload: { deviceInfo: { deviceName: "Tank", devEui: "a84041000181c0de" }, batteryLevel: 75.5 },
+        metrics: { "battery-level": [75.5, "%"] },
+      },
+    ],
+  },
+  influx: {
+    name: "InfluxDB clients",
+    manual: "../guides/http-readings.md",
+    cases: [
+      {
+        of: "point in the bucket boiler",
+        topic: "influx/boiler/water",
+        payload: {
+          measurement: "water",
+          tags: { host: "boiler", pipe: "flow" },
+          fields: { temp: 61.5, pump: true },
+        },
+        metrics: { "water-flow-temp": [61.5, ""] },
+        states: { "water-flow-pump": true },
+      },
+    ],
+  },
   rtl433: {
     name: "rtl_433",
     manual: "https://github.com/merbanan/rtl_433/blob/master/docs/DATA_FORMAT.md",

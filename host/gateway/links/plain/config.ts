@@ -31,6 +31,14 @@ const PlainField = Type.Object(
     event: Type.Optional(
       shortText("Record each value as an event of this name, such as the press of a button"),
     ),
+    as: Type.Optional(
+      text(
+        "Use the value as this name in braces, as in a metric named {sensor}; with device, it names the device",
+        {
+          pattern: "^[a-z]{1,32}$",
+        },
+      ),
+    ),
     kind: Type.Optional(
       oneOf(METRIC_KINDS, {
         description: "What sort of metric it is (default: measurement, or counter for energy)",
@@ -62,9 +70,12 @@ const PlainRule = Type.Object(
     family: text("Prefix of the device ids, also shown as the devices' app name", {
       pattern: "^[a-z0-9]{1,16}$",
     }),
-    topic: text("MQTT topic to match, with {device} as one level, such as weather/{device}/state", {
-      pattern: PLAIN_TOPIC,
-    }),
+    topic: text(
+      "MQTT topic to match, with {device} as one level unless a field names the device, such as weather/{device}/state",
+      {
+        pattern: PLAIN_TOPIC,
+      },
+    ),
     fields: Type.Array(PlainField, {
       maxItems: 512,
       default: [],
@@ -160,6 +171,9 @@ const PlainTopics = Type.Object(
     zigbee2mqtt: layouts("zigbee2mqtt", "Base topics of the Zigbee2MQTT bridges", PREFIX),
     homie: layouts("homie", "Homie's base topics", PREFIX),
     rtl433: layouts("rtl433", "Topic filters of rtl_433's events", PLUGIN_FILTER),
+    ttn: layouts("ttn", "Topic filters of The Things Stack's uplinks", PLUGIN_FILTER),
+    chirpstack: layouts("chirpstack", "Topic filters of ChirpStack's events", PLUGIN_FILTER),
+    influx: layouts("influx", "Topic prefixes of InfluxDB points, with {device} as one level", WITH_DEVICE),
     homeassistant: layouts("homeassistant", "Home Assistant's discovery prefixes", PREFIX),
   },
   { ...closed, description: "Topics of the families, where they differ from the defaults" },
@@ -192,5 +206,5 @@ export const Plain = section(
       description: "WebAssembly plugins that decode other message formats",
     }),
   },
-  "Third-party devices that send JSON or text over MQTT",
+  "Third-party devices that send JSON or text over MQTT or HTTP",
 );

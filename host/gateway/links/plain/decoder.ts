@@ -72,6 +72,16 @@ export interface FieldNote {
   readonly note: string;
 }
 
+/** A transmission that may arrive several times. */
+export interface RadioFrame {
+  /** What all its copies have in common. */
+  readonly content: string;
+  /** The copies come within this time after the first. */
+  readonly repeatMs: number;
+  /** The field of the reading that numbers the frames. */
+  readonly counter?: string;
+}
+
 /** What one message says about one device. */
 export interface Decoded {
   /** The id that the name alone gives. names.ts decides what becomes of it if two names give the same. */
@@ -87,6 +97,11 @@ export interface Decoded {
   readonly via?: string;
   /** It comes from Home Assistant's discovery, where several devices may have the same name. */
   readonly isDiscovered?: boolean;
+  /** Another device may have the same name, so only the address tells them apart. */
+  readonly isNameShared?: boolean;
+  /** Its sender repeats whole batches, and expects a reading with the same time to be stored once. */
+  readonly mayBeResent?: boolean;
+  readonly frame?: RadioFrame;
   readonly readings: readonly DecodedReading[];
   readonly states: readonly DecodedState[];
   readonly events?: readonly DecodedEvent[];

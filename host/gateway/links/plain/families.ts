@@ -4,6 +4,8 @@ import type { Decoder } from "./decoder.ts";
 import { discovery } from "./discovery/discovery.ts";
 import { esphome } from "./families/esphome.ts";
 import { homie } from "./families/homie.ts";
+import { influx } from "./families/influx.ts";
+import { chirpStack, thingsStack } from "./families/lorawan.ts";
 import { rtl433 } from "./families/rtl433.ts";
 import { shelly } from "./families/shelly.ts";
 import { tasmota } from "./families/tasmota.ts";
@@ -30,6 +32,9 @@ export function decodersOf(
     zigbee2mqtt: () => zigbee2mqtt(of("zigbee2mqtt"), of("homeassistant")),
     homie: () => of("homie").map(homie),
     rtl433: () => [rtl433(of("rtl433"))],
+    ttn: () => [thingsStack(of("ttn"))],
+    chirpstack: () => [chirpStack(of("chirpstack"))],
+    influx: () => of("influx").map(influx),
     homeassistant: () => {
       if (templates === undefined) throw new TypeError("The family homeassistant needs a template engine.");
       return [discovery(of("homeassistant"), templates)];

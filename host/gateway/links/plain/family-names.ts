@@ -11,6 +11,9 @@ export const FAMILIES = [
   "zigbee2mqtt",
   "homie",
   "rtl433",
+  "ttn",
+  "chirpstack",
+  "influx",
   "homeassistant",
 ] as const;
 export type Family = (typeof FAMILIES)[number];
@@ -22,6 +25,9 @@ export const DEFAULT_TOPICS: Readonly<Record<Family, readonly string[]>> = {
   zigbee2mqtt: ["zigbee2mqtt"],
   homie: ["homie"],
   rtl433: ["rtl_433/+/events"],
+  ttn: ["v3/+/devices/+/up", "ttn/webhook"],
+  chirpstack: ["application/+/device/+/event/+", "chirpstack/webhook"],
+  influx: ["influx/{device}"],
   homeassistant: ["homeassistant"],
 };
 

@@ -7,7 +7,7 @@ import type { PayloadTime } from "./payload-time.ts";
 /**
  * A time this close to the arrival is the arrival, given in whole seconds or by a clock that is a little off.
  */
-const LIVE_MS = 2000;
+export const LIVE_MS = 2000;
 /** A time further ahead than this comes from a wrong clock. */
 export const CLOCK_SLACK_MS = 120_000;
 const QUARTER_MS = 900_000;

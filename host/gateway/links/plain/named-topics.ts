@@ -1,19 +1,36 @@
 /**
- * Finds the topics that a device's description asks the gateway to use. They are compared with the sender's
- * grants before the message is accepted, because a retained message no longer says who has sent it.
+ * Finds the topics that a device's description asks the gateway to use, and those that stand for the devices
+ * that a payload names. They are compared with the sender's grants before the message is accepted, because a
+ * retained message no longer says who has sent it.
  */
+import anyAscii from "any-ascii";
 import type { NamedTopic, NamedTopics } from "../../access/named-topic.ts";
+import { slugOf } from "./decoder.ts";
 import { type Config, entityConfigs } from "./discovery/configs.ts";
 import { announcedBases, DISCOVERY } from "./families/tasmota-layout.ts";
 import { type Family, topicsOfFamily } from "./family-names.ts";
 import { fieldsOf, readPayload } from "./payload.ts";
+import { devicesInPayload, type Rule } from "./rule.ts";
 
 interface PlainSettings {
   readonly families: readonly Family[];
+  readonly rules?: readonly Rule[];
   readonly topics?: Parameters<typeof topicsOfFamily>[1];
 }
 
-export function namedTopics({ families, topics }: PlainSettings): NamedTopics {
+export function namedTopics(settings: PlainSettings): NamedTopics {
+  const described = describedTopics(settings);
+  const devices = devicesInPayload(settings.rules ?? []);
+  return (topic, payload) => [
+    ...described(topic, payload),
+    ...devices(topic, payload).map(({ family, name }) => {
+      const slug = slugOf(anyAscii(name));
+      return { topic: `devices/${family}/${slug}`, isCommand: false, owners: [slug, `${family}-${slug}`] };
+    }),
+  ];
+}
+
+function describedTopics({ families, topics }: PlainSettings): NamedTopics {
   const isRead = families.includes("homeassistant") || families.includes("esphome");
   // The usual prefix is always checked, because its family may be turned on while a message is retained.
   const prefixes = [

@@ -226,7 +226,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
-  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs }: Storing): void {
+  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs, receipt }: Storing): void {
     const { id, port, values } = this;
     const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
     const timeOf = (own: MessageTime): number | undefined | "old" => {
@@ -265,6 +265,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
         unit: "reading",
         reason: TOO_OLD,
       });
+    if (receipt && counts.old + leftOut.length > 0) receipt.loss = counts.old > 0 ? TOO_OLD : TOO_MANY;
     this.#leftOut(leftOut);
   }
 
@@ -413,6 +414,7 @@ export type Freshness = "fresh" | "old" | "repeated";
 
 export interface Storing extends Arrival {
   readonly time: MessageTime;
+  readonly receipt?: Delivery["receipt"];
   /** The time of values that have none. It is undefined for now. */
   readonly defaultMs: number | undefined;
 }

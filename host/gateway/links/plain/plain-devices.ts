@@ -26,6 +26,7 @@ import { type KeptMessage, KeptMessages, keptMessagesAllowance } from "./kept-me
 import { type MessageTime, timeOfMessage } from "./message-time.ts";
 import { DeviceNames } from "./names.ts";
 import { PlainDevice } from "./plain-device.ts";
+import { Repeats } from "./repeats.ts";
 import { Reserve, type TimedValue } from "./reserve.ts";
 import { traceContextOf } from "./trace-context.ts";
 import { UnattendedStates } from "./unattended-states.ts";
@@ -34,7 +35,7 @@ const GONE_MAX = 10_000;
 /** Descriptions come in bursts, so messages are decoded again this long after the first. */
 const REPLAY_MS = 50;
 const RETAINED = "The message was retained, so its states count, but its readings and events do not.";
-const REPEATED = "The bridge repeated values that it had sent before, so they are not stored again.";
+const REPEATED = "The message repeats values that were sent before, so they are not stored again.";
 
 /** One message, and how it is decoded. */
 export interface Received {
@@ -62,12 +63,14 @@ export class PlainDevices {
   readonly #gone = new Set<string>();
   readonly #redeclared = new Set<PlainDevice>();
   readonly #allowance = keptMessagesAllowance();
+  readonly #repeats: Repeats;
   readonly #reserve: Reserve;
   readonly #unattended: UnattendedStates;
   #stopReplay: Dispose | undefined;
 
   constructor(host: ProxyHost) {
     this.#host = host;
+    this.#repeats = new Repeats(host);
     this.#reserve = new Reserve(host);
     this.#unattended = new UnattendedStates(host);
   }
@@ -132,6 +135,9 @@ export class PlainDevices {
       const message = "This node cannot store readings. Connect the device to another node.";
       throw new TardigradeError("DISK_FULL", message, { context: { component: "plain", device: id } });
     }
+    // This sender cannot wait for room. If its message were queued, each further attempt would be stored too.
+    if (delivery.receipt !== undefined && storing.isFull)
+      throw new TardigradeError("DISK_FULL", "The gateway's disk is full. Make room, and send this again.");
     // A linked broker offers a message of QoS 1 or 2 again if no node has stored it. Nobody repeats the rest.
     const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
     if (hasValues && !isStoredHere && storeAt === undefined && isOfferedOnce)
@@ -160,18 +166,21 @@ export class PlainDevices {
     { isAttended, isStoredHere, statesAt, wasUnattended = false }: Duties,
   ): Promise<void> | undefined {
     const { delivery, waitedMs } = received;
-    const { retain, isLate = false, isRedelivered = false, hold } = delivery;
+    const { retain, isLate = false, isRedelivered = false, hold, receipt } = delivery;
     const takesStates = isAttended || statesAt === "here";
     if (!takesStates) device.missedStates();
     const decoded = device.withNewEvents(this.#describe(device, message));
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
-    const freshness = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
+    const isCopy = isStoredHere && this.#repeats.isCopy(device, decoded, waitedMs);
+    const byBridge = retain || isRedelivered ? "fresh" : device.freshnessOf(decoded, arrivedMs);
+    const freshness = isCopy ? "repeated" : byBridge;
     this.#present(device, decoded, { retain, isAlive: !retain && freshness === "fresh" });
     const stated = retain ? {} : timeOfMessage(device, decoded.time, { arrivedMs, isLate });
     const live = retain || isLate || isRedelivered || wasUnattended ? undefined : freshness;
     const time = live === "fresh" ? device.timeOfLive(decoded, stated, arrivedMs) : stated;
     const isStored = isStoredHere && freshness !== "repeated";
-    const isAwaited = isStored && hold !== undefined;
+    // The original of a copy may still be on its way to the disk.
+    const isAwaited = (isStored || isCopy) && hold !== undefined;
     if (isAwaited) device.port.reserve();
     device.port.setPatient?.(delivery.isPatient === true);
     const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
@@ -184,7 +193,14 @@ export class PlainDevices {
     recordMessage(device.port, outline, () => {
       if (isStored) {
         device.port.setTrace?.(traceContextOf(delivery));
-        device.store(decoded, { time, arrivedMs, isLate, defaultMs });
+        device.store(this.#repeats.withoutStored(device, decoded), {
+          time,
+          arrivedMs,
+          isLate,
+          defaultMs,
+          receipt,
+        });
+        this.#repeats.remember(device, decoded, waitedMs);
         device.port.setTrace?.(undefined);
       }
       if (takesStates && statesMs !== undefined)
@@ -192,16 +208,18 @@ export class PlainDevices {
     });
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });
+    if (receipt !== undefined && decoded.states.length > 0)
+      return device.port.stored().then(() => this.#host.statesStored(device.id));
     return isAwaited ? device.port.stored() : undefined;
   }
 
   /** Returns undefined for a message that is to be skipped. Throws DEVICE_ID_INVALID. */
   #idOf(
-    { app, name, device: plain, address, isDiscovered }: Decoded,
+    { app, name, device: plain, address, isDiscovered, isNameShared = isDiscovered }: Decoded,
     { retain, hasValues }: { readonly retain: boolean; readonly hasValues: boolean },
   ): string | undefined {
     const names = this.#namesOf(app);
-    const id = names.idOf({ name, plain, address, isNameShared: isDiscovered });
+    const id = names.idOf({ name, plain, address, isNameShared });
     if (id === "") {
       if (!hasValues) return undefined;
       throw new TardigradeError(

@@ -188,7 +188,10 @@ export class PlainSource implements ProxySource {
           "PAYLOAD_OVERSIZE",
           `The topic "${topic.slice(0, 80)}…" has more than ${TOPIC_CHARS_MAX} characters.`,
         );
-      if (decode === decoder.decode && decoder.learn?.(topic, payload, retain)) return this.#used(delivery);
+      if (decode === decoder.decode && decoder.learn?.(topic, payload, retain)) {
+        if (delivery.receipt) delivery.receipt.isRead = true;
+        return this.#used(delivery);
+      }
       const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
       if (decoder.isSlow === true || mustWait) stored = this.#takeLater(heard);
       else stored = this.#take(decode(topic, payload, optionsOf(delivery)) as DecodeResult, heard, 0);
@@ -230,6 +233,8 @@ export class PlainSource implements ProxySource {
       all.length > 0 && all.every((one) => isEmpty(one) && !this.#devices?.knownId(one.app, one));
     if (result === undefined || isUnused) this.#notMatched(heard.delivery, isUnused ? NO_VALUES : NO_DECODER);
     else this.#used(heard.delivery);
+    if (delivery.receipt && result !== undefined && (all.length === 0 || !all.every(isEmpty)))
+      delivery.receipt.isRead = true;
     const stored: Promise<void>[] = [];
     for (const decoded of all) {
       const one = this.#devices?.take(decoded, { decoder, decode, delivery, waitedMs });

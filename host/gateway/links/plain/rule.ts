@@ -9,20 +9,24 @@
  *
  * `{device}` names the device, and other names in braces capture a level of the topic. `*` in a path captures
  * within one key, or a place in a list, counted from 0. What was captured replaces `{name}`, or `{1}` to
- * `{9}`.
+ * `{9}`. A field with `as` captures a value of the payload under a name, which may be `device`.
  */
 
+import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { timeOfLocal } from "../../../core/time-zone.ts";
 import type { MetricMeaning } from "../../device-model.ts";
 import { isSameValue, sentAsOf, usualSentAs } from "../../value-words.ts";
 import type { Decoder, Publish } from "./decoder.ts";
 import { slugOf } from "./decoder.ts";
-import { type Json, leavesOf } from "./payload.ts";
+import { type Json, leavesOf, readPayload } from "./payload.ts";
 import { type PayloadTime, payloadTimeOf } from "./payload-time.ts";
 import { distinctFilters, payloadOf } from "./reading.ts";
 import { Said, stateOf } from "./said.ts";
 import { type Captured, escaped, filterOf, topicPattern } from "./topic-pattern.ts";
+
+/** A name from a payload has at most this many characters. */
+const NAME_CHARS_MAX = 64;
 
 export interface Field extends MetricMeaning {
   /** The path in a JSON payload, in which dots join the keys. Without it, the field is the whole payload. */
@@ -37,6 +41,8 @@ export interface Field extends MetricMeaning {
   readonly on?: Value;
   readonly off?: Value;
   readonly event?: string;
+  /** The value replaces this name in braces. With `device`, it names the device. */
+  readonly as?: string;
   /** The value says when the others were measured: ISO 8601, or seconds or milliseconds since 1970. */
   readonly time?: true;
   /** The zone of a time that names none. */
@@ -84,34 +90,35 @@ interface Found {
   readonly captures: readonly string[];
 }
 
+interface Named extends Found {
+  /** What the topic and the payload have captured for this value. */
+  readonly names: Captured;
+}
+
 export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
-  const compiled = rules.map((rule) => ({
-    rule,
-    match: topicPattern(rule.topic),
-    fields: (rule.fields ?? []).map((field) => ({
-      ...field,
-      match: new RegExp(`^${(field.path ?? "").split("*").map(escaped).join("([^.]*)")}$`),
-    })),
-  }));
+  const compiled = rules.map(compile);
   const setters = controls.map((control) => ({
     ...control,
     match: new RegExp(`^${escaped(control.state).replace("\\{1\\}", "(.*)")}$`),
   }));
   return {
     filters: distinctFilters(rules.map(({ topic }) => filterOf(topic))),
-    decode: (topic, bytes) => {
+    decode: (topic, bytes, { isRetained = false } = {}) => {
       const byDevice = new Map<string, Said>();
       let payload: Json | undefined;
       for (const { rule, match, fields } of compiled) {
         const captured = match(topic);
-        if (captured === undefined) continue;
-        const { device = "" } = captured;
-        const key = `${rule.family} ${device}`;
-        const said = byDevice.get(key) ?? new Said(rule.family, device);
-        byDevice.set(key, said);
+        if (captured === undefined || (!rule.topic.includes("{") && !takesDevice(rule))) continue;
+        // The message may be older than the rule, and then nobody has checked which device it names.
+        if (isRetained && takesDevice(rule)) continue;
         payload ??= payloadOf(bytes);
-        if (rule.presence !== undefined) said.presence(payload, rule.presence);
-        else apply(said, matches(fields, payload), { captured, setters });
+        for (const [device, found] of groupByDevice(rule, matches(fields, payload), captured)) {
+          const key = `${rule.family} ${device}`;
+          const said = byDevice.get(key) ?? new Said(rule.family, device);
+          byDevice.set(key, said);
+          if (rule.presence !== undefined) said.presence(payload, rule.presence);
+          else apply(said, found, setters);
+        }
       }
       return byDevice.size === 0 ? undefined : [...byDevice.values()].flatMap((said) => said.decoded());
     },
@@ -128,6 +135,76 @@ export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
       return undefined;
     },
   };
+}
+
+/** Returns a function that lists the devices which a payload names, other than the one in its topic. */
+export function devicesInPayload(
+  rules: readonly Rule[],
+): (topic: string, bytes: Uint8Array) => { readonly family: string; readonly name: string }[] {
+  const compiled = rules.filter(takesDevice).map(compile);
+  return (topic, bytes) =>
+    compiled.flatMap(({ rule: { family }, match, fields }) => {
+      const captured = match(topic);
+      if (captured === undefined) return [];
+      return matches(fields, readPayload(bytes) ?? null)
+        .filter(({ field, value }) => field.as === "device" && String(value) !== captured.device)
+        .map(({ value }) => ({ family, name: String(value).slice(0, NAME_CHARS_MAX) }));
+    });
+}
+
+function takesDevice({ fields = [] }: Rule): boolean {
+  return fields.some((field) => field.as === "device");
+}
+
+/** The fields with `as` come first, so that a wildcard does not take their values. */
+function compile(rule: Rule) {
+  const fields = (rule.fields ?? []).toSorted((a, b) => Number("as" in b) - Number("as" in a));
+  return {
+    rule,
+    match: topicPattern(rule.topic),
+    fields: fields.map((field) => ({
+      ...field,
+      match: new RegExp(`^${(field.path ?? "").split("*").map(escaped).join("([^.]*)")}$`),
+    })),
+  };
+}
+
+/**
+ * Gives each value its names. A name with wildcards in its path, such as `sensors.*.id`, belongs to the values
+ * whose first wildcards matched the same. Throws PAYLOAD_UNREADABLE.
+ */
+function groupByDevice(rule: Rule, found: readonly Found[], captured: Captured): Map<string, Named[]> {
+  const scopes = new Map<string, Captured>();
+  for (const one of found) {
+    if (one.field.as === undefined) continue;
+    const scope = one.captures.join(".");
+    scopes.set(scope, { ...scopes.get(scope), [one.field.as]: nameIn(one) });
+  }
+  const named = found.map((one): Named => {
+    let names = captured;
+    for (let depth = 0; scopes.size > 0 && depth <= one.captures.length; depth += 1)
+      names = { ...names, ...scopes.get(one.captures.slice(0, depth).join(".")) };
+    return { path: one.path, value: one.value, field: one.field, captures: one.captures, names };
+  });
+  if (!takesDevice(rule) || named.length === 0) return new Map([[captured.device ?? "", named]]);
+  const stray = named.find(({ names, field }) => names.device === undefined && !field.time && !field.as);
+  if (stray !== undefined)
+    throw new TardigradeError("PAYLOAD_UNREADABLE", `names no device for its value "${stray.path}"`);
+  const groups = Map.groupBy(named, ({ names }) => names.device ?? "");
+  const time = named.find(({ field, captures }) => field.time && captures.length === 0);
+  for (const group of groups.values()) if (time !== undefined && !group.includes(time)) group.push(time);
+  return groups;
+}
+
+/** A device's name must be fit for a level of a topic, because controls put it there. */
+function nameIn({ path, value, field }: Found): string {
+  const name = String(value);
+  const isUnfit = field.as === "device" && /^$|^\$|[/+#\p{Cc}\p{Cs}]/u.test(name);
+  if (name.length <= NAME_CHARS_MAX && !isUnfit) return name;
+  throw new TardigradeError(
+    "PAYLOAD_UNREADABLE",
+    `needs a name of 1 to ${NAME_CHARS_MAX} characters in "${path}", and for a device one without /, +, # or $`,
+  );
 }
 
 function publishOf(control: Control, names: Captured, value: Value): Publish | undefined {
@@ -151,15 +228,12 @@ function matches(fields: readonly CompiledField[], payload: Json): Found[] {
   return found;
 }
 
-function apply(
-  said: Said,
-  found: readonly Found[],
-  { captured, setters }: { readonly captured: Captured; readonly setters: readonly CompiledControl[] },
-): void {
+function apply(said: Said, found: readonly Named[], setters: readonly CompiledControl[]): void {
   const ownTimes = readTimes(said, found);
   const taken = new Set<string>();
-  for (const { path, value, field, captures } of found) {
+  for (const { path, value, field, captures, names: captured } of found) {
     const { metric, state, event, unit, scale, offset, kind, class: named, wrapsAt } = field;
+    if (field.as !== undefined) said.use(path, `This stands for {${field.as}} in the rule.`);
     if (field.time) continue;
     const names = { ...captured, ...Object.fromEntries(captures.map((text, at) => [at + 1, text])) };
     const sample = ownTimes.has(captures[0] ?? "") ? (captures[0] ?? "") : undefined;

@@ -43,7 +43,10 @@ export interface Measuring extends Naming, MetricMeaning {
 export type Stating = Naming & StateMeaning;
 
 type Writable<Fields> = { -readonly [Key in keyof Fields]: Fields[Key] };
-type About = Pick<Decoded, "address" | "via" | "isDiscovered" | "cached" | "possibleEvents">;
+type About = Pick<
+  Decoded,
+  "address" | "via" | "isDiscovered" | "isNameShared" | "frame" | "mayBeResent" | "cached" | "possibleEvents"
+>;
 
 export class Said {
   readonly #family: string;

@@ -13,7 +13,10 @@ export function topicPattern(topic: string): (topic: string) => Captured | undef
     })
     .join("/");
   const expression = new RegExp(`^${pattern}$`);
-  return (given) => expression.exec(given)?.groups;
+  return (given) => {
+    const match = expression.exec(given);
+    return match === null ? undefined : (match.groups ?? {});
+  };
 }
 
 export function filterOf(topic: string): string {

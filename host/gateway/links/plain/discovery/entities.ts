@@ -1,5 +1,7 @@
 /** The entities that discovery messages describe, grouped into devices. */
+import { LIMITS } from "../../../../../protocols/table.ts";
 import { Allowance, KEY_BYTES } from "../allowance.ts";
+import { slugOf } from "../decoder.ts";
 import { fieldsOf, type Json } from "../payload.ts";
 import { type Config, type EntityConfig, textOf } from "./configs.ts";
 import { type EntityValue, wordOf } from "./entity-values.ts";
@@ -107,7 +109,15 @@ function nameOf(
   if (given === undefined) return textOf(config, "device_class") ?? ("name" in config ? platform : objectId);
   const isPrefixed =
     given.toLowerCase().startsWith(device.toLowerCase()) && /^[\s_-]./.test(given.slice(device.length));
-  return isPrefixed ? given.slice(device.length + 1) : given;
+  return isPrefixed ? given.slice(device.length + 1) : withoutSurroundingName(given, device);
+}
+
+/** Shortens a name that is too long for a metric, such as "Tilt Specific Gravity - Red" of "Tilt Red". */
+function withoutSurroundingName(name: string, device: string): string {
+  const words = name.split(" ").filter((word) => word !== "-");
+  const isSurrounded = words.length > 2 && `${words[0]} ${words.at(-1)}` === device;
+  const isTooLong = slugOf(name).length > LIMITS.METRIC_NAME_BYTES_MAX;
+  return isSurrounded && isTooLong ? words.slice(1, -1).join(" ") : name;
 }
 
 function availabilityOf(config: Config): Availability[] {

@@ -73,6 +73,8 @@ const ALARMS: ReadonlyMap<string, string> = new Map([
 ]);
 const EVENTS = new Set(["button", "event", "command"]);
 const ABOUT = /^(?:type|model|subtype|id|channel|mic|mod|protocol|sequence_num|freq[12]?|rssi|snr|noise)$/;
+/** A sender repeats each frame several times, because nothing confirms it. */
+const REPEAT_MS = 2000;
 
 export function rtl433(filters: readonly string[]): Decoder {
   return {
@@ -81,7 +83,11 @@ export function rtl433(filters: readonly string[]): Decoder {
       const event = payloadOf(payload);
       if (!isRecord(event) || typeof event.model !== "string") return undefined;
       const who = [event.model, event.subtype, event.channel, event.id];
-      const said = new Said("rtl433", who.filter((part) => part !== undefined && part !== "").join(" "));
+      const sent = Object.entries(event).filter(([key]) => key !== "time" && !ABOUT.test(key));
+      const frame = { content: JSON.stringify(sent), repeatMs: REPEAT_MS };
+      const said = new Said("rtl433", who.filter((part) => part !== undefined && part !== "").join(" "), {
+        frame,
+      });
       for (const path of Object.keys(event)) read(said, path, event);
       return said.decoded();
     },
