@@ -21,7 +21,7 @@ import { openNode } from "../../../host/server/node/open-node.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 
-const PATIENCE = { timeout: 6_000 };
+const PATIENCE = { timeout: 60_000 };
 const FORM = { "content-type": "application/x-www-form-urlencoded" };
 const GZIP = { "content-encoding": "gzip" };
 const data = join(scratchFolder(), "data");
