@@ -1,4 +1,4 @@
-/** Reads InfluxDB's line protocol: `measurement,tag=text field=1.5,count=3i,word="on" 1700000000000000000`. */
+/** Reads InfluxDB's line protocol: `measurement,tag=text field=1.5,count=3i 1700000000000000000`. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { numberOf } from "../../gateway/links/plain/payload.ts";

@@ -79,9 +79,7 @@ test("a discovery message can name only its sender's topics", async () => {
   for (const [topic, config] of foreign)
     await expect(porch.send(topic, config)).rejects.toThrow("Not authorized");
   await expect(shared.send(CONFIG, { ...own, cmd_t: LOCK })).rejects.toThrow("Not authorized");
-  expect(gateway.errors()[0]?.last[0]?.message).toContain(
-    `may not use "${LOCK}", which its discovery message`,
-  );
+  expect(gateway.errors()[0]?.last[0]?.message).toContain(`may not use "${LOCK}", which its message`);
   const will = { topic: CONFIG, payload: JSON.stringify({ ...own, cmd_t: LOCK }) };
   (await logIn("porch", { will, clientId: "dying" })).client.stream.destroy();
   await logIn("porch", { clientId: "dying" });

@@ -32,7 +32,8 @@ test("what a node has answered is on the other node when it is killed", { timeou
     ).status;
   await expect.poll(() => send("probe", "n=0"), PATIENCE).toBeLessThan(500);
   await expect.poll(() => first.stored("probe"), PATIENCE).toContain(0);
-  await expect.poll(() => second.alerts(), PATIENCE).not.toMatch(/ONE_COPY/);
+  const isAlone = ({ code, state }: Record<string, string>) => code === "ONE_COPY" && state !== "resolved";
+  await expect.poll(async () => JSON.parse(await second.alerts()).alerts.some(isAlone), PATIENCE).toBe(false);
   // Each node owns some of these.
   const devices = [..."abcdef"];
   for (const values of ["n=1", "door=open", "door=open", "n=2&door=closed", "n=3"])

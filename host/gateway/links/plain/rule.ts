@@ -170,8 +170,8 @@ function compile(rule: Rule) {
 }
 
 /**
- * Gives each value its names. A name with wildcards in its path, such as `sensors.*.id`, belongs to the values
- * whose first wildcards matched the same. Throws PAYLOAD_UNREADABLE.
+ * Gives each value its names. A name with wildcards in its path, such as `sensors.*.id`, belongs to
+ * the values whose first wildcards matched the same. Throws PAYLOAD_UNREADABLE.
  */
 function groupByDevice(rule: Rule, found: readonly Found[], captured: Captured): Map<string, Named[]> {
   const scopes = new Map<string, Captured>();
