@@ -233,7 +233,10 @@ test("a saved dashboard shows values, and its controls are pending until the dev
   await typeInto(page.getByRole("combobox", { name: "Step" }), "t");
   await press("Set Step");
   await sees(`Refused: ${PLUG} has no control "dimmer" that accepts true`);
-  expect(await page.getByRole("combobox", { name: "Step" }).inputValue()).toBe("21");
+  await until(
+    "the list shows the reported value",
+    async () => (await page.getByRole("combobox", { name: "Step" }).inputValue()) === "21",
+  );
   await sees("in all");
   await look("dashboard");
 });

@@ -1,7 +1,7 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
 import { Empty, Figure } from "../components/parts.tsx";
-import { Daily } from "../pages/device/daily.tsx";
+import { Daily, GenericCommands } from "../pages/device/daily.tsx";
 import { Shadow } from "../pages/device/shadow.tsx";
 import { useDevices } from "./devices.tsx";
 
@@ -27,7 +27,10 @@ export function SiteDevice({ id }: { readonly id: string }) {
       {device.state === "unknown" ? (
         <p class="quiet">Settings and commands return when the site reports the device again.</p>
       ) : (
-        <Shadow id={id} />
+        <>
+          <Shadow id={id} />
+          <GenericCommands device={device} />
+        </>
       )}
     </>
   );

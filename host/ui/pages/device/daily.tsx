@@ -1,5 +1,7 @@
 /** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
+
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { isAdapterBoot } from "../../../gateway/ingest/adapter-boots.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { Commands } from "../../controls/commands.tsx";
@@ -27,7 +29,9 @@ export function Daily({
           <span class="pill bad">{alerts.length === 1 ? "1 alert" : `${alerts.length} alerts`}</span>
         )}
       </h1>
-      {mayOperate && <Commands device={device} />}
+      {mayOperate && (
+        <Commands device={device} names={device.commands.filter((name) => !isGeneric(device, name))} />
+      )}
       <ReadingCards device={device} />
       <StateCards device={device} />
       {alerts.map((alert) => (
@@ -38,4 +42,13 @@ export function Daily({
       <States device={device} />
     </>
   );
+}
+
+/** A third-party device's command `set` does what its controls do, so it stands further down. */
+export function GenericCommands({ device }: { readonly device: DeviceSummary }) {
+  return <Commands device={device} names={device.commands.filter((name) => isGeneric(device, name))} />;
+}
+
+function isGeneric({ boot }: DeviceSummary, command: string): boolean {
+  return command === "set" && isAdapterBoot(boot);
 }

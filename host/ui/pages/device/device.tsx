@@ -12,7 +12,7 @@ import { agoText, countText, numberText } from "../../format.ts";
 import { useStore } from "../../store.ts";
 import { DeviceLog } from "../logs/logs.tsx";
 import { Consumption } from "./consumption.tsx";
-import { Daily } from "./daily.tsx";
+import { Daily, GenericCommands } from "./daily.tsx";
 import { Histograms } from "./histograms.tsx";
 import { Naming } from "./naming.tsx";
 import { RawMessages } from "./raw-messages.tsx";
@@ -44,6 +44,7 @@ export function Device({ id }: { readonly id: string }) {
         <Shadow id={id} />
         <PastCommands id={id} />
       </div>
+      <GenericCommands device={device} />
       <DeviceLog id={id} />
       <Naming device={device} />
       <Pins device={device} />
