@@ -6,7 +6,7 @@
  *   backup-config/N/NAME          the file with the index N in that list, unless it was left out
  */
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
-import { dirname, join, resolve, win32 } from "node:path";
+import { dirname, join, resolve, sep, win32 } from "node:path";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { loadDocument } from "../../config/load.ts";
 import { filesNamedIn, settingsIn, variablesNamedIn } from "../../config/references.ts";
@@ -54,7 +54,9 @@ export async function collectConfig(data: string, into: string, choice: ConfigCh
     const bytes = await readSmallFile(resolve(folder, path)).catch(warnOf(path));
     if (bytes === undefined) continue;
     // An admin can put any path into a setting, and must not be able to read the machine's files that way.
-    if (choice.isDownload && !ofText.includes(path) && !isPublic(bytes)) continue;
+    // A key outside the site's folder may also serve other programs.
+    const isOwn = ofText.includes(path) && resolve(folder, path).startsWith(resolve(dirname(config)) + sep);
+    if (choice.isDownload && !isOwn && !isPublic(bytes)) continue;
     await write(copyPathOf(path, index), bytes);
   }
   await write(CONFIG_COPY, text);

@@ -237,3 +237,13 @@ test("every setting that names a file or a variable is known to backups", () => 
   };
   check(ConfigSchema, "");
 });
+
+test("a download has no key from outside the site's folder", async () => {
+  const text = "http: { tls: { cert: own.pem, key: ../shared.pem } }";
+  enter({ ...LOG, "own.pem": "own", "../shared.pem": "key", "tardigrade.yaml": text });
+  await writeFile(`${backup}.download`, (await backupForDownload("data")).content);
+  enter();
+  rmSync("../shared.pem");
+  expect(await tardi(`restore ${backup}.download`)).toContain("The backup lacks ../shared.pem");
+  expect(read("own.pem")).toBe("own");
+});

@@ -58,4 +58,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "nowMs",
     test: "test/host/server/secure-setup.test.ts",
   },
+  {
+    name: "backup: a download has the machine's other keys",
+    file: "host/server/data/backup-config.ts",
+    find: "resolve(dirname(config)) + sep",
+    replace: '""',
+    test: "test/host/server/restore-config.test.ts",
+  },
 ];
