@@ -1100,6 +1100,13 @@ export const ERRORS = {
     "The gateway rolled back a change of settings because it did not run properly with it; the message " +
       "gives the cause. Correct the change, or confirm the old settings with `tardi config rollback`.",
   ),
+  CONFIG_CONFLICT: host(
+    588,
+    "warning",
+    "escalate",
+    "A part of tardigrade.yaml is not in force, because it was also changed on the gateway. Run " +
+      "`tardi config diff` to see both sides.",
+  ),
 
   BUILD_FAILED: build(600, "The app does not compile; the compiler's messages show where."),
   BUILD_CLOSURE: build(

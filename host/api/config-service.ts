@@ -22,6 +22,17 @@ const Setting = Type.Object(
 export const Settings = Type.Object({
   version: Type.Integer({ description: "The active version; 0 means tardigrade.yaml without changes" }),
   settings: Type.Array(Setting),
+  differences: Type.Optional(
+    Type.Array(
+      Type.Object({
+        key: Type.String({ description: 'A setting, or an entry such as alerts.rules "warm"' }),
+        changed: oneOf(["file", "gateway", "both"], "Where it was changed"),
+        file: Type.Optional(Type.Unknown({ description: "What the file says" })),
+        gateway: Type.Optional(Type.Unknown({ description: "What is in force" })),
+      }),
+      { description: "How the settings differ from tardigrade.yaml, unless a key was asked for" },
+    ),
+  ),
 });
 
 const Change = Type.Object(

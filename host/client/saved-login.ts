@@ -38,3 +38,9 @@ export async function forgetLogin(): Promise<boolean> {
   await rm(loginPath(), { force: true });
   return wasThere;
 }
+
+/** A folder has no log-in for an external broker, but the user may have one. */
+export function withSavedLogin(found: BridgeOptions): BridgeOptions {
+  const login = found.password === undefined ? readLogin() : undefined;
+  return login?.url === found.url ? { ...login, site: found.site } : found;
+}

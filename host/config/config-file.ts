@@ -8,7 +8,7 @@ import { isTimeZone } from "../core/time-zone.ts";
 import { parseTree } from "../io/yaml/tree.ts";
 import { knownIn } from "../server/setup/access.ts";
 import { configFilesHere } from "./file-names.ts";
-import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
+import { type Config, type Environment, givenIn, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";
 import { choicesAt } from "./platform-defaults.ts";
 import { effective, latest } from "./versions.ts";
@@ -45,6 +45,10 @@ export interface ConfigFile {
   readonly warning: string | undefined;
   /** Folder in which the settings are. */
   readonly data: string;
+  /** Its edits are merged with the gateway's. A missing or emptied file must not remove anything. */
+  readonly isTracked: boolean;
+  /** Returns what the file alone says, which may be valid only together with the overrides. */
+  given(): unknown;
   /** With these over it. Throws CONFIG_INVALID, AUTH_REQUIRED. */
   load(overrides: Overrides): Loaded;
 }
@@ -64,8 +68,11 @@ export function openConfig(place: ConfigPlace, environment: Environment = proces
   };
   // An editor or a mount may have emptied the file.
   const isEmpty = source !== "defaults" && /^(?:[\s-]|#.*\n)*$/.test(`${text}\n`);
+  let given: unknown;
   return {
     source,
+    isTracked: source !== "defaults" && !isEmpty,
+    given: () => (given ??= givenIn(text, source)),
     warning: isEmpty ? `${source} is empty, so the defaults apply` : undefined,
     load,
     data: place.data ?? dataIn(text, source, load),

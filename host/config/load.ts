@@ -105,13 +105,7 @@ export function loadLayers(
       "virtualAddress names a program to run, so it can be set only in each node's own tardigrade.yaml. " +
         "Edit that file, and restart the gateway.",
     );
-  const lines = new LineCounter();
-  if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
-  const { document, problems } = parseTree(text, lines);
-  if (problems.length > 0) throw failure(fileName, lines, problems);
-  reviewAddresses(document, fileName, lines);
-  const given = withTypedForms(ConfigSchema, plainValue(document, problems));
-  if (problems.length > 0) throw failure(fileName, lines, problems);
+  const { lines, document, problems, given } = parseGiven(text, fileName);
   const places = placesIn(document, Object.keys(overrides).map(pathOfKey));
   const said = withTypedForms(ConfigSchema, overridden(given, overrides));
   const usual = Value.Default(ConfigSchema, withoutEmptySections(structuredClone(said))) as Config;
@@ -130,6 +124,22 @@ export function loadLayers(
   if (problems.length > 0) throw failure(fileName, lines, problems);
   rememberLines(config, text, fileName, Object.keys(overrides).map(pathOfKey));
   return { config, given, filled, chosen };
+}
+
+/** Returns what the text says, unchecked and without defaults. Throws CONFIG_INVALID if it is not YAML. */
+export function givenIn(text: string, fileName: string): unknown {
+  return parseGiven(text, fileName).given;
+}
+
+function parseGiven(text: string, fileName: string) {
+  const lines = new LineCounter();
+  if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
+  const { document, problems } = parseTree(text, lines);
+  if (problems.length > 0) throw failure(fileName, lines, problems);
+  reviewAddresses(document, fileName, lines);
+  const given = withTypedForms(ConfigSchema, plainValue(document, problems));
+  if (problems.length > 0) throw failure(fileName, lines, problems);
+  return { lines, document, problems, given };
 }
 
 /**

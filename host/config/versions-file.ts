@@ -16,10 +16,13 @@ export function readVersions(data: string): Versions {
 }
 
 /** All of it or nothing. Throws CONFIG_INVALID, FILE_UNREADABLE, DISK_IO. */
-export function changeVersions(data: string, change: (versions: Versions) => Versions): Promise<Versions> {
+export function changeVersions(
+  data: string,
+  change: (versions: Versions) => Versions | Promise<Versions>,
+): Promise<Versions> {
   const path = settingsPath(data);
   return changeText(path, async (text) => {
-    const result = change(parse(text, path));
+    const result = await change(parse(text, path));
     return { text: `${JSON.stringify(result, undefined, 1)}\n`, result };
   });
 }

@@ -6,7 +6,7 @@
  *        |          `-----> taken back     (it did not come up well, or the process died meanwhile)
  *        `----------------> replaced       (a later one came before any gateway tried it)
  *
- * They stand over the file, since rewriting it would lose its comments and fight with whoever deploys it. A
+ * They stand over the file, which the gateway never rewrites; merge.ts brings its edits into them. A
  * wrong port or broker cuts off the way by which it would be corrected, so the gateway itself has to go back.
  * The price: a power cut within a trial takes back a version that was right.
  *
@@ -14,6 +14,7 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
+import type { Baseline } from "./merge.ts";
 import { type Overrides, withoutKeys } from "./overrides.ts";
 import { masked, maskedOverrides } from "./secrets.ts";
 
@@ -50,6 +51,8 @@ export interface Version extends Author {
   readonly changes: readonly Change[];
   /** Its settings are those of that version. */
   readonly backTo?: number;
+  /** It puts the whole file into force, by a restart if necessary. */
+  readonly readsFile?: true;
   /** Trials so far. */
   readonly starts?: number;
   /** Health checks that were well before it was tried. */
@@ -61,6 +64,7 @@ export interface Version extends Author {
 /** Fit to be shown: the settings themselves have secrets. */
 export function shownVersion({
   overrides: _,
+  readsFile: _readsFile,
   starts: _starts,
   wellBefore: _well,
   changes,
@@ -72,7 +76,9 @@ export function shownVersion({
 
 /** Earlier versions masked less when they wrote the history. */
 export function shownChange(change: Change): Change {
-  const { key, before, after } = change;
+  const { before, after } = change;
+  // The key of an entry ends with its name.
+  const key = change.key.replace(/ ".*/s, "[0]");
   return {
     ...change,
     ...(before !== undefined && { before: masked(key, before) }),
@@ -89,6 +95,7 @@ export interface Versions {
   readonly format: 1;
   /** Oldest first. */
   readonly versions: readonly Version[];
+  readonly baseline?: Baseline;
 }
 
 export const NO_VERSIONS: Versions = { format: 1, versions: [] };
@@ -128,7 +135,7 @@ export function refused({ versions }: Versions): Version | undefined {
 
 export function withVersion(
   all: Versions,
-  made: Author & Pick<Version, "overrides" | "site" | "changes" | "backTo">,
+  made: Author & Pick<Version, "overrides" | "site" | "changes" | "backTo" | "readsFile">,
 ): Versions {
   const number = (all.versions.at(-1)?.number ?? 0) + 1;
   const before = all.versions.map((one) =>

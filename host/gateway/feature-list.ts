@@ -6,6 +6,7 @@ export { automations } from "./features/automations/index.ts";
 export { commands } from "./features/commands/index.ts";
 export { consumption } from "./features/consumption/index.ts";
 export { dashboards } from "./features/dashboards/index.ts";
+export { declared } from "./features/declared/index.ts";
 export { devices } from "./features/devices/index.ts";
 export { enrolment } from "./features/enrolment/index.ts";
 export { fleetRules } from "./features/fleet-rules/index.ts";

@@ -22,6 +22,7 @@ import { clientCertificate } from "../io/tls/client-options.ts";
 import { withoutSecrets } from "../io/yaml/secrets.ts";
 import { readStoredDevices } from "./data/stored-devices.ts";
 import { type Finding, finding } from "./finding.ts";
+import { findDifferences } from "./settings/file-findings.ts";
 import { doubtsOf } from "./settings/rule-warnings.ts";
 import { findSplit } from "./setup/authority.ts";
 import { checkCertificates } from "./setup/certificates.ts";
@@ -39,6 +40,7 @@ export async function examine(config: Config, source: string, warning?: string):
     checkNode(),
     checkPlatform(config.data),
     finding("configuration", warning ? "warning" : "ok", warning ?? source),
+    ...(await findDifferences(source, config.data)),
     // With a broker of its own a gateway opens no MQTT port: mosquitto may have it.
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { ConfigFile } from "../config/config-file.ts";
-import { ANY_ENVIRONMENT, type Config, loadLayers } from "../config/load.ts";
+import { ANY_ENVIRONMENT, type Config, givenIn, loadLayers } from "../config/load.ts";
 import type { Overrides } from "../config/overrides.ts";
 
 export const MQTT_PORT = 1883;
@@ -42,6 +42,8 @@ export function openSimulatedConfig(node: NodeSettings): ConfigFile {
     source,
     warning: undefined,
     data: node.data,
+    isTracked: false,
+    given: () => givenIn(text, source),
     load: (overrides) => {
       const loaded = loadLayers(text, source, {
         environment: ANY_ENVIRONMENT,

@@ -11,6 +11,7 @@ import { DEFAULTS } from "../gateway/features/automations/types.ts";
 import { compile, expressionProblem } from "../gateway/features/expressions/expression.ts";
 import { keyOfName } from "../gateway/features/expressions/translation.ts";
 import { FAR } from "../io/yaml/schema-parts.ts";
+import { rulesNotInForce } from "../server/settings/file-findings.ts";
 import { doubtsOf } from "../server/settings/rule-warnings.ts";
 import { AlertExpectations } from "./alert-expectations.ts";
 import type { ScenarioResult } from "./junit.ts";
@@ -85,8 +86,12 @@ export async function runSiteScenario(
     ["name", "description", "site", "start", "location", "devices", "steps"],
     "site, devices and steps",
   );
-  const [name, config] = [get("name")?.text() ?? file, configIn(need("site"), file)];
-  const devices = get("devices")?.entries(DEVICE).map(deviceOf) ?? [];
+  const name = get("name")?.text() ?? file;
+  const { config, notInForce } = configIn(need("site"), file);
+  const devices =
+    get("devices")
+      ?.entries(DEVICE)
+      .map((one) => deviceOf(one, config)) ?? [];
   const alerts = new AlertExpectations();
   const steps = need("steps")
     .items('"- delay: 1s"')
@@ -111,31 +116,36 @@ export async function runSiteScenario(
         name,
         failure: `${place}: ${failure}.`,
         output: lines.join("\n"),
-        ...warningsOf(settings, site, alerts),
+        ...warningsOf(settings, site, [...alerts.warnings, ...notInForce]),
       };
   }
-  return { name, output: lines.join("\n"), ...warningsOf(settings, site, alerts) };
+  return {
+    name,
+    output: lines.join("\n"),
+    ...warningsOf(settings, site, [...alerts.warnings, ...notInForce]),
+  };
 }
 
 function warningsOf(
   config: Config,
   { rows }: ScriptedSite,
-  alerts: AlertExpectations,
+  others: readonly string[],
 ): Pick<ScenarioResult, "warnings"> {
   const doubts = doubtsOf(config, rows, { isPartial: true }).map((doubt) => doubt.message);
-  const warnings = [...doubts, ...alerts.warnings];
+  const warnings = [...doubts, ...others];
   return warnings.length > 0 ? { warnings } : {};
 }
 
-function configIn(entry: YamlEntry, file: string): Config {
+function configIn(entry: YamlEntry, file: string): { config: Config; notInForce: readonly string[] } {
   const named = entry.text().replaceAll("\\", "/");
   const path = isAbsolute(named) ? named : join(dirname(file), named);
   if (!existsSync(path)) entry.refuse(`there is no ${path}; name the site's tardigrade.yaml`);
   // The scenario opens no port, so it needs neither users nor secrets.
-  return loadConfig(savedText(readFileSync(path), { name: path }), path, ANY_ENVIRONMENT, () => ({
+  const config = loadConfig(savedText(readFileSync(path), { name: path }), path, ANY_ENVIRONMENT, () => ({
     people: true,
     clients: true,
   }));
+  return { config, notInForce: rulesNotInForce(path, config.data) };
 }
 
 function localMsIn(entry: YamlEntry | undefined): number {
@@ -146,7 +156,8 @@ function localMsIn(entry: YamlEntry | undefined): number {
   return isExact ? date.getTime() : entry.refuse("start must be a local time such as 2026-03-29 05:30");
 }
 
-function deviceOf(entry: YamlEntry): ScriptedDevice {
+function deviceOf(entry: YamlEntry, { devices }: Config): ScriptedDevice {
+  const declared = devices?.find(({ id }) => id === entry.name);
   const { get } = entry.fields(["tags", "place", "metrics", "units", "states", "commands", "every"], DEVICE);
   const list = (key: string): string[] =>
     get(key)
@@ -156,8 +167,8 @@ function deviceOf(entry: YamlEntry): ScriptedDevice {
   if (every && durationIn(every) < 1000) every.refuse("every must be at least 1s");
   return {
     id: entry.name,
-    tags: list("tags"),
-    place: get("place")?.text() ?? "",
+    tags: get("tags") ? list("tags") : (declared?.tags ?? []),
+    place: get("place")?.text() ?? declared?.place ?? "",
     commands: list("commands"),
     everyMs: every ? durationIn(every) : 60_000,
     metrics: new Map(

@@ -1,7 +1,6 @@
 // @module-tag long
 // @needs postgresql
 /** The example installations pass their own tests, and stay right for days, or years in the deep tier. */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenarioFiles } from "../../host/testing/scenario-files.ts";
@@ -35,8 +34,4 @@ test.each(byTier({ short: SHORT, deep: YEARS }))(
 test("the examples' scenarios pass", async () => {
   const results = await runScenarioFiles(FOLDERS, { timeout: 1 });
   expect(results.map(({ failure, error }) => failure ?? error)).toEqual(Array(4).fill(undefined));
-});
-
-test("each example has the setup.mjs that the tutorial runs", () => {
-  expect(new Set(FOLDERS.map((folder) => readFileSync(join(folder, "setup.mjs"), "utf8"))).size).toBe(1);
 });

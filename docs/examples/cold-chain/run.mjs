@@ -57,13 +57,6 @@ async function serve(kind, name, settings, url) {
   return child;
 }
 
-function setUp(url, file) {
-  return once(
-    start(process.execPath, ["setup.mjs", url, file], { stdio: "inherit" }, `${url} could not be set up.`),
-    "exit",
-  );
-}
-
 async function openShop(site, at) {
   const [mqttPort, httpPort, meterPort] = [1891 + at, 8081 + at, 5021 + at];
   const url = `http://127.0.0.1:${httpPort}`;
@@ -85,7 +78,10 @@ async function openShop(site, at) {
     switches.set(`/${site}/${name}/on`, () => set(true));
     switches.set(`/${site}/${name}/off`, () => set(false));
   }
-  await setUp(url, "site.json");
+  // The shop is open once its seven devices have connected, and have got their names from tardigrade.yaml.
+  const listDevices = async () => (await (await fetch(`${url}/api/devices`)).json()).devices;
+  while ((await listDevices()).filter(({ label }) => common.includes(`label: ${label}`)).length < 7)
+    await sleep(500);
   return `Shop ${site}: ${url}`;
 }
 
@@ -110,5 +106,10 @@ createServer((request, response) =>
 ).listen(new URL(PAGER).port, "127.0.0.1");
 await serve("fleet", "office", readFileSync("fleet.yaml"), OFFICE);
 const shops = await Promise.all(["north", "east", "south"].map(openShop));
-await setUp(OFFICE, "office.json");
+// At a later start, head office has the dashboard already and refuses this.
+await fetch(`${OFFICE}/api/dashboards`, {
+  method: "POST",
+  headers: { "content-type": "application/json" },
+  body: readFileSync("office.json"),
+});
 console.log([`Head office: ${OFFICE}`, ...shops, "Everything is running. Press Ctrl-C to stop."].join("\n"));

@@ -1,5 +1,4 @@
 // One shop in simulated time. `tardi simulate` shows its dashboard.
-import { readFileSync } from "node:fs";
 import type { Button, Ds18b20, Relay, Simulation } from "tardigrade/testing";
 
 type Freezer = { probe: Ds18b20; door: Button; compressor: Relay; heater: Relay };
@@ -34,10 +33,7 @@ export default async function shop(simulation: Simulation) {
   const iceMaker = site.addTasmotaPlug("ice-maker", { watts: 300 });
   iceMaker.switch(true);
 
-  // This does what setup.mjs does, once the devices have connected.
+  // The devices connect within this time.
   await simulation.pass("1m");
-  const { devices, dashboard } = JSON.parse(readFileSync(here("site.json"), "utf8"));
-  for (const device in devices) await site.request("device/note", { device, ...devices[device] });
-  await site.request("dashboard/save", { ...dashboard, version: 0 });
   return { site, freezers, floor, floorSensor, iceMaker };
 }

@@ -67,3 +67,30 @@ automations:
     when: water_leak
     steps:
       - { device: tasmota-ice-maker, set: { power: false } }
+
+devices:
+  - { id: freezer-1, label: Ice cream chest, tags: [freezer] }
+  - { id: freezer-2, label: Fish freezer, tags: [freezer] }
+  - { id: freezer-3, label: Vegetable freezer, tags: [freezer] }
+  - { id: mains, label: Electricity meter }
+  - { id: zigbee2mqtt-floor, label: Floor sensor }
+  - { id: zigbee2mqtt-store-room, label: Store room, tags: [climate] }
+  - { id: tasmota-ice-maker, label: Ice maker }
+
+dashboards:
+  - id: shop
+    title: Shop
+    tiles:
+      - { kind: chart, device: freezer-1, name: temperature }
+      - { kind: value, device: freezer-1, name: doorOpen }
+      - { kind: control, device: freezer-1, name: setPoint }
+      - { kind: chart, device: freezer-2, name: temperature }
+      - { kind: value, device: freezer-2, name: doorOpen }
+      - { kind: control, device: freezer-2, name: setPoint }
+      - { kind: chart, device: freezer-3, name: temperature }
+      - { kind: value, device: freezer-3, name: doorOpen }
+      - { kind: control, device: freezer-3, name: setPoint }
+      - { kind: value, device: zigbee2mqtt-floor, name: water-leak, title: Floor }
+      - { kind: value, device: zigbee2mqtt-store-room, name: dew-point }
+      - { kind: control, device: tasmota-ice-maker, name: power, title: Power }
+      - { kind: consumption, device: mains, name: energy, title: Energy }

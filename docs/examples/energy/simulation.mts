@@ -1,5 +1,4 @@
 // The house in simulated time. `tardi simulate` shows its dashboard.
-import { readFileSync } from "node:fs";
 import type { PulseMeter, Simulation } from "tardigrade/testing";
 
 const here = (file: string) => new URL(file, import.meta.url);
@@ -24,10 +23,7 @@ export default async function house(simulation: Simulation) {
   const water = await site.addBoard<{ meter: PulseMeter }>("water", here("water/app.ts"));
   water.parts.meter.hertz = 4 / 3600;
 
-  // This does what setup.mjs does, once the devices have connected.
+  // The devices connect within this time.
   await simulation.pass("1m");
-  const { devices, dashboard } = JSON.parse(readFileSync(here("site.json"), "utf8"));
-  for (const device in devices) await site.request("device/note", { device, ...devices[device] });
-  await site.request("dashboard/save", { ...dashboard, version: 0 });
   return { site, boiler, water };
 }

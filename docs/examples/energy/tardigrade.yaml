@@ -57,3 +57,25 @@ automations:
       - { device: tasmota-boiler, set: { power: true } }
       - waitSeconds: 7200
       - { device: tasmota-boiler, set: { power: false }, always: true }
+
+devices:
+  - { id: flat-1, label: Ground floor, tags: [tenant] }
+  - { id: flat-2, label: First floor, tags: [tenant] }
+  - { id: flat-3, label: Attic, tags: [tenant] }
+  - { id: inverter, label: Solar panels }
+  - { id: tasmota-boiler, label: Boiler }
+  - { id: tasmota-laundry, label: Laundry }
+  - { id: water, label: Water meter }
+
+dashboards:
+  - id: house
+    title: House
+    tiles:
+      - { kind: consumption, device: flat-1, name: energy }
+      - { kind: consumption, device: flat-2, name: energy }
+      - { kind: consumption, device: flat-3, name: energy }
+      - { kind: consumption, device: inverter, name: energy }
+      - { kind: consumption, device: tasmota-laundry, name: energy }
+      - { kind: consumption, device: water, name: water }
+      - { kind: chart, device: computed, name: tenants-power }
+      - { kind: control, device: tasmota-boiler, name: power }

@@ -1,5 +1,4 @@
 // The garden in simulated time. `tardi simulate` shows its dashboard, and simulation.test.mts tests it.
-import { readFileSync } from "node:fs";
 import type { PulseMeter, Relay, Simulation } from "tardigrade/testing";
 
 const here = (file: string) => new URL(file, import.meta.url);
@@ -25,10 +24,7 @@ export default async function garden(simulation: Simulation) {
     for (const bed of beds) bed.moisture += (watered.includes(bed) ? 0.3 : 0) - bed.moisture / 4500;
   });
 
-  // This does what setup.mjs does, once the devices have connected.
+  // The devices connect within this time.
   await simulation.pass("1m");
-  const { devices, dashboard } = JSON.parse(readFileSync(here("site.json"), "utf8"));
-  for (const device in devices) await site.request("device/note", { device, ...devices[device] });
-  await site.request("dashboard/save", { ...dashboard, version: 0 });
   return { site, pump, well, beds };
 }

@@ -45,3 +45,23 @@ automations:
       - waitSeconds: 1200
       - { device: pump, set: { running: false }, always: true }
       - { device: valve-2, set: { open: false }, always: true }
+
+devices:
+  - { id: soil-1, label: Soil of bed 1, tags: [soil] }
+  - { id: soil-2, label: Soil of bed 2, tags: [soil] }
+  - { id: valve-1, label: Valve of bed 1, tags: [valve] }
+  - { id: valve-2, label: Valve of bed 2, tags: [valve] }
+  - { id: pump, label: Well pump }
+
+dashboards:
+  - id: garden
+    title: Garden
+    tiles:
+      - { kind: chart, device: soil-1, name: moisture }
+      - { kind: value, device: soil-1, name: battery }
+      - { kind: control, device: valve-1, name: open }
+      - { kind: chart, device: soil-2, name: moisture }
+      - { kind: value, device: soil-2, name: battery }
+      - { kind: control, device: valve-2, name: open }
+      - { kind: control, device: pump, name: running }
+      - { kind: consumption, device: pump, name: water }

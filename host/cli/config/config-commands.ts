@@ -22,14 +22,8 @@ import { auditCommand, whoIsHere } from "../../server/access/local-actor.ts";
 import { writePrivately } from "../../server/data/private-files.ts";
 import { readStoredDevices } from "../../server/data/stored-devices.ts";
 import { awaitTrial } from "../../server/settings/await-trial.ts";
-import {
-  checkSecrets,
-  type Edit,
-  type Edited,
-  editSettings,
-  rollBack,
-  settingsOf,
-} from "../../server/settings/edit.ts";
+import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "../../server/settings/edit.ts";
+import type { SiteChange } from "../../server/site/settings/change.ts";
 import { siteInForce } from "../../server/site/settings/versions.ts";
 import { note, print, printJson, progress, table } from "../../terminal/output.ts";
 import { firstLine } from "../access/first-line.ts";
@@ -42,13 +36,20 @@ export interface ConfigOptions extends ConfigPlace {
   readonly site?: boolean;
 }
 
+interface Telling {
+  readonly json?: boolean;
+  /** The change is one of several, so nothing is said if it was not needed. */
+  readonly isPart?: boolean;
+  readonly isSilent?: boolean;
+}
+
 /** The variables of the gateway's service are not those of whoever asks. */
-function open(options: ConfigOptions): ConfigFile {
+export function open(options: ConfigOptions): ConfigFile {
   writePrivately();
   return openConfig(options, ANY_ENVIRONMENT);
 }
 
-const author = (): Author => ({ who: whoIsHere(), via: "cli", timeMs: systemClock().wallMs() });
+export const author = (): Author => ({ who: whoIsHere(), via: "cli", timeMs: systemClock().wallMs() });
 
 export function configGet(key: string | undefined, options: ConfigOptions & { readonly at?: number }): void {
   const file = open(options);
@@ -83,8 +84,12 @@ export async function configSet(pairs: readonly string[], options: ConfigOptions
   for (const warning of warnings) note(`Warning: ${warning}`);
   if (options.site) await tellSite(file, "config set", { set }, options);
   else await tell(file, "config set", await editSettings(file, { set }, author()), options);
+  await warnOfRules(file, Object.keys(set));
+}
+
+export async function warnOfRules(file: ConfigFile, keys: readonly string[]): Promise<void> {
   const { ruleWarnings } = await import("../../server/settings/rule-warnings.ts");
-  for (const warning of await ruleWarnings(file, Object.keys(set), () => readStoredDevices(file.data)))
+  for (const warning of await ruleWarnings(file, keys, () => readStoredDevices(file.data)))
     note(`Warning: ${warning}`);
 }
 
@@ -135,15 +140,21 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
 const timeOf = ({ timeMs }: Author): string => new Date(timeMs).toISOString().replace(/\.\d+Z/, "Z");
 
 /** The boxes take it up one after the other. Throws what it was taken back for. */
-async function tellSite(
+export async function tellSite(
   file: ConfigFile,
   action: string,
-  change: Edit | { readonly backTo: number | undefined },
-  options: ConfigOptions,
+  change: SiteChange,
+  options: Telling,
 ): Promise<void> {
   const { changeSite } = await import("../../server/site/settings/change.ts");
-  const { version, missing } = await changeSite(file, change, author(), options.json ? undefined : progress);
+  const { version, missing } = await changeSite(
+    file,
+    change,
+    author(),
+    options.json || options.isSilent ? undefined : progress,
+  );
   if (version === undefined) {
+    if (options.isPart) return;
     if (options.json) return printJson({ applied: "already" });
     return print("Nothing to change: the site already has these settings.");
   }
@@ -156,6 +167,7 @@ async function tellSite(
         `not run properly with it: ${refused.message}`,
       { context: { version: number, box: refused.box } },
     );
+  if (options.isSilent) return;
   if (options.json) return printJson({ version: number, boxes, missing, changes });
   const rest = missing.length === 0 ? "" : `; ${missing.join(", ")} will apply it after reconnecting`;
   print(`Version ${number} of the site's settings is active${rest}.`);
@@ -198,13 +210,14 @@ function typed(key: string, text: string): unknown {
 }
 
 /** How it went, with a gateway that runs. Throws what it was taken back for. */
-async function tell(
+export async function tell(
   file: ConfigFile,
   action: string,
   { version, isLive }: Edited,
-  options: ConfigOptions,
+  options: Telling,
 ): Promise<void> {
   if (version === undefined) {
+    if (options.isPart) return;
     if (options.json)
       return printJson({ version: inForce(readVersions(file.data)).number, applied: "already" });
     return print("Nothing to change: the settings already have these values.");
@@ -213,11 +226,16 @@ async function tell(
   await auditCommand(file.data, action, told(version)).catch((error: unknown) =>
     note(`The change was made, but could not be written to the audit log: ${(error as Error).message}`),
   );
-  const { state, reason } = await awaitTrial(file.data, version, options.json ? undefined : progress);
+  const { state, reason } = await awaitTrial(
+    file.data,
+    version,
+    options.json || options.isSilent ? undefined : progress,
+  );
   if (state === "taken back")
     throw new TardigradeError("CONFIG_TAKEN_BACK", `Version ${number} was rolled back: ${reason?.message}`, {
       context: { version: number, inForce: inForce(readVersions(file.data)).number },
     });
+  if (options.isSilent) return;
   const applied = state !== "confirmed" ? "at the next start" : isLive ? "live" : "restart";
   if (options.json) return printJson({ version: number, state, applied, changes: version.changes });
   const how = {

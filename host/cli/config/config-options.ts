@@ -32,13 +32,58 @@ export function addConfig(program: Command): void {
     .action(async (key, value, more, options) =>
       (await commands()).configSet([key, value, ...more], options),
     );
-  withSite(config.command("apply <group> <values...>"))
-    .description("change a device setting on all devices with a tag, and roll all of them back if one fails")
+  const folder = () => import("./folder-commands.ts");
+  const compared = (name: string) =>
+    place(config.command(name)).option(
+      "--username <name>",
+      "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
+    );
+  compared("diff")
+    .description("show how the configuration file differs from the gateway, and which side has changed")
+    .option("--exit-code", "exit with 1 if they differ")
+    .action(async (options) => {
+      process.exitCode = await (await folder()).configDiff(options);
+    });
+  compared("pull")
+    .description("write the changes made on the gateway into the configuration file, without their secrets")
+    .option("--force", "keep the gateway's side of what both sides have changed")
+    .action(async (options) => {
+      process.exitCode = await (await folder()).configPull(options);
+    });
+  const apply = config.command("apply [group] [values...]").hook("preAction", (command) => {
+    // A file belongs to its folder's gateway, so the remembered gateway is not looked up.
+    if (command.args.length === 0 && command.getOptionValueSource("url") === "default")
+      command.setOptionValue("url", undefined);
+  });
+  withSite(apply)
+    .description(
+      "put the edits of the configuration file into force; or, with a tag and values, change a device setting on all devices with the tag, and roll all of them back if one fails",
+    )
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--force", "keep the file's side of what both sides have changed")
+    .option("--reset", "also discard all other changes that were made on the gateway, except secrets")
     .option(
       "--id <text>",
       "idempotency key: repeating the command with the same id applies the change only once",
     )
-    .action(async (group, values, options) => {
+    .action(async (group, values, options, command: Command) => {
+      const isGiven = (name: string): boolean => command.getOptionValueSource(name) === "cli";
+      const wrong = (group === undefined ? ["url", "find", "site", "id"] : ["data", "force", "reset"]).find(
+        isGiven,
+      );
+      if (wrong !== undefined)
+        command.error(
+          group === undefined
+            ? `error: --${wrong} needs a tag and values. To apply the file, run this on the gateway without it.`
+            : `error: --${wrong} is for applying the file, so leave out either it or the tag.`,
+        );
+      if (group === undefined) {
+        const username = isGiven("username") ? options.username : undefined;
+        process.exitCode = await (await folder()).configApply({ ...options, username });
+        return;
+      }
+      if (values.length === 0)
+        command.error("error: missing required argument 'values'. To apply a file, name it with --config.");
       process.exitCode = await (await import("./apply-commands.ts")).applyCommand(
         group,
         values,

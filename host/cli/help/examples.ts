@@ -72,7 +72,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi config set mqtt.port 1884 log.level debug",
     "tardi config set --site forward.url mqtt://cloud.example:1883",
   ],
-  "config apply": ["tardi config apply greenhouses fanOnC=27"],
+  "config apply": ["tardi config apply", "tardi config apply greenhouses fanOnC=27"],
   cluster: [
     "tardi cluster invite        # prints the command to run on a new node",
     "tardi cluster status",

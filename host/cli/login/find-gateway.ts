@@ -5,7 +5,7 @@
 
 import type { Command } from "commander";
 import type { BridgeOptions } from "../../client/bridge-client.ts";
-import { readLogin } from "../../client/saved-login.ts";
+import { readLogin, withSavedLogin } from "../../client/saved-login.ts";
 import { configFilesHere } from "../../config/file-names.ts";
 import { note } from "../../terminal/output.ts";
 
@@ -47,10 +47,4 @@ async function gatewayFor(
   if (login === undefined || !fits(login)) return undefined;
   note(`Site ${login.site} at ${login.url}`);
   return login;
-}
-
-/** A folder has no log-in for an external broker, but the user may have one. */
-function withSavedLogin(found: BridgeOptions): BridgeOptions {
-  const login = found.password === undefined ? readLogin() : undefined;
-  return login?.url === found.url ? { ...login, site: found.site } : found;
 }

@@ -2,7 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ConfigFile } from "../../config/config-file.ts";
+import type { Place } from "../../config/items.ts";
 import { inOrder, requireKey } from "../../config/load.ts";
+import { isOverridden, withAgreements } from "../../config/merge.ts";
 import {
   leavesOf,
   type Overrides,
@@ -30,6 +32,7 @@ import {
 } from "../../config/versions.ts";
 import { changeVersions, readVersions } from "../../config/versions-file.ts";
 import type { Path } from "../../io/yaml/path.ts";
+import { sidesOf } from "./file-edits.ts";
 import { isLive } from "./live.ts";
 
 export interface Edit {
@@ -54,13 +57,13 @@ export async function editSettings(file: ConfigFile, edit: Edit, author: Author)
   return change(file, author, (all) => {
     const before = latest(all).overrides;
     for (const key of unset) requireKey(pathOfKey(key));
-    return { overrides: withChanges(withoutKeys(before, unset), set, file.load({}).given) };
+    return { overrides: withChanges(withoutKeys(before, unset), set, file.given()) };
   });
 }
 
 /** Call this on values that somebody has typed, before they are set. Throws REQUEST_INVALID. */
 export function checkSecrets(file: ConfigFile, set: Overrides): ReturnType<typeof checkedChange> {
-  return checkedChange(overridden(file.load({}).given, effective(latest(readVersions(file.data)))), set);
+  return checkedChange(overridden(file.given(), effective(latest(readVersions(file.data)))), set);
 }
 
 /** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED. */
@@ -87,14 +90,17 @@ async function change(
     if (!isMade) return all;
     // What was set meanwhile and never ran is part of the change.
     const changes = changesBetween(filledWith(file, effective(inForce(all))), filled);
-    return withVersion(all, { ...author, ...layers, changes });
+    // The edit builds on the file as it is now, so the file's earlier edits must not undo it.
+    const isBuiltOn = (place: Place): boolean => isOverridden(place, made.overrides);
+    const seen = file.isTracked ? { ...all, baseline: withAgreements(sidesOf(file, all), isBuiltOn) } : all;
+    return withVersion(seen, { ...author, ...layers, changes });
   });
   const version = isMade ? after.versions.at(-1) : undefined;
   return { version, isLive: version !== undefined && isLive(version.changes) };
 }
 
 /** A file that was changed meanwhile may not go with what was set before. */
-function filledWith(file: ConfigFile, overrides: Overrides): unknown {
+export function filledWith(file: ConfigFile, overrides: Overrides): unknown {
   try {
     return file.load(overrides).filled;
   } catch {

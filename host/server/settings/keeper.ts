@@ -6,7 +6,9 @@
 import { resolve } from "node:path";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { ConfigFile, ConfigPlace } from "../../config/config-file.ts";
+import type { Place } from "../../config/items.ts";
 import type { Config } from "../../config/load.ts";
+import { withAgreements } from "../../config/merge.ts";
 import {
   confirmed,
   effective,
@@ -23,16 +25,19 @@ import {
 } from "../../config/versions.ts";
 import { changeVersions, readVersions, stampOf } from "../../config/versions-file.ts";
 import { every } from "../../gateway/every.ts";
+import { conflictAlert, someOf } from "../../gateway/features/declared/items.ts";
 import type { Gateway } from "../../gateway/options.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";
-import { changesBetween } from "./edit.ts";
+import { changesBetween, filledWith } from "./edit.ts";
+import { differencesIn, hiddenEdits, mergedForStart, recordAgreements, sidesOf } from "./file-edits.ts";
 import { isLive } from "./live.ts";
 import { unwell, wellNow } from "./reachability.ts";
 
 const ALERT = "settings";
+const FILE_ALERT = "settings file";
 /** How long a trial takes. */
 export interface TrialTimes {
   /** It has to be well for so long. */
@@ -60,7 +65,10 @@ export class SettingsKeeper {
   #file: ConfigFile | undefined;
   /** tardigrade.yaml as a gateway ran with it: it may have been changed since, and be what is wrong. */
   #proven: ConfigFile | undefined;
+  /** The settings with which the gateway has started. */
+  #filled: unknown;
   #isBack = false;
+  #toldKeys = "";
   #begunMs = 0;
   #startMs: number | undefined;
   #started: () => void = () => undefined;
@@ -103,38 +111,84 @@ export class SettingsKeeper {
    */
   async begin(): Promise<{ readonly config: Config; readonly source: string }> {
     const file = (this.#isBack ? this.#proven : undefined) ?? this.#machine.openConfig(this.#place);
+    const isMerging = file.isTracked && !this.#isBack;
     this.#isBack = false;
     this.#begunMs = this.#machine.clock.monotonicMs();
     this.#file = file;
     await mendSmallFiles(file.data);
-    const all = await this.#mark(file);
+    const all = await this.#mark(file, isMerging);
     const overrides = effective(this.#trial ?? inForce(all));
     try {
-      return { config: file.load(overrides).config, source: file.warning ?? file.source };
+      const { config, filled } = file.load(overrides);
+      this.#filled = filled;
+      return { config, source: file.warning ?? file.source };
     } catch (error) {
       if (await this.failed(error)) return this.begin();
       throw error;
     }
   }
 
-  async #mark({ data }: ConfigFile): Promise<Versions> {
+  async #mark(file: ConfigFile, isMerging: boolean): Promise<Versions> {
+    const { data } = file;
     const all = readVersions(data);
     this.#trial = undefined;
-    if (!all.versions.some(({ state }) => state === "waiting" || state === "trial")) return all;
+    const isUndecided = all.versions.some(({ state }) => state === "waiting" || state === "trial");
+    if (!isUndecided && !(isMerging && this.#merged(file, all) !== all)) return all;
     // The marks are those of the gateway that has the folder.
     const lock = await this.#machine.disk(resolve(data)).lock("lock");
     try {
       return await changeVersions(data, (found) => {
-        const rest = withoutOrphans(found);
+        const rest = isMerging ? this.#merged(file, withoutOrphans(found)) : withoutOrphans(found);
         const next = waiting(rest);
         if (next === undefined) return rest;
         const marked = onTrial(rest, next.number);
         this.#trial = marked.versions.at(-1);
         return marked;
       });
+    } catch (error) {
+      // On a full disk the gateway starts without the file's edits, and its alert names them.
+      if (isUndecided) throw error;
+      this.#trial = undefined;
+      return all;
     } finally {
       await lock.release();
     }
+  }
+
+  #merged(file: ConfigFile, all: Versions): Versions {
+    try {
+      return mergedForStart(file, all, this.#machine.clock.wallMs());
+    } catch (error) {
+      this.#machine.terminal.note(`The edits of ${file.source} cannot be merged: ${reasonOf(error).message}`);
+      return all;
+    }
+  }
+
+  /** Records what the gateway has read in the file. After a failure, a later edit counts as a conflict. */
+  async #record(file: ConfigFile | undefined): Promise<void> {
+    if (file === undefined) return;
+    await recordAgreements(file, () => true, inForce).catch((error: Error) =>
+      this.#machine.terminal.note(`Could not record the file's settings: ${error.message}`),
+    );
+  }
+
+  /** Says what of the file is not in force. */
+  #compare({ gateway }: Followed, file: ConfigFile | undefined): void {
+    if (!file?.isTracked) return;
+    const all = readVersions(file.data);
+    const hidden = hiddenEdits(file, all).map(({ key }) => key);
+    if (hidden.length > 0) gateway.errorMonitor.raise(FILE_ALERT, conflictAlert(hidden));
+    else gateway.errorMonitor.clear(FILE_ALERT);
+    const keys = someOf(
+      differencesIn(file, all).flatMap(({ key, changed }) =>
+        changed === "file" && !hidden.includes(key) ? [] : key,
+      ),
+    );
+    if (keys !== "" && keys !== this.#toldKeys)
+      this.#machine.terminal.note(
+        `The gateway differs from ${file.source} in ${keys}. Run \`tardi config diff\` to see how.`,
+      );
+    this.#toldKeys = keys;
   }
 
   /** Takes back the version on trial; false when there is none, so that the error is somebody else's. */
@@ -165,7 +219,10 @@ export class SettingsKeeper {
     this.#started();
     this.#alert(running);
     if (this.#trial === undefined) this.#proven = this.#file;
+    this.#compare(running, this.#file);
+    const recorded = this.#record(this.#trial === undefined ? this.#file : undefined);
     const look = async (): Promise<void> => {
+      await recorded;
       if (this.#trial !== undefined) {
         const nowMs = this.#machine.clock.monotonicMs();
         const problem = unwell(running.gateway, this.#trial);
@@ -181,6 +238,7 @@ export class SettingsKeeper {
       if (stamp === seen) return;
       seen = stamp;
       if (await this.#takeUp(running)) begin("settings");
+      else if (this.#file?.isTracked) this.#compare(running, this.#machine.openConfig(this.#place));
     };
     const stop = every(Math.min(LOOK_MS, this.#times.settledMs), heartbeatClock(this.#machine.clock), () => {
       if (isBusy) return;
@@ -203,14 +261,20 @@ export class SettingsKeeper {
     if (next === undefined) return false;
     try {
       const file = this.#machine.openConfig(this.#place);
-      const [before, after] = [file.load(effective(inForce(all))), file.load(effective(next))];
-      if (!isLive(changesBetween(before.filled, after.filled))) {
+      const after = file.load(effective(next));
+      const isWhole = isLive(changesBetween(this.#filled, after.filled));
+      // Edits of the file restart the gateway only if somebody has applied them.
+      const isRestart =
+        !isWhole &&
+        (next.readsFile || !isLive(changesBetween(filledWith(file, effective(inForce(all))), after.filled)));
+      if (isRestart) {
         const wellBefore = wellNow(running.gateway);
         await this.#change((found) => withWell(found, next.number, wellBefore));
         return true;
       }
       running.apply(after.config);
-      await this.#confirm(next, running);
+      if (isWhole) this.#file = file;
+      await this.#confirm(next, running, file);
     } catch (error) {
       await this.#takeBack(next, reasonOf(error));
       this.#alert(running);
@@ -218,8 +282,13 @@ export class SettingsKeeper {
     return false;
   }
 
-  async #confirm({ number }: Version, running: Followed): Promise<void> {
-    await this.#change((all) => confirmed(all, number));
+  async #confirm({ number }: Version, running: Followed, file = this.#file): Promise<void> {
+    const isRead = ({ path }: Place): boolean => file === this.#file || isLive([{ key: path.join(".") }]);
+    await this.#change((found) => {
+      const all = confirmed(found, number);
+      if (!file?.isTracked) return all;
+      return { ...all, baseline: withAgreements(sidesOf(file, all, inForce(all)), isRead) };
+    });
     this.#end();
     this.#proven = this.#file;
     running.gateway.errorMonitor.clear(ALERT);

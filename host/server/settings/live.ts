@@ -4,7 +4,7 @@ import type { Change } from "../../config/versions.ts";
 
 export function isLive(changes: readonly Change[]): boolean {
   return changes.every(({ key }) => {
-    const [section = ""] = key.split(/[.[]/);
+    const [section = ""] = key.split(/[.[ ]/);
     // The proxy is a process of its own, which follows the settings itself.
     return key === "log.level" || section === "proxy" || FEATURE_SECTIONS[section]?.isLive === true;
   });

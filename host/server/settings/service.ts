@@ -6,6 +6,7 @@ import { type Author, inForce, shownVersion } from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkSecrets, type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
+import { differencesIn, shownDifference } from "./file-edits.ts";
 import { type DeviceRows, ruleWarnings } from "./rule-warnings.ts";
 
 export function configService(place: ConfigPlace, devices: DeviceRows = new Map()): ConfigService {
@@ -18,7 +19,12 @@ export function configService(place: ConfigPlace, devices: DeviceRows = new Map(
   return {
     settings: (key) => {
       const file = openConfig(place);
-      return { version: current(file.data), settings: [...settingsOf(file, key)] };
+      const differences = key === undefined && file.isTracked ? differencesIn(file).map(shownDifference) : [];
+      return {
+        version: current(file.data),
+        settings: [...settingsOf(file, key)],
+        ...(differences.length > 0 && { differences }),
+      };
     },
     versions: () => {
       const { data } = openConfig(place);

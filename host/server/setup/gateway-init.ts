@@ -1,9 +1,11 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
-import { existsSync, unlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, unlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative, sep } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { loginName } from "../../gateway/access/password.ts";
+import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
@@ -55,6 +57,21 @@ bindSecrets: true
 `;
 }
 
+/** The data folder has keys and passwords, and so have backups and the usual files of secrets. */
+function hideFromGit(config: string, data: string): void {
+  const path = join(dirname(config), ".gitignore");
+  const inside = relative(dirname(config), data)
+    .replaceAll(sep, "/")
+    .replace(/[*?[\\]/g, "\\$&");
+  const ofData = inside === "" ? ["/*", "!/.gitignore", `!/${basename(config)}`] : [`/${inside}/`];
+  const before = readText(path)?.split(/\r?\n/) ?? [];
+  const lines = [...ofData, "*.env", "*.key", "*.pem", "*.tar", "*.tar.gz"].filter(
+    (line) => !line.startsWith("/../") && !before.includes(line),
+  );
+  if (lines.length > 0)
+    appendFileSync(path, `${before.at(-1) ? "\n" : ""}# These hold secrets.\n${lines.join("\n")}\n`);
+}
+
 export async function initGateway(options: GatewayInitOptions): Promise<InitializedGateway> {
   const { data, config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = options;
   if (existsSync(path))
@@ -72,6 +89,7 @@ export async function initGateway(options: GatewayInitOptions): Promise<Initiali
   await prepareAuthority(config, systemClock().wallMs());
   // The file holds no secret, and a service's account may have to read it.
   process.umask(0o022);
+  hideFromGit(path, data);
   writeFileSync(path, configText(options, "0.0.0.0"), { flag: "wx" });
   writePrivately();
   const password = await credentials.addUser(admin, "admin", undefined).catch((error: unknown) => {

@@ -8,7 +8,9 @@ import { ApiError, ask } from "../store.ts";
 type Settings = ReturnType<ConfigService["settings"]>;
 type Versions = ReturnType<ConfigService["versions"]>;
 type Version = Versions["versions"][number];
+type Difference = NonNullable<Settings["differences"]>[number];
 
+const SIDES = { file: "in the file", gateway: "on the gateway", both: "on both sides" } as const;
 /** While a version is on trial the gateway may begin anew, and not answer. */
 const LOOK_MS = 1000;
 const ORIGINS = {
@@ -75,6 +77,7 @@ export function Settings() {
           (isDeciding ? "The gateway is trying the new settings, and may not answer for a moment." : "")}
       </p>
       <History versions={versions} back={(version) => change("api/config/rollback", "POST", { version })} />
+      <Differences settings={settings} />
       <h2>Current settings</h2>
       <table class="plain settings">
         <tbody>
@@ -87,6 +90,35 @@ export function Settings() {
           ))}
         </tbody>
       </table>
+    </>
+  );
+}
+
+function Differences({ settings }: { readonly settings: Settings | undefined }) {
+  const [records, setRecords] = useState<readonly Difference[]>([]);
+  useEffect(() => {
+    // The page already says when the gateway does not answer.
+    ask<{ differences: Difference[] }>("api/differences").then(
+      ({ differences }) => setRecords(differences),
+      () => undefined,
+    );
+  }, [settings?.version]);
+  const all = [...(settings?.differences ?? []), ...records];
+  if (all.length === 0) return null;
+  return (
+    <>
+      <h2>Differences from tardigrade.yaml</h2>
+      <p>
+        The gateway's side is in force. <code>tardi config apply</code> takes the file's edits, and{" "}
+        <code>tardi config pull</code> writes the gateway's edits into the file.
+      </p>
+      <ul>
+        {all.map(({ key, changed }) => (
+          <li key={key} class={changed === "gateway" ? "" : "warned"}>
+            <code>{key}</code> was changed {SIDES[changed]}.
+          </li>
+        ))}
+      </ul>
     </>
   );
 }

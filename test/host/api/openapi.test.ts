@@ -78,6 +78,7 @@ const ROUTES = [
   "GET /api/automations/{name}/runs listAutomationRuns",
   "PATCH /api/automations/{name} pauseAutomation",
   "POST /api/automation-preview previewAutomation",
+  "GET /api/differences listDifferences",
   "GET /api/dashboards listDashboards",
   "POST /api/dashboards saveDashboard",
   "DELETE /api/dashboards/{id} removeDashboard",

@@ -142,7 +142,7 @@ class Story {
   async #checkDashboards(): Promise<void> {
     for (const site of this.#installation.sites) {
       const { tiles = [] } = (await site.simulated.request<Dashboards>("dashboards", {})).dashboards[0] ?? {};
-      this.#life.ledger.expect("the number of tiles", tiles.length, site.setup.dashboard.tiles.length);
+      this.#life.ledger.expect("the number of tiles", tiles.length, site.config.dashboards[0].tiles.length);
       for (const { device, name } of tiles) {
         const { metrics } = await site.simulated.request<DeviceSummary>("device", { device });
         const { reported } = await site.simulated.request<ShadowView>("shadow/get", { device });

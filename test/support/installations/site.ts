@@ -18,8 +18,7 @@ export class Site {
   readonly nodes: SimulatedSite["nodes"];
   /** Everybody who must hear of an error. */
   readonly everybody: readonly Audience[];
-  /** The contents of site.json and of tardigrade.yaml. */
-  readonly setup;
+  /** The contents of tardigrade.yaml. */
   readonly config;
 
   constructor(life: Life, simulated: SimulatedSite) {
@@ -28,7 +27,6 @@ export class Site {
     this.name = simulated.name;
     this.nodes = simulated.nodes;
     this.config = parse(life.read("tardigrade.yaml"));
-    this.setup = JSON.parse(life.read("site.json"));
     this.everybody = this.config.forward ? ["site", "office"] : ["site"];
     simulated.onNotification = (notification) => life.ledger.notified("site", notification);
   }
@@ -46,14 +44,11 @@ export class Site {
     };
   }
 
-  /** Does what the example's setup.mjs does. */
+  /** Waits until the devices have connected. */
   async setUp(): Promise<void> {
-    const end = this.life.ledger.begin({ site: this.name, what: "has no tags yet", allows: ["RULE_IDLE"] });
+    const end = this.life.ledger.begin({ site: this.name, what: "lacks devices", allows: ["RULE_IDLE"] });
     // A sleeping sensor may take this long to appear.
     await this.life.pass(21 * MINUTE);
-    for (const [device, notes] of Object.entries<object>(this.setup.devices))
-      await this.simulated.request("device/note", { device, ...notes });
-    await this.simulated.request("dashboard/save", { ...this.setup.dashboard, version: 0 });
     end();
     await this.life.pass(HOUR / 2);
   }

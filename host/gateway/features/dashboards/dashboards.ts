@@ -4,7 +4,7 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import type { Serving } from "../../declaration.ts";
 import { SiteRecord } from "../../site-record.ts";
-import type { Dashboard, DashboardService } from "./schemas.ts";
+import { type Dashboard, type DashboardService, isSliderWrong } from "./schemas.ts";
 
 /** The name of the folder, and the key of the one record that has all dashboards. */
 const NAME = "dashboards";
@@ -41,9 +41,8 @@ export class Dashboards implements DashboardService {
   }
 
   async save(dashboard: Dashboard): Promise<Dashboard> {
-    for (const { min, max } of dashboard.tiles)
-      if ((min === undefined) !== (max === undefined) || (min ?? 0) >= (max ?? 1))
-        throw new TardigradeError("REQUEST_INVALID", "A slider needs a max that is above its min.");
+    if (dashboard.tiles.some(isSliderWrong))
+      throw new TardigradeError("REQUEST_INVALID", "A slider needs a max that is above its min.");
     const saved = { ...dashboard, version: dashboard.version + 1 };
     await this.#change((all) => {
       const at = all.findIndex(({ id }) => id === saved.id);

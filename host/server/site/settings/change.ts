@@ -10,6 +10,7 @@ import {
   membershipRange as rosterRange,
 } from "../../../cluster/ownership/membership.ts";
 import type { ConfigFile } from "../../../config/config-file.ts";
+import { type Difference, isOverridden } from "../../../config/merge.ts";
 import { type Author, effective, latest } from "../../../config/versions.ts";
 import { readVersions } from "../../../config/versions-file.ts";
 import { openCore } from "../../../core/core.ts";
@@ -18,10 +19,11 @@ import { systemClock } from "../../../io/clock.ts";
 import { systemRandom } from "../../../io/random.ts";
 import type { Progress } from "../../../terminal/output.ts";
 import type { Edit } from "../../settings/edit.ts";
+import { recordAgreements } from "../../settings/file-edits.ts";
 import { prefixOf } from "../device-ownership.ts";
 import { openMemberClient } from "../member-client.ts";
 import { readMembership } from "../membership-file.ts";
-import { editSite, rollBackSite } from "./edit.ts";
+import { applyToSite, editSite, rollBackSite } from "./edit.ts";
 import { readSiteVersions } from "./follow.ts";
 import type { SiteVersion, SiteVersions } from "./versions.ts";
 
@@ -71,18 +73,27 @@ export interface SiteOutcome {
   readonly missing: readonly string[];
 }
 
+export type SiteChange =
+  | Edit
+  | { readonly backTo: number | undefined }
+  | { readonly taken: readonly Difference[] };
+
 export function changeSite(
   file: ConfigFile,
-  change: Edit | { readonly backTo: number | undefined },
+  change: SiteChange,
   author: Author,
   progress?: Progress,
 ): Promise<SiteOutcome> {
   return withSite(file, async (site) => {
     const { coordination } = site;
+    // The edit builds on the file as it is now, so the file's earlier edits must not undo it.
+    if ("set" in change) await recordAgreements(file, (place) => isOverridden(place, change.set ?? {}));
     const version =
-      "backTo" in change
-        ? await rollBackSite(file, coordination, change.backTo, author)
-        : await editSite(file, coordination, change, author);
+      "taken" in change
+        ? await applyToSite(file, coordination, change.taken, author)
+        : "backTo" in change
+          ? await rollBackSite(file, coordination, change.backTo, author)
+          : await editSite(file, coordination, change, author);
     return version === undefined ? { version, missing: [] } : taken(site, version, progress);
   });
 }

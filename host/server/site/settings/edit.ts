@@ -3,13 +3,24 @@ import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Coordination } from "../../../cluster/coordination/coordination.ts";
 import type { ConfigFile } from "../../../config/config-file.ts";
+import { itemsOf } from "../../../config/items.ts";
 import { requireKey } from "../../../config/load.ts";
-import { leavesOf, type Overrides, pathOfKey, withChanges, withoutKeys } from "../../../config/overrides.ts";
+import { type Difference, isOverridden, withFileEdits } from "../../../config/merge.ts";
+import {
+  leavesOf,
+  type Overrides,
+  overridden,
+  pathOfKey,
+  valueAt,
+  withChanges,
+  withoutKeys,
+} from "../../../config/overrides.ts";
 import { type Author, effective, latest } from "../../../config/versions.ts";
 import { readVersions } from "../../../config/versions-file.ts";
 import type { Edit } from "../../settings/edit.ts";
+import { changesOf } from "../../settings/file-edits.ts";
 import { addSiteVersion, changedOverrides } from "./follow.ts";
-import { requireShared, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
+import { isShared, requireShared, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
 
 /** Undefined when everything was so already. Throws CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
 export async function editSite(
@@ -22,8 +33,44 @@ export async function editSite(
   for (const key of unset) requireKey(pathOfKey(key));
   return add(file, coordination, author, (site) => {
     const before = siteInForce(site)?.overrides ?? {};
-    return { overrides: withChanges(withoutKeys(before, unset), keyByKey(set), file.load({}).given) };
+    return { overrides: withChanges(withoutKeys(before, unset), keyByKey(set), file.given()) };
   });
+}
+
+/** Gives all nodes the file's side of these differences, and the file's lists that they do not share yet. */
+export function applyToSite(
+  file: ConfigFile,
+  coordination: Coordination,
+  taken: readonly Difference[],
+  author: Author,
+): Promise<SiteVersion | undefined> {
+  const given = file.given();
+  // An entry that was deleted on this node, before it became a site, must not come back on the others.
+  const merged = overridden(given, withFileEdits(given, latest(readVersions(file.data)).overrides, taken));
+  const shared = taken.filter(({ path }) => isShared(path));
+  // Each node may have a proxy of its own, and its own way to get the receivers' secrets.
+  const entries = [...itemsOf(given).values()].filter(
+    ({ path, name }) => name !== undefined && path[0] !== "proxy" && path[1] !== "receivers",
+  );
+  const edit = (site: SiteVersions) => {
+    const overrides = { ...withFileEdits(given, siteInForce(site)?.overrides ?? {}, shared) };
+    for (const { path } of [...shared, ...entries]) {
+      if (isOverridden({ path }, overrides)) continue;
+      overrides[path.join(".")] = valueAt(merged, path) ?? null;
+    }
+    return { overrides: withoutEmptied(overrides, given), changes: changesOf(shared) };
+  };
+  return add(file, coordination, author, edit);
+}
+
+/** A section that the file has dropped goes as a whole, because an empty one would switch its feature on. */
+function withoutEmptied(overrides: Overrides, given: unknown): Overrides {
+  const emptied = [...itemsOf(overridden(given, overrides)).values()]
+    .filter(({ path, value }) => isDeepStrictEqual(value, {}) && valueAt(given, path) === undefined)
+    .filter(({ path }) => isShared(path) && !(path.join(".") in overrides))
+    .map(({ path }) => [path.join("."), null]);
+  if (emptied.length === 0) return overrides;
+  return withoutEmptied(withChanges(overrides, Object.fromEntries(emptied), given), given);
 }
 
 /** A section would take the place of the box's own keys in it. */
@@ -50,7 +97,9 @@ function add(
   file: ConfigFile,
   coordination: Coordination,
   author: Author,
-  edit: (site: SiteVersions) => Pick<SiteVersion, "overrides" | "backTo">,
+  edit: (
+    site: SiteVersions,
+  ) => Pick<SiteVersion, "overrides" | "backTo"> & Partial<Pick<SiteVersion, "changes">>,
 ): Promise<SiteVersion | undefined> {
   return addSiteVersion(coordination, (site) => {
     const made = edit(site);
@@ -59,7 +108,7 @@ function add(
     if (isDeepStrictEqual(made.overrides, before) && !wasRefused(site)) return undefined;
     const own = latest(readVersions(file.data)).overrides;
     file.load(effective({ overrides: own, site: { number: 0, overrides: made.overrides } }));
-    return { ...author, ...made, changes: changedOverrides(before, made.overrides) };
+    return { ...author, changes: changedOverrides(before, made.overrides), ...made };
   });
 }
 

@@ -59,11 +59,17 @@ const OWN = [
   ...Object.values(FEATURE_SECTIONS).flatMap(({ nodeKeys = [] }) => nodeKeys),
 ].map(pathOfKey);
 
+export function isShared(path: readonly string[]): boolean {
+  return path[0] !== "virtualAddress" && !OWN.some((one) => meets(one, path));
+}
+
+function meets(one: readonly unknown[], other: readonly unknown[]): boolean {
+  return one.every((part, at) => at >= other.length || part === other[at]);
+}
+
 /** Throws REQUEST_INVALID. */
 export function requireShared(key: string, value?: unknown): void {
   const path = pathOfKey(key);
-  const meets = (one: readonly unknown[], other: readonly unknown[]): boolean =>
-    one.every((part, at) => at >= other.length || part === other[at]);
   const leaves =
     value === undefined || value === null ? [path] : [...leavesOf(value, path).keys()].map(pathOfKey);
   const own = OWN.find((one) => leaves.some((leaf) => meets(one, leaf)));

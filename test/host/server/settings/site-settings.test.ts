@@ -4,11 +4,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { openConfig } from "../../../../host/config/config-file.ts";
+import { inForce } from "../../../../host/config/versions.ts";
+import { readVersions } from "../../../../host/config/versions-file.ts";
 import { systemClock } from "../../../../host/io/clock.ts";
 import type { Clock, Dispose } from "../../../../host/io/seams.ts";
 import { editSettings, settingsOf } from "../../../../host/server/settings/edit.ts";
+import {
+  differencesIn,
+  hiddenEdits,
+  mergedForStart,
+  recordAgreements,
+} from "../../../../host/server/settings/file-edits.ts";
 import { type Followed, SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
-import { editSite, rollBackSite } from "../../../../host/server/site/settings/edit.ts";
+import { applyToSite, editSite, rollBackSite } from "../../../../host/server/site/settings/edit.ts";
 import { readSiteVersions, shareSettings } from "../../../../host/server/site/settings/follow.ts";
 import { MemoryCoordination, MemorySite } from "../../../support/cluster/memory-coordination.ts";
 import { quietLogger } from "../../../support/quiet.ts";
@@ -82,4 +90,29 @@ test("a site's setting is checked where it is made, and two made at once both co
     "log.level": "warn",
     "alerts.thresholds": [],
   });
+});
+
+test("one node's file is merged into the site's lists, and only when somebody applies it", async () => {
+  const [attic, barn] = [await open("attic"), await open("barn")];
+  const rule = (name: string) => ({ name, metric: "level", above: 1 });
+  const hasEverywhere = (key: string, pattern: RegExp) =>
+    until(`both have ${pattern}`, () =>
+      [attic, barn].every(({ file }) =>
+        pattern.test(JSON.stringify(inForce(readVersions(file().data)).site?.overrides[key])),
+      ),
+    );
+  const apply = () => {
+    const taken = differencesIn(attic.file()).filter(({ changed }) => changed === "file");
+    return applyToSite(attic.file(), attic.coordination, taken, AUTHOR);
+  };
+  await editSite(barn.file(), barn.coordination, { set: { "alerts.rules": [rule("cold")] } }, AUTHOR);
+  await hasEverywhere("alerts.rules", /cold/);
+  await recordAgreements(attic.file(), () => true);
+  const { source, data } = attic.file();
+  writeFileSync(source, JSON.stringify({ data, http: { port: 81 }, alerts: { rules: [rule("co2")] } }));
+  const all = readVersions(data);
+  expect(mergedForStart(attic.file(), all, 1)).toBe(all);
+  expect(hiddenEdits(attic.file(), all)).toMatchObject([{ name: "co2" }]);
+  expect((await apply())?.overrides).toEqual({ "alerts.rules": [rule("co2"), rule("cold")] });
+  await hasEverywhere("alerts.rules", /co2.*cold/);
 });
