@@ -155,6 +155,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "One file for a site's settings, rules, devices and dashboards, with diff, apply and pull",
+      limits: "The commands run on a gateway's machine. A fleet server's dashboards are not in a file.",
+      tests: ["host/server/settings/folder.test.ts", "host/io/yaml-rewrite.test.ts"],
+    },
+    {
       name: "Defaults that adapt to the machine's memory, CPU and storage",
       ran: "simulated",
       tests: ["host/io/platform.test.ts"],

@@ -69,6 +69,7 @@ export class SettingsKeeper {
   #filled: unknown;
   #isBack = false;
   #toldKeys = "";
+  #hidden: readonly string[] = [];
   #begunMs = 0;
   #startMs: number | undefined;
   #started: () => void = () => undefined;
@@ -176,7 +177,11 @@ export class SettingsKeeper {
   #compare({ gateway }: Followed, file: ConfigFile | undefined): void {
     if (!file?.isTracked) return;
     const all = readVersions(file.data);
-    const hidden = hiddenEdits(file, all).map(({ key }) => key);
+    // An edit that the gateway has not been asked to read yet is no cause for an alert.
+    const hidden = hiddenEdits(file, all)
+      .filter(({ key, changed }) => changed === "both" || file === this.#file || this.#hidden.includes(key))
+      .map(({ key }) => key);
+    this.#hidden = hidden;
     if (hidden.length > 0) gateway.errorMonitor.raise(FILE_ALERT, conflictAlert(hidden));
     else gateway.errorMonitor.clear(FILE_ALERT);
     const keys = someOf(
