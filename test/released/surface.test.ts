@@ -20,7 +20,8 @@ const current = await currentSurface();
 /** What is there no more: whole rows, and single entries of those that are left. */
 function gone(before: Surface[keyof Surface], now: Surface[keyof Surface]): readonly string[] {
   return Object.entries(before).flatMap(([name, entries]) => {
-    const left = now[name];
+    // A command whose arguments have become optional still takes them.
+    const left = now[name] ?? now[name.replaceAll("<>", "[]")];
     if (left === undefined) return [name];
     return entries.filter((entry) => !left.includes(entry)).map((entry) => `${name} ${entry}`);
   });

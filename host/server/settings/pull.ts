@@ -1,5 +1,6 @@
 /** Writes the changes that were made on the gateway into tardigrade.yaml, without their secrets. */
-import { chmodSync, chownSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigFile, readConfigText } from "../../config/config-file.ts";
 import { type Item, keyOfItem, maskedItem, nameOfEntry, withItem, withItems } from "../../config/items.ts";
@@ -82,7 +83,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   const draft = `${path}.pulling`;
   try {
     const { mode, uid, gid } = statSync(path);
-    rmSync(draft, { force: true });
+    await rm(draft, { force: true });
     writeFileSync(draft, text, { mode, flag: "wx" });
     chmodSync(draft, mode);
     if (process.getuid?.() === 0 || process.getgroups?.().includes(gid))
@@ -90,7 +91,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
     await syncPath(draft);
     await renameDurably(draft, path);
   } catch (cause) {
-    rmSync(draft, { force: true });
+    await rm(draft, { force: true });
     throw new TardigradeError("DISK_IO", `${path} could not be written: ${(cause as Error).message}`, {
       cause,
     });

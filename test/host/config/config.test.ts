@@ -195,10 +195,10 @@ data: 5
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
       t.yaml:1:7: site must be 1 to 31 characters from a-z, 0-9 and -, beginning with a letter or digit, not "Home"
-      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, privateResponses, token, tokenEnv, tls, allow, listeners, proxy, proxyEnv
+      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, privateResponses, adminRequests, token, tokenEnv, tls, allow, listeners, proxy, proxyEnv
       t.yaml:4:9: mqtt.port must be a whole number from 0 to 65535, not "abc"
       t.yaml:5:9: mqtt.mode must be one of embedded, external, not "externl"; did you mean "external"?
-      t.yaml:6:1: unknown key "htpp" in the file. Did you mean "http"? Allowed: site, data, timeZone, location, mqtt, http, store, serial, wifi, homeAssistant, alerts, appTopics, computed, variables, automations, outputs, interlocks, meanings, enrolment, firmata, forward, tuning, gatewayTuning, modbus, plain, gossip, sparkplug, tracing, otlp, proxy, prometheus, backup, authority, bindSecrets, cluster, discovery, virtualAddress, limits, audit, log
+      t.yaml:6:1: unknown key "htpp" in the file. Did you mean "http"? Allowed: site, data, timeZone, location, mqtt, http, store, serial, wifi, homeAssistant, alerts, appTopics, computed, variables, automations, outputs, interlocks, devices, dashboards, meanings, enrolment, firmata, forward, tuning, gatewayTuning, modbus, plain, gossip, sparkplug, tracing, otlp, proxy, prometheus, backup, authority, bindSecrets, cluster, discovery, virtualAddress, limits, audit, log
       t.yaml:7:14: log.level must be one of trace, debug, info, warn, error, fatal, silent, not "inf"; did you mean "info"?
       t.yaml:10:14: alerts.thresholds[0].code must be a known one, not "DISK_FUL"; did you mean "DISK_FULL"?
       t.yaml:10:35: alerts.thresholds[0].perMinute must be a whole number from 1 to 1000000, not 0

@@ -10,7 +10,7 @@ export function resolved(description: Json, schema: Json): Json {
 }
 
 /** Only a gateway that was started from its configuration file answers these. */
-const OF_PROCESS = /^\/api\/(access|config\/alerts|discovery|dashboards|automations)$/;
+const OF_PROCESS = /^\/api\/(access|config\/alerts|discovery|dashboards|differences|automations)$/;
 
 /** What GET answers otherwise than described, fields that the description lacks included. */
 export async function misfits(

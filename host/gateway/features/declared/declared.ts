@@ -1,7 +1,7 @@
 /**
  * Carries the edits of the sections `devices` and `dashboards` into the gateway's own records, where people
- * edit them too. It merges by the rule of config/merge.ts. Each node has a baseline of its own, so nodes whose
- * files differ do not undo each other's work.
+ * edit them too. It merges by the rule of config/merge.ts. Each node has a baseline of its own, so nodes
+ * whose files differ do not undo each other's work.
  */
 import type { Store } from "../../../cluster/records/store.ts";
 import { changedSide, isSame } from "../../../core/three-way.ts";
