@@ -360,7 +360,7 @@ test("people hear when a pump that could not be reached has been switched off", 
 });
 
 test.each([
-  { cut: "short", minutes: 5, hasTime: true, code: "OUTPUT_UNCERTAIN", alert: "of pump is off" },
+  { cut: "short", minutes: 5, hasTime: true, code: "OUTPUT_UNCERTAIN", alert: "(pump) is off" },
   { cut: "long", minutes: 30, hasTime: true, code: "AUTOMATION_FAILED", alert: "is late" },
   { cut: "of unknown length", minutes: 5, hasTime: false, code: "AUTOMATION_FAILED", alert: "was cut short" },
 ])("a pump stays off after a power cut that was $cut", async ({ minutes, hasTime, code, alert }) => {
