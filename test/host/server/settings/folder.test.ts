@@ -14,6 +14,7 @@ import { findDifferences } from "../../../../host/server/settings/file-findings.
 import { SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../../host/server/setup/gateway-init.ts";
 import { runScenarioFiles } from "../../../../host/testing/scenario-files.ts";
+import { byTier } from "../../../support/tier.ts";
 import { until } from "../../../support/until.ts";
 
 const TIMES = { settledMs: 10, decidedMs: 60_000, startedMs: 60_000 };
@@ -127,7 +128,7 @@ const KINDS = [
   },
 ];
 
-test.each((process.env.SEEDS ?? "1").split(",").map(Number))(
+test.each(Array.from({ length: byTier({ short: 1, deep: 24 }) }, (_, at) => at + 1))(
   "no edit of the file or the dashboard is lost without a message (seed %i)",
   { timeout: 120_000 },
   async (seed) => {
@@ -136,13 +137,14 @@ test.each((process.env.SEEDS ?? "1").split(",").map(Number))(
       state = (state * 48_271) % 2_147_483_647;
       return state % count;
     };
-    // The ledger has what people last wrote on each side, and what both sides last had in common.
+    // The ledger has what people last wrote on each side, what the gateway last read in the file, and what
+    // both sides last had in common.
     const ledger = KINDS.flatMap((kind) =>
       ["zigbee2mqtt-a", "zigbee2mqtt-b"].map((name) => ({
         ...kind,
         name,
         key: `${kind.path.join(".")} "${name}"`,
-        is: {} as Partial<Record<"file" | "gateway" | "common", string | undefined>>,
+        is: {} as Partial<Record<"file" | "gateway" | "read" | "common", string | undefined>>,
       })),
     );
     type Row = (typeof ledger)[number];
@@ -177,14 +179,18 @@ test.each((process.env.SEEDS ?? "1").split(",").map(Number))(
           row.is.file = value;
           continue;
         }
-        if (before === row.is.file) row.is.common = before;
+        if (row.field === "metric" && before === row.is.file) row.is.common = before;
         await row.save(row.name, value, shown);
         row.is.gateway = value;
+        // A conflict ends when the gateway's edit is withdrawn, or becomes what the gateway has read.
+        if (row.field !== "metric" && (value === row.is.common || value === row.is.read))
+          Object.assign(row.is, { gateway: row.is.read, common: row.is.read });
         await ask("differences");
         // Saving a rule may put edits of the file into force, but only those that lose nothing.
         if (row.field === "metric")
           for (const other of ledger) {
             const { is } = other;
+            is.read = is.file;
             if (is.gateway === is.common && (await inForce(other))?.[other.field] === is.file)
               is.gateway = is.file;
             if (is.gateway === is.file) is.common = is.file;
@@ -202,6 +208,7 @@ test.each((process.env.SEEDS ?? "1").split(",").map(Number))(
         if (is.gateway === is.common || (action === "force" && is.file !== is.common)) is.gateway = is.file;
         else if (action.startsWith("pull") && (force || is.file === is.common)) is.file = is.gateway;
         if (is.gateway === is.file) is.common = is.file;
+        is.read = is.file;
         const story = `${key} after\n${steps.join("\n")}`;
         expect([find(inFile(row), row.name)?.[field], (await inForce(row))?.[field]], story).toEqual([
           is.file,
