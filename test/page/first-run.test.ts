@@ -177,6 +177,7 @@ test("a receiver keeps its secret through an edit, and gets the alert of a previ
   await fill({ Name: "overload", Metric: "power", Above: "2000", "For seconds": "0" });
   await press("Preview");
   await sees("would have fired 1 time");
+  await field("Device").selectOption("Type it …");
   await fill({ Device: "The plug" });
   await press("Save");
   await expectErrorAt("Device", "characters from a-z");
@@ -300,7 +301,7 @@ test("a downloaded backup restores all of it, and a viewer can only look", async
   await press("Access");
   await button("Revoke the user ana").waitFor();
   await press("Alert rules");
-  await page.getByRole("listitem").filter({ hasText: "overload" }).getByText("Above: 2000").waitFor();
+  await page.getByRole("listitem").filter({ hasText: "overload" }).getByText("is above 2000 W").waitFor();
   await press("Receivers");
   notifications.length = 0;
   await press("Send a test to all receivers");

@@ -77,9 +77,20 @@ export const AlertLists = Type.Object({
   computed: List,
   variables: List,
   automations: List,
+  outputs: List,
+  interlocks: List,
 });
 export const AlertEdit = fields({
-  list: oneOf(["rules", "receivers", "maintenance", "computed", "variables", "automations"]),
+  list: oneOf([
+    "rules",
+    "receivers",
+    "maintenance",
+    "computed",
+    "variables",
+    "automations",
+    "outputs",
+    "interlocks",
+  ]),
   replaces: Type.Optional(text("Name of the entry to replace or remove; leave it out to add one")),
   entry: Type.Optional(AnyObject),
 });

@@ -10,6 +10,7 @@ import { withTypedForms } from "../../config/typed-forms.ts";
 import { type Author, effective, latest } from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { Alerts } from "../../gateway/features/alerts/config.ts";
+import { FollowerList, InterlockList } from "../../gateway/features/automations/conditions/config.ts";
 import { AutomationList, ComputedList } from "../../gateway/features/automations/config.ts";
 import { VariableList } from "../../gateway/features/automations/variables/config.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -26,6 +27,8 @@ const SCHEMAS = {
   computed: ComputedList,
   variables: VariableList,
   automations: AutomationList,
+  outputs: FollowerList,
+  interlocks: InterlockList,
 };
 
 export function listService(
@@ -63,6 +66,8 @@ export function listService(
       computed: shown("computed"),
       variables: shown("variables"),
       automations: shown("automations"),
+      outputs: shown("outputs"),
+      interlocks: shown("interlocks"),
     }),
     editAlerts: async (edit, who) => {
       const key = keyOf(edit.list);

@@ -43,6 +43,7 @@ mqtt:
   tls: { cert: auto, key: auto }
   # Third-party devices without TLS can use a further port, each with its own password and topics.
   ${plainPort === undefined ? "# " : ""}listeners: [{ port: ${plainPort ?? 1883}, tls: false, allow: [devices] }]
+  # For readings by HTTP, add { port: 8086, protocol: http, tls: false } to that list.
   # A response reaches only the log-in that sent the request.
   privateResponses: true
 http:

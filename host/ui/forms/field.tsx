@@ -1,22 +1,27 @@
 /** One field of a generated form, with its label, its hint and its error. */
 import { useId } from "preact/hooks";
-import { isSecret, labelOf, type Schema, textOf } from "./values.ts";
+import { isSecret, labelOf, type Schema, textOf, type Values } from "./values.ts";
 
 const SUGGESTIONS_MAX = 30;
 
-interface FieldProps {
+export interface FieldProps {
   readonly name: string;
   readonly schema: Schema;
   readonly text: string;
   readonly problem: string | undefined;
   readonly suggestions: readonly string[];
+  /** What the other fields of the form say. */
+  readonly values: Values;
+  /** With these, the field is a list. */
+  readonly options?: readonly (readonly [text: string, label: string])[];
   readonly onChange: (text: string) => void;
 }
 
-export function Field({ name, schema, text, problem, suggestions, onChange }: FieldProps) {
+export function Field({ name, schema, text, problem, suggestions, options, onChange }: FieldProps) {
   const id = useId();
   const label = labelOf(name, schema);
-  const choices = schema.type === "boolean" ? ["true", "false"] : schema.enum;
+  const choices =
+    options ?? (schema.type === "boolean" ? ["true", "false"] : schema.enum)?.map((one) => [one, one]);
   const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void =>
     onChange(currentTarget.value);
   const common = {
@@ -33,8 +38,10 @@ export function Field({ name, schema, text, problem, suggestions, onChange }: Fi
       {choices !== undefined ? (
         <select {...common}>
           <option value="">{schema.default === undefined ? "" : `default: ${schema.default}`}</option>
-          {choices.map((choice) => (
-            <option key={choice}>{choice}</option>
+          {choices.map(([value, shown]) => (
+            <option key={value} value={value}>
+              {shown}
+            </option>
           ))}
         </select>
       ) : isSecret(name) ? (

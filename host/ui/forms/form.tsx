@@ -1,6 +1,6 @@
 /** A form that is generated from a JSON schema. Each error appears at its field, which gets the focus. */
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { messageOf } from "../action.ts";
 import { Failure } from "../components/fields.tsx";
 import { Field } from "./field.tsx";
@@ -8,20 +8,29 @@ import { type Problems, problemsIn, readForm, type Schema, textOf, type Values }
 
 type Action = (values: Values) => Promise<unknown>;
 
+/** Fields under a heading. */
+interface Group {
+  readonly legend: string;
+  readonly names?: readonly string[];
+  /** Further fields, which the caller reads itself. */
+  readonly more?: ComponentChildren;
+}
+
 export interface FormProps {
   readonly label: string;
   readonly schema: Schema;
   readonly initial?: Values | undefined;
   /** Returns the fields to show first. The others are folded away, unless they had a value. */
   readonly main?: (values: Values) => readonly string[];
+  /** Returns the groups that follow those fields. */
+  readonly groups?: (values: Values) => readonly Group[];
+  readonly Input?: typeof Field;
   readonly suggest?: (name: string, values: Values) => readonly string[];
   /** The buttons by their text. Enter presses the first. */
   readonly actions: Readonly<Record<string, Action>>;
   /** A form that can be cancelled was opened by a click, so it takes the focus and later gives it back. */
   readonly onCancel?: () => void;
   readonly isDisabled?: boolean;
-  /** Further fields, which the caller reads itself. */
-  readonly after?: ComponentChildren;
   readonly children?: ComponentChildren;
 }
 
@@ -30,11 +39,16 @@ export function Form(props: FormProps) {
   const [typed, setTyped] = useState<Record<string, string>>({});
   const [problems, setProblems] = useState<Problems>({});
   const [isBusy, setBusy] = useState(false);
+  /** The fields that were edited since the problems were found. */
+  const corrected = useMemo(() => new Set<string>(), [problems]);
   const form = useFocus(onCancel !== undefined, problems);
   const read = readForm(schema, initial, typed);
   const names = Object.keys(schema.properties ?? {});
+  const { Input = Field } = props;
+  const groups = props.groups?.(read.values) ?? [];
+  const free = names.filter((name) => !groups.some((group) => group.names?.includes(name)));
   const first = [...new Set([...(main?.(read.values) ?? names), ...Object.keys(initial)])].filter((name) =>
-    names.includes(name),
+    free.includes(name),
   );
   const run = async (action: Action | undefined): Promise<void> => {
     if (isBusy) return;
@@ -45,14 +59,20 @@ export function Form(props: FormProps) {
     setBusy(false);
   };
   const field = (name: string) => (
-    <Field
+    <Input
+      values={read.values}
       key={name}
       name={name}
       schema={schema.properties?.[name] ?? {}}
       text={typed[name] ?? textOf(initial[name])}
-      problem={problems[name]}
+      problem={
+        (typed[name] ? read.problems[name] : undefined) ?? (corrected.has(name) ? undefined : problems[name])
+      }
       suggestions={suggest?.(name, read.values) ?? []}
-      onChange={(text) => setTyped((before) => ({ ...before, [name]: text }))}
+      onChange={(text) => {
+        corrected.add(name);
+        setTyped((before) => ({ ...before, [name]: text }));
+      }}
     />
   );
   return (
@@ -62,6 +82,7 @@ export function Form(props: FormProps) {
       aria-label={label}
       aria-busy={isBusy}
       noValidate
+      onInput={() => corrected.add("")}
       onSubmit={(event) => {
         event.preventDefault();
         void run(actions[event.submitter?.textContent ?? ""]);
@@ -70,13 +91,19 @@ export function Form(props: FormProps) {
       <fieldset class="fields" disabled={isDisabled}>
         {first.map(field)}
       </fieldset>
-      {first.length < names.length && (
+      {groups.map(({ legend, names: own = [], more }) => (
+        <fieldset key={legend} class="part" disabled={isDisabled}>
+          <legend>{legend}</legend>
+          {own.length > 0 && <div class="fields">{own.map(field)}</div>}
+          {more}
+        </fieldset>
+      ))}
+      {first.length < free.length && (
         <details>
           <summary>More options</summary>
-          <div class="fields">{names.filter((name) => !first.includes(name)).map(field)}</div>
+          <div class="fields">{free.filter((name) => !first.includes(name)).map(field)}</div>
         </details>
       )}
-      {props.after}
       <div class="actions">
         {Object.keys(actions).map((text, at) => (
           <button key={text} type="submit" class={at === 0 ? "primary" : ""} disabled={isDisabled}>
@@ -88,7 +115,7 @@ export function Form(props: FormProps) {
             Cancel
           </button>
         )}
-        <Failure text={problems[""] ?? ""} />
+        <Failure text={corrected.has("") ? "" : (problems[""] ?? "")} />
       </div>
       {props.children}
     </form>
@@ -105,7 +132,9 @@ function useFocus(takesFocus: boolean, problems: Problems) {
     return () => void (own?.contains(document.activeElement) && opener?.focus());
   }, []);
   useLayoutEffect(() => {
-    const wrong = form.current?.querySelector<HTMLElement>('[aria-invalid="true"]');
+    const wrong = form.current?.querySelector<HTMLElement>(
+      '[aria-invalid="true"], .condition:has(.failure) button',
+    );
     wrong?.closest("details")?.setAttribute("open", "");
     wrong?.focus();
   }, [problems]);

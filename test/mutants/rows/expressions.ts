@@ -128,4 +128,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "false",
     test: "test/host/gateway/expressions/scenarios.test.ts",
   },
+  {
+    name: "rule editor: a limit loses its brackets",
+    file: "host/ui/rules/clauses.ts",
+    find: "LIMIT_OPS.includes(right.op)",
+    replace: "true",
+    test: "test/page/clauses.test.ts",
+  },
 ];

@@ -19,5 +19,5 @@ export async function connectPlug(port: number, power: "ON" | "OFF") {
   await client.publishAsync("tele/plug/LWT", "Online", { qos: 1, retain: true });
   await publish("stat/plug/RESULT", { POWER: power });
   await leak(false);
-  return { commands, leak, [Symbol.asyncDispose]: () => client.endAsync(true) };
+  return { commands, leak, publish, [Symbol.asyncDispose]: () => client.endAsync(true) };
 }

@@ -1,16 +1,18 @@
 /** The forms for alert rules and for receivers. */
+
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { AlertEdit, AlertLists, Changed } from "../../../api/admin/schemas.ts";
 import type { ReceiverTest } from "../../../gateway/features/alerts/types.ts";
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
-import type { RulePreview } from "../../../gateway/features/rule-preview/types.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
-import { counted, dateTimeText } from "../../format.ts";
+import { counted } from "../../format.ts";
 import { Form, type FormProps } from "../../forms/form.tsx";
 import { Remove, savedText, useAnswer } from "../../forms/parts.tsx";
 import { labelOf, textOf, type Values } from "../../forms/values.ts";
+import { RuleForm } from "../../rules/rule-forms.tsx";
+import { nameFor, ruleSentence } from "../../rules/sentences.ts";
 import { ask, store } from "../../store.ts";
 
 const SUGGESTIONS: Readonly<Record<string, (device: DeviceSummary) => readonly string[]>> = {
@@ -34,49 +36,12 @@ export function suggest(name: string): readonly string[] {
 
 export function Rules() {
   return (
-    <List list="rules" one="rule" Editor={RuleForm}>
+    <List list="rules" one="rule" Editor={RuleForm} describe={ruleSentence}>
       <p class="quiet">
         Silent devices, crashes and low batteries raise alerts without any rule. To pause notifications, plan
         maintenance under <a href="#/alerts">Alerts</a>.
       </p>
     </List>
-  );
-}
-
-function RuleForm(props: FormProps) {
-  const [preview, setPreview] = useState<RulePreview>();
-  const Preview = async ({ name, severity, advice, ...body }: Values): Promise<void> => {
-    setPreview(undefined);
-    setPreview(await ask<RulePreview>("api/rules/preview", { method: "POST", body }));
-  };
-  const main = ["name", "metric", "above", "below", "forSeconds", "device", "tag", "severity"];
-  return (
-    <div onInput={() => setPreview(undefined)}>
-      <Form {...props} main={() => main} actions={{ ...props.actions, Preview }}>
-        <div role="status">{preview && <Firings {...preview} />}</div>
-      </Form>
-    </div>
-  );
-}
-
-export function Firings({ devices, checked, fromMs, count, newest }: RulePreview) {
-  if (devices === 0)
-    return <p class="warned">No device that the rule applies to has this metric or state.</p>;
-  return (
-    <>
-      <p>
-        The rule would have fired {counted(count, "time")}. This covers{" "}
-        {checked < devices && `${checked} of `}
-        {counted(devices, "device")}, with all readings since {dateTimeText(fromMs)}.
-      </p>
-      <ol class="past">
-        {newest.map(({ device, sinceMs, summary }) => (
-          <li key={`${device} ${sinceMs}`}>
-            <time>{dateTimeText(sinceMs)}</time> {device} {summary}
-          </li>
-        ))}
-      </ol>
-    </>
   );
 }
 
@@ -132,10 +97,12 @@ interface ListProps {
   readonly list: AlertEdit["list"];
   readonly one: string;
   readonly Editor: typeof Form;
+  /** Says what an entry does. The default lists its keys. */
+  readonly describe?: (entry: Values) => string;
   readonly children: ComponentChildren;
 }
 
-export function List({ list, one, Editor, children }: ListProps) {
+export function List({ list, one, Editor, describe = keysText, children }: ListProps) {
   const { answer, failure, reload } = useAnswer<AlertLists>("api/config/alerts");
   const [edited, setEdited] = useState<Values>();
   const [status, setStatus] = useState("");
@@ -166,7 +133,18 @@ export function List({ list, one, Editor, children }: ListProps) {
           schema={schema}
           initial={edited}
           suggest={suggest}
-          actions={{ Save: (entry) => change(edited.name, entry) }}
+          actions={{
+            Save: (entry) =>
+              change(edited.name, {
+                name:
+                  edited.name ??
+                  nameFor(
+                    entry,
+                    entries.map(({ name }) => name),
+                  ),
+                ...entry,
+              }),
+          }}
           onCancel={() => setEdited(undefined)}
         />
       )}
@@ -175,14 +153,7 @@ export function List({ list, one, Editor, children }: ListProps) {
           <li key={String(name)}>
             <span class="grow">
               <strong>{String(name)}</strong>
-              <small>
-                {Object.entries(rest)
-                  .map(
-                    ([key, value]) =>
-                      `${labelOf(key, {})}: ${["steps", "triggers"].includes(key) ? (value as unknown[]).length : textOf(value)}`,
-                  )
-                  .join(" · ")}
-              </small>
+              <small>{describe(rest)}</small>
             </span>
             <button type="button" aria-label={`Edit ${name}`} onClick={() => setEdited({ name, ...rest })}>
               Edit
@@ -197,4 +168,10 @@ export function List({ list, one, Editor, children }: ListProps) {
       {children}
     </section>
   );
+}
+
+function keysText(entry: Values): string {
+  return Object.entries(entry)
+    .map(([key, value]) => `${labelOf(key, {})}: ${textOf(value)}`)
+    .join(" · ");
 }

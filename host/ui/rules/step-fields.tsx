@@ -1,9 +1,9 @@
 /** The part of an automation's form that edits its steps and its list of triggers. */
-import { parseArguments } from "../../format.ts";
-import { Field } from "../../forms/field.tsx";
-import { type Problems, readForm, type Schema, textOf, type Values } from "../../forms/values.ts";
-import { store } from "../../store.ts";
-import { suggest } from "./alert-lists.tsx";
+
+import { parseArguments } from "../format.ts";
+import { Field } from "../forms/field.tsx";
+import { type Problems, readForm, type Schema, textOf, type Values } from "../forms/values.ts";
+import { RuleField } from "./rule-field.tsx";
 
 /** The keys of each kind of step and trigger. The first is the one that makes it that kind. */
 const STEPS = {
@@ -27,14 +27,22 @@ const TRIGGERS = {
 };
 const KINDS: Readonly<Record<string, readonly string[]>> = { ...STEPS, ...TRIGGERS };
 const LISTS = {
-  step: { legend: "Step", chooser: "action", kinds: STEPS, least: 1 },
-  trigger: { legend: "Trigger", chooser: "kind", kinds: TRIGGERS, least: 0 },
+  step: { legend: "Step", chooser: "action", kinds: STEPS },
+  trigger: { legend: "Trigger", chooser: "kind", kinds: TRIGGERS },
 };
 export const TRIGGER_KEYS: readonly string[] = Object.values(TRIGGERS).flat();
 /** These are typed as name=value. */
 const PAIRS = ["set", "args"];
 
+/**
+ * Beside a kind's first key, these are shown at once. The others are folded away unless they have a value.
+ */
+const USUAL_KEYS = ["args", "payload", "to", "equals", "days", "forSeconds", "timeoutSeconds"];
+let draftCount = 0;
+
 export interface Draft {
+  /** It stays when the draft is moved. */
+  readonly id: number;
   readonly kind: string;
   readonly initial: Values;
   readonly typed: Readonly<Record<string, string>>;
@@ -44,7 +52,8 @@ export interface Draft {
 export function draftOf(initial: Values, one: keyof typeof LISTS): Draft {
   const kinds = Object.entries(LISTS[one].kinds);
   const [kind = ""] = kinds.find(([, [key = ""]]) => key in initial) ?? kinds[0] ?? [];
-  return { kind, initial, typed: {}, problems: {} };
+  draftCount += 1;
+  return { id: draftCount, kind, initial, typed: {}, problems: {} };
 }
 
 export function readStep({ kind, initial, typed }: Draft, schema: Schema): ReturnType<typeof readForm> {
@@ -67,49 +76,28 @@ export function readStep({ kind, initial, typed }: Draft, schema: Schema): Retur
 interface StepsProps {
   readonly one: keyof typeof LISTS;
   readonly schema: Schema;
+  /** The automation's own keys, which say what its device is. */
+  readonly scope: Values;
   readonly drafts: readonly Draft[];
   readonly onChange: (drafts: Draft[]) => void;
 }
 
-export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
-  const { legend, chooser, kinds, least } = LISTS[one];
+export function StepFields({ one, schema, scope, drafts, onChange }: StepsProps) {
+  const { legend } = LISTS[one];
   return (
     <>
-      {drafts.length === 0 && (
-        <div class="actions">
-          <button type="button" onClick={() => onChange([draftOf({}, one)])}>
-            Add another {one}
-          </button>
-        </div>
-      )}
       {drafts.map((draft, at) => (
-        <fieldset key={at} class="step">
+        <fieldset key={draft.id} class="step">
           <legend>
             {legend} {at + 1}
           </legend>
-          <div class="fields">
-            <Field
-              name={chooser}
-              schema={{ enum: Object.keys(kinds) }}
-              text={draft.kind}
-              problem={draft.problems[""]}
-              suggestions={[]}
-              onChange={(kind) => onChange(drafts.with(at, { ...draft, kind: kind || draft.kind }))}
-            />
-            {Object.entries(fieldsOf(draft, schema)).map(([name, field]) => (
-              <Field
-                key={name}
-                name={name}
-                schema={field}
-                text={textIn(draft, name)}
-                problem={draft.problems[name]}
-                suggestions={suggestionsFor(draft, name)}
-                onChange={(text) =>
-                  onChange(drafts.with(at, { ...draft, typed: { ...draft.typed, [name]: text } }))
-                }
-              />
-            ))}
-          </div>
+          <DraftFields
+            one={one}
+            schema={schema}
+            scope={scope}
+            draft={draft}
+            onChange={(edited) => onChange(drafts.with(at, edited))}
+          />
           <div class="actions">
             <button type="button" onClick={() => onChange(drafts.toSpliced(at + 1, 0, draftOf({}, one)))}>
               Add a {one} below
@@ -122,7 +110,7 @@ export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
                 Move up
               </button>
             )}
-            {drafts.length > least && (
+            {drafts.length > 1 && (
               <button type="button" onClick={() => onChange(drafts.toSpliced(at, 1))}>
                 Remove this {one}
               </button>
@@ -130,6 +118,60 @@ export function StepFields({ one, schema, drafts, onChange }: StepsProps) {
           </div>
         </fieldset>
       ))}
+    </>
+  );
+}
+
+interface DraftProps extends Pick<StepsProps, "one" | "schema" | "scope"> {
+  readonly draft: Draft;
+  readonly onChange: (draft: Draft) => void;
+}
+
+function DraftFields({ one, schema, scope, draft, onChange }: DraftProps) {
+  const { chooser, kinds } = LISTS[one];
+  const { kind, initial, typed, problems } = draft;
+  const keys = KINDS[kind] ?? [];
+  const read = readStep(draft, schema);
+  const { device } = read.values;
+  const { usual = [], rare = [] } = Object.groupBy(Object.entries(fieldsOf(draft, schema)), ([name]) =>
+    name === keys[0] ||
+    name in initial ||
+    USUAL_KEYS.includes(name) ||
+    (name === "device" && keys.includes(name))
+      ? "usual"
+      : "rare",
+  );
+  const field = ([name, own]: [string, Schema]) => (
+    <RuleField
+      key={name}
+      name={name}
+      schema={own}
+      text={textIn(draft, name)}
+      problem={(typed[name] ? read.problems[name] : undefined) ?? problems[name]}
+      suggestions={[]}
+      // The bare names in a step's condition belong to the automation's device.
+      values={device && name !== "if" ? { device } : scope}
+      onChange={(text) => onChange({ ...draft, typed: { ...typed, [name]: text }, problems: {} })}
+    />
+  );
+  return (
+    <>
+      <div class="fields">
+        <Field
+          name={chooser}
+          schema={{ enum: Object.keys(kinds) }}
+          text={kind}
+          problem={problems[""]}
+          suggestions={[]}
+          values={scope}
+          onChange={(chosen) => onChange({ ...draft, kind: chosen || kind })}
+        />
+        {usual.map(field)}
+      </div>
+      <details>
+        <summary>More options of this {one}</summary>
+        <div class="fields">{rare.map(field)}</div>
+      </details>
     </>
   );
 }
@@ -148,7 +190,7 @@ function fieldsOf(
 }
 
 /** Says how to read a field whose key takes several types. */
-export function typedField(name: string, field: Schema, initial: Values): Schema {
+function typedField(name: string, field: Schema, initial: Values): Schema {
   if (PAIRS.includes(name)) return { type: "string", description: `${field.description}, as name=value` };
   if (name === "device" && !field.type) return { ...field, type: "array", items: { type: "string" } };
   if (name === "payload")
@@ -162,14 +204,5 @@ function textIn({ typed, initial }: Draft, name: string): string {
   return (
     typed[name] ??
     (pairs.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(" ") || textOf(initial[name]))
-  );
-}
-
-function suggestionsFor(draft: Draft, name: string): readonly string[] {
-  const { commands = [], reported = {} } =
-    store.model.devices.get(textIn(draft, "device").replace(/,.*/, "")) ?? {};
-  if (name !== "set") return name === "command" ? commands : suggest(name);
-  return Object.entries(reported).flatMap(([state, value]) =>
-    (typeof value === "boolean" ? [false, true] : [value]).map((one) => `${state}=${one}`),
   );
 }
