@@ -27,6 +27,7 @@ export interface DeviceModelOptions {
   /** What its crystal has gained since it was told the time. */
   readonly strayMs?: () => number;
   readonly arguments?: Hello["arguments"];
+  readonly textArguments?: number;
   readonly commands?: Readonly<Record<string, (command: Command) => { code: number; result?: Value }>>;
 }
 
@@ -231,6 +232,7 @@ export class DeviceModel {
       metrics: this.#options.metrics ?? [{ name: "temperature", unit: "Cel" }],
       commands: Object.keys(this.#options.commands ?? {}).map((name) => ({ name })),
       ...(this.#options.arguments === undefined ? {} : { arguments: this.#options.arguments }),
+      ...(this.#options.textArguments && { textArguments: this.#options.textArguments }),
       ...(this.#lost === undefined ? {} : { lostBoot: this.#lost.boot, lostTo: this.#lost.to }),
     });
   }

@@ -1,13 +1,8 @@
 /** A nursery for the page to show: the real gateway and API on a simulated clock, so hours pass at once. */
-import { setTimeout as sleep } from "node:timers/promises";
-import { startApi } from "../../../host/api/server.ts";
-import { createMetrics } from "../../../host/observe/metrics.ts";
-import { observeService } from "../../../host/observe/service-metrics.ts";
 import { History, RETENTION_MS } from "../../../host/store/history/history.ts";
-import { testAccess } from "../gateway/access.ts";
 import type { DeviceModel } from "../gateway/device-model.ts";
-import { GatewayWorld } from "../gateway/gateway-world.ts";
-import { quietLogger } from "../quiet.ts";
+import type { GatewayWorld } from "../gateway/gateway-world.ts";
+import { serveWorld } from "./served-world.ts";
 
 const PLACES = ["North house", "South house", "Seedling room", "Cold store", "Orchard", "Pump house"];
 const METRICS = [
@@ -17,36 +12,18 @@ const METRICS = [
 ];
 const HOUR_MS = 3_600_000;
 const REPORT_MS = 10_000;
-const STEP_MS = 20;
 
 export type PageSite = Awaited<ReturnType<typeof pageSite>>;
 
 /** Boards north-01, south-01, … report every ten seconds. Time also passes by itself, at the usual pace. */
 export async function pageSite(count: number) {
-  const world = new GatewayWorld();
-  const { clock } = world;
-  const metrics = createMetrics({ clock });
-  const gateway = await world.open({ meter: metrics.meter, log: { segmentBytes: 1024 * 1024 } });
-  observeService(metrics, gateway);
   const dead = new Set<string>();
-  await addBoards(world, count, dead);
-  const api = await startApi({
-    ...testAccess(clock),
-    ...{ port: 0, service: gateway, meter: metrics.meter, metrics: metrics.metricsText },
-    ...{ clock, logger: quietLogger },
-  });
-  let passing = Promise.resolve();
-  const pass = (ms: number): Promise<void> => {
-    passing = passing.then(() => clock.advance(ms));
-    return passing;
-  };
-  let isOpen = true;
-  const running = (async () => {
-    while (isOpen) await Promise.all([pass(STEP_MS), sleep(STEP_MS)]);
-  })();
+  const served = await serveWorld((world) => addBoards(world, count, dead));
+  const { world, clock } = served;
   const board = (id: string) => world.devices.get(id)?.model as DeviceModel;
   return {
-    ...{ url: `http://127.0.0.1:${api.port}/`, gateway, clock, pass, board },
+    ...served,
+    board,
     kill: (id: string): void => {
       dead.add(id);
       board(id).disconnect();
@@ -65,12 +42,6 @@ export async function pageSite(count: number) {
       });
       const history = new History({ retentionMs: RETENTION_MS });
       return world.state.transaction((transaction) => history.appendAll(transaction, readings, 0));
-    },
-    close: async (): Promise<void> => {
-      await api.close();
-      isOpen = false;
-      await running;
-      await world.settle(gateway.close());
     },
   };
 }
