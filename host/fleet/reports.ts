@@ -95,6 +95,7 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
     metric,
     device: { ...status, id: device },
     endedMs: found.endedMs ?? undefined,
+    isOfFleet: true,
     read,
     *consumption(wanted) {
       const state = status.states?.find(

@@ -15,6 +15,7 @@ export { groups } from "./features/groups/index.ts";
 export { health } from "./features/health/index.ts";
 export { historyEdits } from "./features/history-edits/index.ts";
 export { insight } from "./features/insight/index.ts";
+export { notes } from "./features/notes/index.ts";
 export { outputs } from "./features/outputs/index.ts";
 export { ownLog } from "./features/own-log/index.ts";
 export { recovery } from "./features/recovery/index.ts";

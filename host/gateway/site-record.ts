@@ -3,10 +3,11 @@
  * folder, because backups leave the store out and because it cannot be read without a majority. A store that
  * has never had the text, as after a restore, takes it from that folder.
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
-import { FolderStore } from "../cluster/records/folder-store.ts";
 import type { Store } from "../cluster/records/store.ts";
 import type { GatewayHost } from "./features/feature.ts";
+import { LazyFolder } from "./lazy-folder.ts";
 
 const ATTEMPTS = 5;
 
@@ -15,14 +16,12 @@ type Parts = Pick<GatewayHost, "disk" | "clock" | "random">;
 export class SiteRecord {
   /** The name of the folder, and the key in the store. */
   readonly #name: string;
-  readonly #parts: Parts;
   readonly #shared: Store | undefined;
-  #folder: Promise<FolderStore> | undefined;
-  #isClosed = false;
+  readonly #folder: LazyFolder;
 
-  constructor(name: string, { disk, clock, random }: Parts, shared: Store | undefined) {
+  constructor(name: string, parts: Parts, shared: Store | undefined) {
     this.#name = name;
-    this.#parts = { disk, clock, random };
+    this.#folder = new LazyFolder(name, parts);
     this.#shared = shared;
   }
 
@@ -30,16 +29,15 @@ export class SiteRecord {
     return this.readShared().catch(() => this.readFolder());
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await (await this.#folder?.catch(() => undefined))?.close();
+  close(): Promise<void> {
+    return this.#folder.close();
   }
 
   async change(edit: (before: string | undefined) => string): Promise<void> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
       const before = await this.readShared();
       const after = edit(before);
-      const store = this.#shared ?? (await this.#openFolder());
+      const store = this.#shared ?? (await this.#folder.open());
       if (await store.swap(this.#name, before, after)) return void (await this.read());
     }
     throw new TardigradeError("QUEUE_FULL", `Too many ${this.#name} are being saved at once; try again.`);
@@ -52,23 +50,11 @@ export class SiteRecord {
     const shared = await this.#shared.get(this.#name);
     if (shared === own) return own;
     if (shared === undefined) await this.#shared.swap(this.#name, undefined, own);
-    else await (await this.#openFolder()).swap(this.#name, own, shared);
+    else await (await this.#folder.open()).swap(this.#name, own, shared);
     return shared ?? own;
   }
 
-  /** A gateway without the record does not create its folder. */
   async readFolder(): Promise<string | undefined> {
-    if (this.#folder === undefined && (await this.#parts.disk.list(this.#name)).length === 0)
-      return undefined;
-    return (await this.#openFolder()).get(this.#name);
-  }
-
-  #openFolder(): Promise<FolderStore> {
-    if (this.#isClosed) throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
-    this.#folder ??= FolderStore.open({ ...this.#parts, folder: this.#name }).catch((error: unknown) => {
-      this.#folder = undefined;
-      throw error;
-    });
-    return this.#folder;
+    return (await this.#folder.openIfPresent())?.get(this.#name);
   }
 }

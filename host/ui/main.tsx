@@ -25,6 +25,7 @@ const Dashboards = lazy(async () => (await import("./pages/dashboards/dashboards
 const Device = lazy(async () => (await import("./pages/device/device.tsx")).Device);
 const Firmware = lazy(async () => (await import("./pages/firmware/firmware.tsx")).Firmware);
 const Insight = lazy(async () => (await import("./pages/insight/insight.tsx")).Insight);
+const Period = lazy(async () => (await import("./pages/period/period.tsx")).Period);
 const Reports = lazy(async () => (await import("./pages/reports/reports.tsx")).Reports);
 const Settings = lazy(async () => (await import("./pages/settings/settings.tsx")).Settings);
 const Setup = lazy(async () => (await import("./pages/setup/setup.tsx")).Setup);
@@ -51,6 +52,7 @@ const TAB_COLORS = { good: "seagreen", plain: "gray", warned: "orange", bad: "cr
 function View({ path }: { readonly path: string }) {
   const device = /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
   if (device !== undefined) return <Device key={device} id={device} />;
+  if (path === "/period") return <Period />;
   if (path === "/settings") return <Settings />;
   const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
   return <Content />;

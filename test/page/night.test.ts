@@ -128,7 +128,7 @@ test("one chart has two devices and units, their events and alerts, any range, a
   await page.getByRole("combobox", { name: "Device" }).fill("south-02");
   await choose("Metric", "humidity");
   await button("Add line").click();
-  await page.getByText("2 alerts and events on the chart").click();
+  await page.getByText("2 notes, alerts and events on the chart").click();
   await sees("north-01: door-opened");
   await sees(`Alert: ${alertOf("south-02")?.summary}`);
   await button("2 y").click();

@@ -44,6 +44,8 @@ export function Field({ name, schema, text, problem, suggestions, options, onCha
             </option>
           ))}
         </select>
+      ) : schema.format === "local-time" ? (
+        <input {...common} type="datetime-local" />
       ) : isSecret(name) ? (
         <input {...common} type="password" autocomplete="new-password" />
       ) : name === "template" || text.includes("\n") ? (

@@ -4,6 +4,7 @@ import { parseValue } from "../format.ts";
 /** The part of JSON Schema that forms understand. */
 export interface Schema {
   readonly type?: string;
+  readonly format?: string;
   readonly title?: string;
   readonly description?: string;
   readonly enum?: readonly string[];

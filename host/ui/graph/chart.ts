@@ -6,7 +6,10 @@ import type { Span } from "../time-range.ts";
 import type { Columns } from "./series.ts";
 
 /** An alert lasts, an event begins and ends at once. */
-export interface Mark extends Span, Words {}
+export interface Mark extends Span, Words {
+  /** A reading by hand is drawn as a ring, on the scale of the line with this index. */
+  readonly reading?: { readonly line: number; readonly value: number };
+}
 
 export interface Picture {
   readonly span: Span;
@@ -46,6 +49,18 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
     const { left = -1 } = self.cursor;
     onPoint(left < 0 ? undefined : self.posToVal(left, "x"));
   };
+  const rangeOf =
+    (unit: string): uPlot.Range.Function =>
+    (_self, min, max) =>
+      valueRange(
+        [
+          min,
+          max,
+          ...picture.marks.map(({ reading }) =>
+            reading && units[reading.line] === unit ? reading.value : null,
+          ),
+        ].filter((one) => one !== null),
+      );
   const options: uPlot.Options = {
     ...size(),
     ms: 1,
@@ -53,7 +68,7 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
     legend: { show: false },
     scales: {
       x: { range: () => [picture.span.fromMs, picture.span.toMs] },
-      ...Object.fromEntries(units.map((unit) => [`y ${unit}`, { range: valueRange }])),
+      ...Object.fromEntries(units.map((unit) => [`y ${unit}`, { range: rangeOf(unit) }])),
     },
     axes: axesOf(box, units),
     series: [{}, ...units.flatMap((unit, at) => seriesOf(unit, () => colorOf(box, `--series-${at}`)))],
@@ -65,6 +80,7 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
       setSelect: [zoom],
       setCursor: [point],
       drawAxes: [(self) => drawMarks(self, box, picture.marks)],
+      draw: [(self) => drawReadings(self, box, picture.marks, units)],
     },
   };
   const plot = new uPlot(options, undefined, box);
@@ -166,7 +182,8 @@ function drawMarks(plot: uPlot, box: HTMLElement, marks: readonly Mark[]): void 
     for (const { fromMs, toMs } of alike) {
       const x = xOf(fromMs);
       const width = Math.max(2 * px, xOf(toMs) - x);
-      shades.rect(x, bbox.top, width, bbox.height);
+      // A batch may last for the whole chart, so only its beginning is shaded.
+      shades.rect(x, bbox.top, mood === "good" ? 2 * px : width, bbox.height);
       if (toMs > fromMs) heads.rect(x, bbox.top - 3 * px, width, 3 * px);
       else heads.addPath(new Path2D(`M${x + px} ${bbox.top}l${-5 * px} ${-8 * px}h${10 * px}z`));
     }
@@ -178,8 +195,25 @@ function drawMarks(plot: uPlot, box: HTMLElement, marks: readonly Mark[]): void 
   ctx.restore();
 }
 
+function drawReadings(plot: uPlot, box: HTMLElement, marks: readonly Mark[], units: readonly string[]): void {
+  const { ctx } = plot;
+  ctx.save();
+  ctx.lineWidth = 2 * uPlot.pxRatio;
+  for (const { fromMs, reading } of marks) {
+    if (reading === undefined || units[reading.line] === undefined) continue;
+    const y = plot.valToPos(reading.value, `y ${units[reading.line]}`, true);
+    ctx.strokeStyle = colorOf(box, `--series-${reading.line}`);
+    ctx.beginPath();
+    ctx.arc(plot.valToPos(fromMs, "x", true), y, 5 * uPlot.pxRatio, 0, 2 * Math.PI);
+    ctx.stroke();
+  }
+  ctx.restore();
+}
+
 /** By itself, uPlot gives a series that is always 0 an axis up to 100, on whose edge the line is hidden. */
-function valueRange(_self: uPlot, min: number | null, max: number | null): uPlot.Range.MinMax {
-  if (min === null || max === null) return [null, null];
+function valueRange(values: readonly number[]): uPlot.Range.MinMax {
+  if (values.length === 0) return [null, null];
+  const min = Math.min(...values);
+  const max = Math.max(...values);
   return min === 0 && max === 0 ? [-1, 1] : uPlot.rangeNum(min, max, 0.1, true);
 }

@@ -1,10 +1,13 @@
 /** Loads what a chart shows, and keeps it current while its range reaches up to now. */
+
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryPage } from "../../gateway/features/devices/types.ts";
+import type { Note } from "../../gateway/features/notes/schemas.ts";
 import type { LogEntry } from "../../gateway/log-search.ts";
 import { messageOf } from "../action.ts";
 import { every, nowMs } from "../clock.ts";
 import { findLogs } from "../log-data.ts";
+import { useNotes } from "../notes/note-data.ts";
 import { withQuery } from "../route.ts";
 import { ask, store } from "../store.ts";
 import { type Span, spanOf, type TimeRange } from "../time-range.ts";
@@ -23,6 +26,7 @@ export interface GraphData {
   readonly key: string;
   readonly lines: readonly Line[];
   readonly events: readonly LogEntry[];
+  readonly notes?: readonly Note[] | undefined;
   readonly hasOlderEvents: boolean;
   readonly failure: string;
 }
@@ -55,7 +59,8 @@ export function useGraphData(
     };
   }, [key, isConnected]);
   useEffect(() => (range.to === "" ? follow(data.lines) : undefined), [data, range.to]);
-  return { ...data, isLoading: data.key !== key };
+  const notes = useNotes(names.map(({ device }) => device));
+  return { ...data, notes, isLoading: data.key !== key };
 }
 
 function follow(lines: readonly Line[]): () => void {

@@ -9,9 +9,10 @@ import { CsvButton, Failure } from "../components/fields.tsx";
 import { RangePicker, showSpan } from "../components/range-picker.tsx";
 import { counted, dateTimeText, unitText, valueText } from "../format.ts";
 import { entryText } from "../log-data.ts";
+import { noteText } from "../notes/note-data.ts";
 import { useRoute, withQuery } from "../route.ts";
 import { store, useStore } from "../store.ts";
-import { fixed, rangeOf, recentRangeFor, type Span, spanOf } from "../time-range.ts";
+import { fixed, rangeOf, recentRangeFor, type Span, spanOf, type TimeRange } from "../time-range.ts";
 import { moodOf, titleOf } from "../triage.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
@@ -35,16 +36,19 @@ const METER_WORDS = {
 
 interface GraphProps {
   readonly names: readonly SeriesName[];
+  /** With it, the user cannot choose another range. */
+  readonly fixedRange?: TimeRange;
   readonly onRemove?: ((name: SeriesName) => void) | undefined;
 }
 
-export function Graph({ names, onRemove }: GraphProps) {
+export function Graph({ names, fixedRange, onRemove }: GraphProps) {
   useStore();
   // The chart of a board that died last night must not open empty.
   const [fitting] = useState(() =>
     recentRangeFor(Math.max(...names.map((name) => nowMs() - (metricOf(name)?.timeMs ?? nowMs())))),
   );
-  const range = rangeOf(useRoute().params, fitting);
+  const { params } = useRoute();
+  const range = fixedRange ?? rangeOf(params, fitting);
   const data = useGraphData(names, range);
   const { lines, isLoading } = data;
   const span = spanOf(range, nowMs());
@@ -61,13 +65,12 @@ export function Graph({ names, onRemove }: GraphProps) {
       .filter(({ points }) => points.length > 0)
       .map(({ resolution }) => (isMeter(metricOf(line) ?? {}) ? METER_WORDS : RESOLUTION_WORDS)[resolution]),
   );
+  const csv = <CsvButton name="readings" rows={() => csvOf(lines)} />;
   const kinds = [...new Set(words)].join(", ");
   const caption = count === 0 ? "No reading in this range." : `${counted(count, "point")}: ${kinds}.`;
   return (
     <div class="panel">
-      <RangePicker range={range}>
-        <CsvButton name="readings" rows={() => csvOf(lines)} />
-      </RangePicker>
+      {fixedRange ? csv : <RangePicker range={range}>{csv}</RangePicker>}
       <Failure text={data.failure} />
       <figure class="chart" aria-busy={isLoading}>
         <Canvas lines={lines} picture={{ span, lines: columns, marks }} />
@@ -118,7 +121,7 @@ function metricOf({ device, metric }: SeriesName) {
 }
 
 /** Newest first. An alert that names no device is about the site, and may explain any line. */
-function marksOf({ lines, events }: GraphData, span: Span): Mark[] {
+function marksOf({ lines, events, notes = [] }: GraphData, span: Span): Mark[] {
   const alerts = store.model.alerts
     .filter(
       ({ id }) =>
@@ -139,7 +142,26 @@ function marksOf({ lines, events }: GraphData, span: Span): Mark[] {
     mood: moodOf(entry.level),
     text: `${nameOfDevice(entry.device)}: ${entryText(entry)}`,
   }));
-  return [...alerts, ...moments]
+  const noted = notes.map((note): Mark => {
+    const {
+      fromMs,
+      isPeriod,
+      metric,
+      value,
+      unit = "",
+      toMs = isPeriod ? Math.max(fromMs, nowMs()) : fromMs,
+    } = note;
+    const line = lines.findIndex((one) => one.metric === metric && unitText(unitOf(one)) === unitText(unit));
+    const text = `${nameOfDevice(note.device)}: ${noteText(note)}`;
+    return {
+      fromMs,
+      toMs,
+      mood: "good",
+      text,
+      ...(value !== undefined && line >= 0 && { reading: { line, value } }),
+    };
+  });
+  return [...alerts, ...moments, ...noted]
     .filter(({ fromMs, toMs }) => fromMs <= span.toMs && toMs >= span.fromMs)
     .sort((a, b) => b.fromMs - a.fromMs);
 }
@@ -254,7 +276,7 @@ function Marks({ marks, isPartial }: { readonly marks: readonly Mark[]; readonly
   return (
     <details class="marks" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
-        {counted(marks.length, "alert or event", "alerts and events")} on the chart
+        {counted(marks.length, "note, alert or event", "notes, alerts and events")} on the chart
         {isPartial && "; zoom in for older ones"}
       </summary>
       <ol class="past">

@@ -13,6 +13,7 @@ import { Charts } from "../pages/charts/charts.tsx";
 import { Dashboards } from "../pages/dashboards/dashboards.tsx";
 import { Login, Who } from "../pages/login/login.tsx";
 import { Logs } from "../pages/logs/logs.tsx";
+import { Period } from "../pages/period/period.tsx";
 import { Reports } from "../pages/reports/reports.tsx";
 import { useRoute, useScrollMemory } from "../route.ts";
 import { ask, store, useStore } from "../store.ts";
@@ -91,7 +92,8 @@ function App() {
     if (site !== undefined) location.replace(`${ROOT}sites/${site}/#/device/${id}`);
   }, [path]);
   const device = SITE && /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
-  const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
+  const Content =
+    path === "/period" ? Period : (VIEWS.find((view) => view.path === path) ?? VIEWS[0]).Content;
   return (
     <>
       <header>

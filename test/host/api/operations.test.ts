@@ -34,6 +34,7 @@ const VALID: Fields = {
   "correction/add kind": "exclude",
   at: "2026-01-01 00:00",
   correction: "a",
+  note: "a",
   oldDevice: "old",
   rows: [],
   "history/delete fromMs": 0,

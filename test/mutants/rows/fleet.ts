@@ -96,7 +96,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "fleet tables: a western site fails today's report",
     file: "host/gateway/features/reports/page.ts",
-    find: "subject.site !== undefined &&",
+    find: "subject.isOfFleet &&",
     replace: "false &&",
     test: "test/host/fleet/tables.test.ts",
   },

@@ -128,4 +128,32 @@ export const ROWS: readonly Mutant[] = [
     replace: "yield;",
     test: "test/host/gateway/reports/preview.test.ts",
   },
+  {
+    name: "notes: a period forgets its alerts",
+    file: "host/gateway/features/notes/notes.ts",
+    find: "service.keepAlerts()",
+    replace: "undefined",
+    test: "test/host/gateway/notes.test.ts",
+  },
+  {
+    name: "notes: a second edit overwrites the first",
+    file: "host/gateway/features/notes/note-book.ts",
+    find: "versionOf(before) + 1 !== entry.version",
+    replace: "false",
+    test: "test/host/gateway/notes.test.ts",
+  },
+  {
+    name: "notes: a node has no copy",
+    file: "host/gateway/features/notes/note-book.ts",
+    find: "this.#compared.mark === mark",
+    replace: "true",
+    test: "test/host/gateway/notes.test.ts",
+  },
+  {
+    name: "notes: an old backup brings a note back",
+    file: "host/gateway/features/notes/note-book.ts",
+    find: "versionOf(text) > versionOf(",
+    replace: "versionOf(text) !== versionOf(",
+    test: "test/host/gateway/notes.test.ts",
+  },
 ];

@@ -10,7 +10,8 @@ export function resolved(description: Json, schema: Json): Json {
 }
 
 /** Only a gateway that was started from its configuration file answers these. */
-const OF_PROCESS = /^\/api\/(access|config\/alerts|discovery|dashboards|differences|automations)$/;
+const OF_PROCESS =
+  /^\/api\/(access|config\/alerts|discovery|dashboards|differences|automations|devices\/\{id}\/notes)$/;
 
 /** What GET answers otherwise than described, fields that the description lacks included. */
 export async function misfits(
@@ -56,6 +57,8 @@ export async function misfits(
     if (path.includes("traces")) id = await listed("/api/traces", "traces");
     if (path.includes("releases")) id = await listed("/api/firmware", "releases");
     if (path.endsWith("/runs")) id = (await ask("/api/automations")).json.automations?.[0]?.name;
+    // No period exists here.
+    if (path.endsWith("notes/report")) id = undefined;
     const isRefused = path.endsWith("consumption")
       ? !options.isCounter
       : (id === undefined && path.includes("{")) || (OF_PROCESS.test(path) && !options.isProcess);

@@ -35,6 +35,7 @@ export async function serveWorld(
       ...testAccess(clock, options.people),
       port,
       service: gateway,
+      operations: gateway.operations,
       meter: metrics.meter,
       metrics: metrics.metricsText,
       clock,

@@ -1,14 +1,17 @@
 /** Makes a page of a report from a gateway's history. A removed device keeps its row, and so its names. */
+
 import { type Steps, waitFor } from "../../../core/steps.ts";
 import { SummaryReader } from "../../../store/history/summaries.ts";
+import type { DeviceRow } from "../../state/device-row.ts";
 import { summaryOf } from "../../state/summary.ts";
 import { isGroup, tagOf } from "../../tags.ts";
 import { storedConsumption } from "../consumption/stored-consumption.ts";
+import type { Period } from "../consumption/types.ts";
 import type { DeviceSummary, MetricSummary } from "../devices/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { limitsOf } from "./limits.ts";
-import { type ReportSubject, reportPage } from "./page.ts";
-import { PAGE_MAX, type ReportPage, type ReportQuery } from "./types.ts";
+import { type ReportSubject, reportPage, seriesOf } from "./page.ts";
+import { PAGE_MAX, type ReportPage, type ReportQuery, type ReportSeries } from "./types.ts";
 
 export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<ReportPage> {
   const { target, after = "" } = query;
@@ -34,6 +37,26 @@ export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<Rep
       subjects.push(subjectOf(host, query, device, metric));
   }
   return yield* reportPage({ subjects, count }, query, host.clock);
+}
+
+/**
+ * Returns one row for each metric of the devices. Consumption is counted only by the calendar, so it has
+ * none.
+ */
+export function* periodFigures(
+  host: GatewayHost,
+  rows: readonly DeviceRow[],
+  period: Period,
+): Steps<ReportSeries[]> {
+  const devices = rows.map((row) => summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings));
+  const calendar = { ...period, periods: [period], days: [period], nowMs: host.clock.wallMs() };
+  const series: ReportSeries[] = [];
+  for (const device of devices)
+    for (const metric of device.metrics) {
+      const subject = { ...subjectOf(host, {}, device, metric), consumption: () => waitFor([]) };
+      series.push(yield* seriesOf(subject, {}, calendar));
+    }
+  return series;
 }
 
 function subjectOf(

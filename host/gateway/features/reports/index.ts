@@ -51,7 +51,7 @@ const Row = Type.Object({
   remarks: text("Which figures are not exact"),
 });
 
-const Series = Type.Object({
+export const Series = Type.Object({
   site: Type.String(),
   timeZone: Type.String(),
   device: Type.String(),

@@ -30,6 +30,7 @@ export interface ReportSubject {
   readonly metric: MetricSummary & Limits;
   /** The time of the last reading, if the device has been removed. Later reports leave it out. */
   readonly endedMs: number | undefined;
+  readonly isOfFleet?: boolean;
   read(range: Span): Steps<Summaries>;
   consumption(periods: readonly Period[]): Steps<readonly ConsumptionPeriod[]>;
 }
@@ -58,7 +59,7 @@ export function* reportPage(
   for (const [at, subject] of subjects.entries()) {
     const { timeZone, endedMs = nowMs } = subject;
     // The sites of a fleet lie in several zones, and today may not have begun in all of them.
-    const isEarly = subject.site !== undefined && startsLater(timeZone, query, nowMs);
+    const isEarly = subject.isOfFleet && startsLater(timeZone, query, nowMs);
     const calendar = isEarly
       ? undefined
       : (calendars.get(timeZone) ?? (yield* calendarOf(timeZone, query, nowMs)));
@@ -89,7 +90,11 @@ function* calendarOf(timeZone: string | undefined, query: ReportQuery, nowMs: nu
   return { ...range, periods, days, nowMs };
 }
 
-function* seriesOf(subject: ReportSubject, query: ReportQuery, calendar: Calendar): Steps<ReportSeries> {
+export function* seriesOf(
+  subject: ReportSubject,
+  query: ReportQuery,
+  calendar: Calendar,
+): Steps<ReportSeries> {
   const { site, timeZone, device, metric } = subject;
   const { above, below } = (query.above ?? query.below) === undefined ? metric : query;
   const figures = yield* calculateFigures(yield* subject.read(calendar), {

@@ -6,6 +6,7 @@ import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Controls } from "../../controls/control.tsx";
+import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";
 import { keyOf, openAlerts } from "../../triage.ts";
 import { ReadingCards, Readings } from "./readings.tsx";
@@ -39,6 +40,7 @@ export function Daily({
       ))}
       {mayOperate && <Controls device={device} />}
       <Readings device={device} />
+      {mayOperate && <DeviceNotes device={device} />}
       <States device={device} />
     </>
   );
