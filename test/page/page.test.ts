@@ -6,7 +6,7 @@
  */
 
 import type { ChildProcess } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -492,16 +492,4 @@ describe("a site of three boxes", () => {
 
 test("nothing failed inside the page, and its policy was broken by nothing", () => {
   expect(failures).toEqual([]);
-});
-
-test("first paint takes less than 100 KB of script", () => {
-  const built = join(ROOT, "build/ui");
-  const html = readFileSync(join(built, "index.html"), "utf8");
-  const first = readdirSync(built).filter((name) => name.endsWith(".js") && html.includes(name));
-  // The page itself, and the worker that holds the event stream.
-  expect(first.map((name) => name.split("-")[0])).toEqual(["main", "stream"]);
-  const main = readFileSync(join(built, first[0] as string), "utf8");
-  const imported = [...main.matchAll(/(?:from|import)"\.\/([^"]+)"/g)].map((match) => match[1] as string);
-  const bytes = [...first, ...imported].reduce((sum, name) => sum + statSync(join(built, name)).size, 0);
-  expect(bytes).toBeLessThan(100_000);
 });

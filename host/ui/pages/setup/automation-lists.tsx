@@ -1,3 +1,4 @@
+/** The lists of computed values, variables, automations, controlled outputs and interlocks. */
 import { Form, type FormProps } from "../../forms/form.tsx";
 import type { Values } from "../../forms/values.ts";
 import { AutomationForm, HolderForm } from "../../rules/rule-forms.tsx";
