@@ -78,8 +78,10 @@ export interface GuardOptions {
   /** In a simulation, this says how many times faster than real time the wall clock runs. */
   readonly clockSpeed?: () => number;
   readonly logger: Logger;
-  /** The file that messages name, if `tardi user` does not manage the users. */
-  readonly usersFile?: string;
+  /** The server is a fleet server, whose users have other commands. */
+  readonly isFleet?: boolean;
+  /** Brings `access` up to date before a request is checked. */
+  readonly beforeRequest?: (request: FastifyRequest) => Promise<void>;
   /** Holds the log-ins, if several servers must know them. */
   readonly sessionStore?: SessionStore;
   /** A prefix of paths that routing ignores. Its first group goes before the target of an audit entry. */
@@ -196,7 +198,7 @@ function addErrors(app: FastifyInstance, logger: Logger): void {
 function addHeaders(
   app: FastifyInstance,
   identity: Identity,
-  { logger, clock, clockSpeed, usersFile }: GuardOptions,
+  { logger, clock, clockSpeed, isFleet }: GuardOptions,
 ): void {
   let isLogged = false;
   app.addHook("onRequest", async (request, reply) => {
@@ -211,7 +213,7 @@ function addHeaders(
     isLogged = true;
     logger.warn(
       "requests arrive through a proxy while authentication is off, so anyone who reaches the proxy is " +
-        `an admin. Add a user ${usersFile ? `in ${usersFile}` : "with `tardi user add`"}, and set http.publicUrl`,
+        `an admin. Add a user with ${isFleet ? "`tardi fleet user add`" : "`tardi user add`"}, and set http.publicUrl`,
     );
   });
 }

@@ -30,7 +30,8 @@ export interface IdentityOptions {
   readonly clock: Clock;
   /** Requests, by who asks and from where. */
   readonly requests: KeyedLimiter;
-  readonly usersFile?: string;
+  readonly beforeRequest?: (request: FastifyRequest) => Promise<void>;
+  readonly isFleet?: boolean;
   readonly sessionStore?: SessionStore;
 }
 
@@ -83,6 +84,7 @@ export class Identity {
   }
 
   addTo(app: FastifyInstance): void {
+    if (this.#options.beforeRequest) app.addHook("onRequest", this.#options.beforeRequest);
     if (this.#options.sessionStore !== undefined)
       app.addHook("onRequest", (request) => this.#refresh(request));
     app.addHook("onRequest", async (request) => this.#check(request));
@@ -141,12 +143,11 @@ export class Identity {
     const principal = this.of(request);
     const needed = neededBy(request);
     if (principal === undefined || needed === "none") return;
-    const { usersFile } = this.#options;
     requireRole(
       principal,
       needed,
       `${request.method} ${request.routeOptions.url ?? "this"}`,
-      usersFile && `in ${usersFile}`,
+      this.#options.isFleet ? "with `tardi fleet user role`, or in fleet.yaml" : undefined,
     );
   }
 
@@ -156,7 +157,8 @@ export class Identity {
     const token = bearerOf(authorization);
     // Another scheme is the business of a proxy that asks for a password of its own and passes it on.
     if (token !== undefined) return asCaller(this.byToken(token, request.ip));
-    const commonName = commonNameOf(request.raw.socket);
+    // A fleet server may require certificates, but they do not replace its log-in.
+    const commonName = this.#options.isFleet ? undefined : commonNameOf(request.raw.socket);
     const certified = commonName === undefined ? undefined : this.#options.access.byCertificate(commonName);
     if (certified?.kind === "user") return { principal: certified };
     const secret = cookiesOf(cookie).find((value) => this.sessions.of(value) !== undefined);
@@ -178,8 +180,9 @@ export class Identity {
     const open = this.#options.isBeyond
       ? ""
       : ", or turn off authentication on that machine with `tardi access open`";
-    const { usersFile } = this.#options;
-    const how = usersFile ? `in ${usersFile}` : `on the gateway's machine with \`tardi user add\`${open}`;
+    const how = this.#options.isFleet
+      ? "with `tardi fleet user add`, or after a restore run `tardi fleet user resume`"
+      : `on the gateway's machine with \`tardi user add\`${open}`;
     return new TardigradeError(
       "UNAUTHORIZED",
       nobody

@@ -16,11 +16,13 @@ import { isSuperseded, newsIn, versionAt } from "../store/history/replaced.ts";
 import { ClockUses, isCorrecting } from "./clocks.ts";
 import { arrayOf, type Query } from "./database.ts";
 import { hasRawHour, replacedRanges } from "./history-edits.ts";
+import { isTwin } from "./identity/senders.ts";
 import { type Sorted, seriesOf } from "./messages.ts";
 import { msOf } from "./queries.ts";
 import { type RawSink, writeReadings } from "./write-readings.ts";
 
 const HOUR_MS = 3_600_000;
+const NEVER_MS = 1e14;
 
 export interface Asked {
   /** It runs within one transaction. */
@@ -49,6 +51,9 @@ const STEPS: { readonly [S in Step]: (question: Question<S>, asked: Asked) => Pr
       [site],
     );
     if (row === undefined) throw new Error(`The site ${site} was deleted during its comparison.`);
+    // Its past is stored under the id of its original.
+    if (await isTwin(query, site))
+      return { ...row, keptMs, resendFrom: null, sinceMs: NEVER_MS, isByHour: false };
     // The margin keeps the first hour from expiring during the round.
     const sinceMs = hourOf(Math.max(row.sinceMs, keptMs + 2 * HOUR_MS));
     return { ...row, keptMs, sinceMs, isByHour: sink !== undefined, takesEdits: true };
@@ -139,7 +144,8 @@ async function add(question: Question<"add">, { query, site, sink, keptMs }: Ask
   const [fromMs, lastMs] = [Math.min(...timesMs), Math.max(...timesMs)];
   if (hourOf(fromMs) !== hourOf(lastMs) || points.reduce((sum, [, , copies]) => sum + copies, 0) > ADDED_MAX)
     throw new RangeError(`A repair can have at most ${ADDED_MAX} readings, which must lie in one hour.`);
-  await query("select from fleet.sites where site = $1 for update", [site]);
+  // The site may have been merged into another.
+  if ((await query("select from fleet.sites where site = $1 for update", [site])).length === 0) return 0;
   if (fromMs < keptMs || !(await hasRawHour(query, series, hourOf(fromMs)))) return 0;
   const replaced = (await replacedRanges(query, [series])).get(series) ?? [];
   const current = points.filter(([ms]) => !isSuperseded(replaced, ms, question.version ?? versionAt(ms)));

@@ -15,25 +15,44 @@ import { KINDS } from "../gateway/features/alerts/kinds.ts";
 import { checkLogin, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, MQTT_URL, oneOf, secret, text, whole } from "../io/yaml/schema-parts.ts";
+import { salvageKey } from "./faulty-config.ts";
 import { HOURLY_LAYOUTS } from "./schema/hourly-layout.ts";
 import { FLEET_CODES } from "./types.ts";
 
+/** These are not in the schema, because it matters whether a key is given. */
+export const DEFAULTS = {
+  data: "fleet-data",
+  mqtt: { port: 1884 },
+  http: { host: "127.0.0.1", port: 8090, requestsPerSecond: 1000, trustedProxies: ["127.0.0.1", "::1"] },
+  heartbeat: { everySeconds: 60 },
+  retention: { rawDays: 30, hourDays: 1825, auditDays: 400 },
+};
+
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
-const { token, tokenEnv } = LOGIN_KEYS;
-const port = Type.Optional(whole("TCP port", { minimum: 0, maximum: 65_535 }));
+const tokenKeys = (description: string) => ({
+  token: described(LOGIN_KEYS.token, description),
+  tokenEnv: described(LOGIN_KEYS.tokenEnv, "Environment variable with that token"),
+});
+const port = (description: string) => Type.Optional(whole(description, { minimum: 0, maximum: 65_535 }));
 const { tls, publicUrl, trustedProxies, corsOrigins } = ConfigSchema.properties.http.properties;
 const requestsPerSecond = Type.Optional(
-  whole("Rate limit for each client", { minimum: 1, maximum: 100_000 }),
+  whole("Rate limit for each user at each address", { minimum: 1, maximum: 100_000 }),
 );
-const days = Type.Optional(whole("Days for which the rows are kept", { minimum: 1, maximum: 36_500 }));
+const days = (what: string) =>
+  Type.Optional(whole(`Days for which ${what} are kept`, { minimum: 1, maximum: 36_500 }));
 
 const User = Type.Object(
   {
     name: text("Name of the user", NAME),
     role: oneOf(ROLES, { description: "What the user may do" }),
-    sites: Type.Optional(Type.Array(text("Name of a site", NAME), { minItems: 1, maxItems: 10_000 })),
-    token,
-    tokenEnv,
+    sites: Type.Optional(
+      Type.Array(text("Name of a site", NAME), {
+        minItems: 1,
+        maxItems: 10_000,
+        description: "Limits it to these sites (default: all)",
+      }),
+    ),
+    ...tokenKeys(`Token with which the user logs in, of at least ${TOKEN_CHARS_MIN} characters`),
   },
   closed,
 );
@@ -43,13 +62,24 @@ const code = Type.Optional(
   oneOf([...Object.keys({ ...ERRORS, ...KINDS }), ...FLEET_CODES], { description: "Code of an alert" }),
 );
 const { receivers, ignore, maintenance, waitSeconds } = Alerts.properties;
-const listOf = <P extends TProperties>(properties: P) =>
-  Type.Optional(Type.Array(Type.Object(properties, closed), { maxItems: 256 }));
+const listOf = <P extends TProperties>(description: string, properties: P) =>
+  Type.Optional(Type.Array(Type.Object(properties, closed), { maxItems: 256, description }));
 const FleetAlerts = Type.Object(
   {
-    receivers: listOf({ ...receivers.items.properties, sites: User.properties.sites }),
-    ignore: listOf({ ...ignore.items.properties, site: Type.Optional(site), code }),
-    maintenance: listOf({ ...maintenance.items.properties, site: Type.Optional(site), code }),
+    receivers: listOf("Where the notifications go", {
+      ...receivers.items.properties,
+      sites: User.properties.sites,
+    }),
+    ignore: listOf("Alerts of which nobody is notified", {
+      ...ignore.items.properties,
+      site: Type.Optional(site),
+      code,
+    }),
+    maintenance: listOf("Recurring windows in which nobody is notified", {
+      ...maintenance.items.properties,
+      site: Type.Optional(site),
+      code,
+    }),
     waitSeconds: Type.Optional(waitSeconds),
   },
   closed,
@@ -66,23 +96,36 @@ const Heartbeat = Type.Object(
 export const FleetFile = Type.Partial(
   Type.Object({
     data: text("Folder of the embedded database"),
-    database: secret("URL such as postgres://user@host/fleet", { pattern: "^postgres(ql)?://" }),
+    database: secret("URL such as postgres://user@host/fleet (default: the embedded database)", {
+      pattern: "^postgres(ql)?://",
+    }),
     databaseEnv: text("Environment variable with that URL", { pattern: ENVIRONMENT_NAME }),
     hourly: oneOf(HOURLY_LAYOUTS, {
       description:
         "Whether fleet.hourly is a view, which makes the ingest quicker, or a table, which can be published and indexed (default: it stays as it is, and is a view in a new database)",
     }),
     mqtt: Type.Object(
-      { url: Type.Optional(text("URL of the broker", { pattern: MQTT_URL })), port, ...LOGIN_KEYS },
+      {
+        url: Type.Optional(
+          text("URL of an MQTT 5 broker with shared subscriptions (default: the embedded broker)", {
+            pattern: MQTT_URL,
+          }),
+        ),
+        port: port("Port of the embedded broker, which excludes the other keys"),
+        ...LOGIN_KEYS,
+      },
       closed,
     ),
     http: Type.Object(
       {
         host: Type.Optional(text("Address to listen on")),
-        port,
+        port: port("Port of the dashboard and the API"),
         tls,
         publicUrl,
-        trustedProxies,
+        trustedProxies: described(
+          trustedProxies,
+          "Addresses or networks of the reverse proxies whose X-Forwarded headers are believed",
+        ),
         corsOrigins,
         requestsPerSecond,
       },
@@ -90,13 +133,22 @@ export const FleetFile = Type.Partial(
     ),
     alerts: FleetAlerts,
     heartbeat: Heartbeat,
-    users: Type.Array(User, { maxItems: 1000 }),
-    retention: Type.Object({ rawDays: days, hourDays: days, auditDays: days }, closed),
+    users: Type.Array(User, { maxItems: 1000, description: "Users besides those in the database" }),
+    retention: Type.Object(
+      {
+        rawDays: days("raw readings and events"),
+        hourDays: days("roll-ups and ended alerts"),
+        auditDays: days("the entries of the audit log"),
+      },
+      closed,
+    ),
     readings: Type.Object(
       {
-        url: text("URL that takes InfluxDB's line protocol", { pattern: "^https?://\\S+$", secret: "path" }),
-        token,
-        tokenEnv,
+        url: text("URL of another store for the raw readings, which takes InfluxDB's line protocol", {
+          pattern: "^https?://\\S+$",
+          secret: "path",
+        }),
+        ...tokenKeys("Token for that store"),
       },
       closed,
     ),
@@ -116,6 +168,24 @@ export function readFleetConfig(path: string | undefined, { onlyDatabase = false
   throw new TardigradeError("FILE_UNREADABLE", `The configuration ${name} does not exist.`);
 }
 
+/** Reads a file that names its database even if it has a mistake elsewhere, and reports that mistake. */
+export function readDespiteMistakes(
+  path: string | undefined,
+  onMistake: (message: string) => void,
+): FleetConfig {
+  const name = path ?? "fleet.yaml";
+  try {
+    return readFleetConfig(path, { onlyDatabase: true });
+  } catch (error) {
+    if (Object(error).code !== "CONFIG_INVALID") throw error;
+    const yaml = savedText(readFileSync(name), { name });
+    const found = { database: salvageKey(yaml, "database"), databaseEnv: salvageKey(yaml, "databaseEnv") };
+    if (!found.database && !found.databaseEnv) throw error;
+    onMistake(Object(error).message);
+    return loadFleetConfig(JSON.stringify(found), name, process.env, true);
+  }
+}
+
 export function loadFleetConfig(
   yaml: string,
   name: string,
@@ -130,6 +200,13 @@ export function loadFleetConfig(
     if (!onlyDatabase) checkConfig(config, add);
   };
   return loadDocument(FleetFile, yaml, name, complete, { hasDefaults: true });
+}
+
+/** Returns a key of the gateway's schema with another description. TypeBox keeps its marks in hidden fields. */
+function described<T extends object>(schema: T, description: string): T {
+  return Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(schema)) as T, {
+    description,
+  });
 }
 
 type AddProblem = (path: Path, message: string) => void;

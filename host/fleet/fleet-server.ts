@@ -1,28 +1,23 @@
 /** Puts one instance of the fleet server together. All of its state is in the database. */
 
-import { TardigradeError } from "../../protocols/error.ts";
-import { isLoopback } from "../api/access.ts";
-import { hostOf } from "../api/origin.ts";
 import { openPlainBroker } from "../broker/plain-broker.ts";
 import { systemProbe } from "../io/machine/process-probe.ts";
 import type { Metrics } from "../observe/metrics.ts";
 import { Notifications } from "./alerts/notifications.ts";
 import { addApi } from "./api.ts";
 import { type ChoreParts, startChores } from "./chores.ts";
-import type { FleetConfig } from "./config.ts";
-import type { Database } from "./database.ts";
+import { DEFAULTS, type FleetConfig } from "./config.ts";
+import { type Database, forRequests } from "./database.ts";
 import { Expiry } from "./expiry.ts";
 import { type HttpParts, startHttpServer } from "./http-server.ts";
+import { readNames } from "./identity/names.ts";
+import { addSiteRoutes } from "./identity/routes.ts";
 import { Ingest } from "./ingest.ts";
 import { LineStore } from "./line-protocol.ts";
 import { fleetMetrics } from "./metrics.ts";
 import { openDatabase } from "./open-database.ts";
 import { SiteLink } from "./site-link.ts";
 
-const DEFAULTS = {
-  mqttPort: 1884,
-  retention: { rawDays: 30, hourDays: 1825 },
-};
 const REPEATED_LOG_MS = 10_000;
 
 export interface FleetServer {
@@ -42,12 +37,6 @@ export async function openFleetServer(
   }: Pick<HttpParts, "clock" | "logger"> & Partial<Pick<HttpParts, "users" | "version">>,
 ): Promise<FleetServer> {
   const { http = {} } = config;
-  const host = [http.host, hostOf(http.publicUrl)].find((one) => one !== undefined && !isLoopback(one));
-  if (host !== undefined && !config.users?.length)
-    throw new TardigradeError(
-      "AUTH_REQUIRED",
-      `The address ${host} is reachable from other machines, so the configuration needs users.`,
-    );
   const closers: (() => unknown)[] = [];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -70,7 +59,10 @@ export async function openFleetServer(
       defer,
       meter: metrics.meter,
       metrics: metrics.metricsText,
-      addRoutes: (app, callers) => addApi(app, { ...parts, settings: parts.notifications.settings, callers }),
+      addRoutes: (app, callers) => {
+        addApi(app, { ...parts, settings: parts.notifications.settings, callers });
+        addSiteRoutes(app, parts.database, config);
+      },
     });
     return { httpUrl, brokerUrl, database: parts.database, close };
   } catch (error) {
@@ -106,13 +98,18 @@ async function openParts(
   };
   const expiry = new Expiry({ database, retention, clock, logger });
   await expiry.keepPartitions().catch(onError);
-  const broker = mqtt.url === undefined ? await openPlainBroker(mqtt.port ?? DEFAULTS.mqttPort) : undefined;
+  const broker = mqtt.url === undefined ? await openPlainBroker(mqtt.port ?? DEFAULTS.mqtt.port) : undefined;
   defer(() => broker?.close());
   const brokerUrl = mqtt.url ?? `mqtt://127.0.0.1:${broker?.port}`;
   const store = config.readings && new LineStore(config.readings, () => clock.wallMs());
   const link: SiteLink = new SiteLink(
     { ...mqtt, url: brokerUrl },
-    { onError, onBatch: (site, payload) => ingest.receive(site, payload) },
+    {
+      topicOf: async (id) =>
+        (await readNames(forRequests(database.pool("control")).query, [id])).namingOf(id).topic,
+      onError,
+      onBatch: (site, payload) => ingest.receive(site, payload),
+    },
   );
   const ingest = new Ingest({
     database: database.pool("ingest"),

@@ -1,32 +1,38 @@
 /** The fleet's HTTP server: a gateway's guards, with each user limited to their sites. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { TardigradeError } from "../../protocols/error.ts";
+import { bearerOf, isLoopback } from "../api/access.ts";
+import { addFleetAccountRoutes } from "../api/admin/routes.ts";
 import { addAuditRoutes } from "../api/audit-routes.ts";
 import { addMonitoringRoutes, type GuardOptions, guardedApp, listen } from "../api/guarded-app.ts";
 import { addDescription } from "../api/openapi.ts";
-import { baseOf, scopeOf } from "../api/origin.ts";
+import { baseOf, hostOf, scopeOf } from "../api/origin.ts";
 import { addPage, readFleetPage } from "../api/page.ts";
 import { ServerCertificate } from "../api/server-certificate.ts";
 import { addSessionRoutes } from "../api/session-routes.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
+import { isToken } from "../gateway/access/access-control.ts";
 import { Audit } from "../gateway/access/audit.ts";
 import { every } from "../gateway/every.ts";
+import { LOOK_MS } from "../io/access-store.ts";
 import { PemError } from "../io/tls/pem.ts";
 import { redact } from "../observe/logger.ts";
-import { openFleetAccess } from "./access.ts";
 import { AuditTable } from "./audit-table.ts";
-import type { FleetConfig } from "./config.ts";
+import { DEFAULTS, type FleetConfig } from "./config.ts";
 import { type Database, forRequests } from "./database.ts";
 import type { Sites } from "./queries.ts";
+import { type FleetAccess, openFleetAccess } from "./users/access.ts";
 
 /** Below this path, the server looks like the gateway of that site. */
 const SITE_PATH = /^\/sites\/([a-z0-9-]{1,31})(?=\/)/;
 const AUDIT_RETRY_MS = 5000;
+/** An idle instance reads the log-ins too, so that it notices if the database goes back. */
+const IDLE_LOOK_MS = 2000;
 
 export interface Callers {
   nameOf(request: FastifyRequest): string;
-  /** Returns the site in the request's path. */
+  /** Returns the id of the site in the request's path. */
   siteOf(request: FastifyRequest): string | undefined;
   /** Returns the sites that the request is about: the one in its path, or all that the user has. */
   sitesOf(request: FastifyRequest): Sites;
@@ -35,7 +41,7 @@ export interface Callers {
 export interface HttpParts extends Pick<GuardOptions, "clock" | "logger" | "meter" | "metrics"> {
   readonly database: Database;
   readonly version: string;
-  readonly users: () => FleetConfig["users"];
+  readonly users: () => Readonly<FleetConfig["users"]>;
   readonly addRoutes: (app: FastifyInstance, callers: Callers) => void;
   /** Takes what must be closed, in the reverse order. */
   readonly defer: (close: () => unknown) => void;
@@ -46,25 +52,38 @@ export async function startHttpServer(
   config: NonNullable<FleetConfig["http"]>,
   parts: HttpParts,
 ): Promise<string> {
-  const { host = "127.0.0.1", port = 8090, requestsPerSecond = 1000, tls, ...proxy } = config;
+  const { host, port, requestsPerSecond, tls, ...proxy } = { ...DEFAULTS.http, ...config };
   const { database, clock, logger, defer } = parts;
   const auditArchive = new AuditTable(database, logger);
   const audit = new Audit({ clock, write: (entry) => auditArchive.write(entry), clean: redact });
   defer(() => auditArchive.save());
   defer(() => audit.flush());
   defer(every(AUDIT_RETRY_MS, clock, () => void auditArchive.save()));
-  const { query } = forRequests(database.pool("control"));
+  const control = forRequests(database.pool("control"));
+  const users = await openFleetAccess({
+    ...parts,
+    control,
+    requestsPerSecond,
+    core: openCore(readCoreBytes()),
+  });
+  const beyond = [host, hostOf(proxy.publicUrl)].find((one) => one !== undefined && !isLoopback(one));
+  if (beyond !== undefined && !users.access.asks("http"))
+    throw new TardigradeError(
+      "AUTH_REQUIRED",
+      `The address ${beyond} is reachable from other machines, so the server needs users. Add one with \`tardi fleet user add NAME --role admin\`.`,
+    );
+  defer(every(IDLE_LOOK_MS, clock, () => void users.refresh(LOOK_MS).catch(() => undefined)));
   const options = {
     ...parts,
-    ...(proxy.publicUrl && { trustedProxies: ["127.0.0.1", "::1"] }),
     ...proxy,
-    ...openFleetAccess({ ...parts, query, requestsPerSecond, core: openCore(readCoreBytes()) }),
+    ...users,
+    beforeRequest: (request: FastifyRequest) => refreshFor(request, users),
     ...(tls && { tls: openCertificate(tls, parts).tls }),
     host,
     port,
     audit,
     auditArchive,
-    usersFile: "fleet.yaml",
+    isFleet: true,
     scopePath: SITE_PATH,
     requestTimeoutMs: 60_000,
   };
@@ -72,7 +91,10 @@ export async function startHttpServer(
   defer(() => Promise.all([app.close(), app.server.closeAllConnections()]));
   const callers: Callers = {
     nameOf: (request) => identity.nameOf(request),
-    siteOf: (request) => scopeOf(request, options),
+    siteOf: (request) => {
+      const name = scopeOf(request, options);
+      return name && users.idOf(name);
+    },
     sitesOf: (request) => {
       const [site, allowed] = [callers.siteOf(request), options.sitesOf(identity.of(request))];
       if (site === undefined) return allowed;
@@ -85,9 +107,7 @@ export async function startHttpServer(
   };
   app.addHook("preValidation", async (request) => {
     const { url, config: route } = request.routeOptions;
-    const { token, password } = Object(request.body);
-    // Users have only tokens, which a password manager sends as a password with any name.
-    if (url === "/api/session") request.body = { token: token ?? password };
+    if (url === "/api/session") request.body = loginOf(Object(request.body), users);
     else if (url === "/metrics") requireAllSites(callers.sitesOf(request));
     else if (route?.role !== "none") callers.sitesOf(request);
   });
@@ -95,12 +115,30 @@ export async function startHttpServer(
   addDescription(app, { ...proxy, identity, kind: "fleet server", subject, version: () => parts.version });
   addPage(app, readFleetPage(), baseOf(proxy.publicUrl));
   addSessionRoutes(app, { ...options, identity });
+  addFleetAccountRoutes(app, users.service, identity);
   addAuditRoutes(app, options);
   app.get("/api/audit/check", { config: { role: "admin" } }, () => auditArchive.check());
   addMonitoringRoutes(app, options);
   parts.addRoutes(app, callers);
   const name = host === "0.0.0.0" ? "127.0.0.1" : host.replace(/^[^[]*:.*/, "[$&]");
   return `${tls ? "https" : "http"}://${name}:${await listen(app, options)}`;
+}
+
+/** An instance that cannot read the log-ins may have missed a revocation, so it serves only monitoring. */
+async function refreshFor(
+  { routeOptions: { url = "", config }, headers }: FastifyRequest,
+  users: FleetAccess,
+): Promise<void> {
+  if (config?.role === "none" && url !== "/api/session") return;
+  const needsDatabase = url !== "/metrics" && !users.isFileToken(bearerOf(headers.authorization) ?? "");
+  const refreshed = users.refresh(LOOK_MS);
+  await (needsDatabase ? refreshed : refreshed.catch(() => undefined));
+}
+
+/** A password manager sends a token as a password, with any name. */
+function loginOf({ user, password, token }: Record<string, unknown>, users: FleetAccess): object {
+  const isPassword = typeof password === "string" && !isToken(password) && !users.isFileToken(password);
+  return token === undefined && user && isPassword ? { user, password } : { token: token ?? password };
 }
 
 /** Throws FORBIDDEN. */

@@ -94,7 +94,7 @@ export class Ingest {
       return written.reduce((all, one) => ({
         epoch: one.epoch,
         readings: all.readings + one.readings,
-        accepted: new Set([...all.accepted, ...one.accepted]),
+        accepted: new Map([...all.accepted, ...one.accepted]),
         unknown: new Set([...all.unknown, ...one.unknown]),
       }));
     }
@@ -149,15 +149,16 @@ export class Ingest {
         { outcome: accepted.has(site) ? "stored" : "retired" },
         own.length,
       );
-      if (!accepted.has(site)) continue;
+      const id = accepted.get(site);
+      if (id === undefined) continue;
       const digests: string[] = [];
       for (const { digest, sorted } of own) {
         const question = sorted.compare.at(-1);
         if (question === undefined) digests.push(digest);
         else if (this.#questions.size < QUESTIONS_MAX)
-          this.#questions.set(site, () => this.#answer(site, question, digest));
+          this.#questions.set(site, () => this.#answer(site, id, question, digest));
       }
-      this.#options.confirm(site, { digests, epoch, ...(unknown.has(site) && { refresh: true }) });
+      this.#options.confirm(site, { digests, epoch, ...(unknown.has(id) && { refresh: true }) });
     }
     this.#wakeAnswerers();
   }
@@ -177,11 +178,16 @@ export class Ingest {
   }
 
   /** A batch with a question is confirmed together with its answer, so the site repeats it until then. */
-  async #answer(site: string, question: Sorted["compare"][number], digest: string): Promise<void> {
+  async #answer(
+    site: string,
+    id: string,
+    question: Sorted["compare"][number],
+    digest: string,
+  ): Promise<void> {
     const { database, sink, confirm } = this.#options;
     try {
       const body = await database.transaction((query) =>
-        answer(question, { query, site, sink, keptMs: this.keptMs }),
+        answer(question, { query, site: id, sink, keptMs: this.keptMs }),
       );
       confirm(site, { digests: [digest], answer: { number: question.number, body } });
     } catch (error) {

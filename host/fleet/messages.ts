@@ -91,6 +91,7 @@ const SCHEMAS = {
     requests: Name,
     problems: Texts,
     timeZone: Text,
+    log: Text,
   }),
   clock: object({ clocks: Type.Array(ClockRevision, { maxItems: 256 }) }),
   /** The further fields depend on the step. */
@@ -106,6 +107,8 @@ const STEP_CHECKS = new Map(Object.entries(QUESTIONS).map(([step, schema]) => [s
 export type Sorted = { readonly [K in Kind]: Static<(typeof SCHEMAS)[K]>[] } & {
   /** It comes from the topic, which the broker guards, and never from the payload. */
   readonly from: string;
+  /** The name in the topic, once `from` has been replaced by the id of its site. */
+  readonly sentAs?: string;
   readonly rejected: { readonly reason: string; readonly beginning: string }[];
 };
 

@@ -1,7 +1,7 @@
 /** Opens the configured database, names what it lacks, and migrates it. */
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { Logger } from "../io/seams.ts";
-import type { FleetConfig } from "./config.ts";
+import { DEFAULTS, type FleetConfig } from "./config.ts";
 import { CONNECTIONS, type Database, openEmbedded, openPostgres, type Query } from "./database.ts";
 import { type MigrationOptions, migrate } from "./migrations.ts";
 
@@ -55,7 +55,7 @@ export async function openDatabase(
   logger: Pick<Logger, "warn">,
   options: Pick<MigrationOptions, "isDryRun" | "onEffect"> = {},
 ): Promise<Database> {
-  const { database: url, data = "fleet-data", hourly } = config;
+  const { database: url, data = DEFAULTS.data, hourly } = config;
   let database = await (url === undefined ? openEmbedded(data) : openPostgres(url));
   try {
     const lacks = await failed(database.query, NEEDS);

@@ -1,8 +1,11 @@
 /** What the API reads. `sites` limits each answer to those sites, and null stands for all. */
+
 import { SEVERITIES } from "../../protocols/table.ts";
 import type { HistoryPage, HistoryPoint } from "../gateway/features/devices/types.ts";
 import type { InputOf } from "../gateway/operations/table.ts";
 import type { Query } from "./database.ts";
+import { SITE_NAME } from "./identity/names.ts";
+import { TWINS } from "./identity/senders.ts";
 import { seriesOf } from "./messages.ts";
 import { IS_SILENT } from "./site-watch.ts";
 import type { FleetSite } from "./types.ts";
@@ -21,15 +24,17 @@ export function listSites(query: Query, sites: Sites): Promise<FleetSite[]> {
     (name) => `coalesce(health->'${name}', '0') as "${name}"`,
   );
   return query(
-    `select site, case when is_expected then 'expected' when ${IS_SILENT} then 'silent' else coalesce(health->>'state', 'unknown') end as state,
+    `select site, ${SITE_NAME} as name, original as "twinOf",
+       coalesce((select value->>'topic' from fleet.records where kind = 'site names' and key = site), site) as "sendsAs",
+       case when is_expected then 'expected' when ${IS_SILENT} then 'silent' else coalesce(health->>'state', 'unknown') end as state,
        ${msOf("last_seen")} as "lastSeenMs", ${figures.join()}, rejected::float8, coalesce(open, 0)::int as "openAlerts",
        alert->>'severity' as severity, left(coalesce(alert->>'summary', alert->>'message'), 300) as "worstAlert"
-     from fleet.sites left join (
+     from fleet.sites left join (${TWINS}) twins using (site) left join (
        select distinct on (site) site, alert, count(*) over (partition by site) as open from fleet.alerts
        where cleared is null order by site, ${RANK} desc, raised desc) a using (site)
      where ${IS_ALLOWED} and retired is null
      order by greatest(${RANK}, case when ${IS_SILENT} and not is_expected then ${SEVERITIES.indexOf("error") + 1} end) desc,
-       health->>'state' = 'ok', "openAlerts" desc, site`,
+       health->>'state' = 'ok', "openAlerts" desc, name`,
     [sites],
   );
 }

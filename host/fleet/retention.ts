@@ -1,5 +1,6 @@
 /** Keeps a partition of the raw readings for each day, and deletes what has expired. */
 
+import { DEFAULTS } from "./config.ts";
 import type { Database, Query } from "./database.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";
 import { isHourlyTable } from "./write-readings.ts";
@@ -85,7 +86,7 @@ async function addDay(
 /** Resolves with the number of rows that each table has lost. */
 export async function deleteExpired(
   { query }: Database,
-  { rawDays, hourDays, auditDays = 400 }: Retention,
+  { rawDays, hourDays, auditDays = DEFAULTS.retention.auditDays }: Retention,
   nowMs: number,
 ): Promise<Record<string, number>> {
   const counts: Record<string, number> = {};

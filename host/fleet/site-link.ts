@@ -17,6 +17,8 @@ const ASKING_MAX = 512;
 const TOPIC_BYTES_MAX = 1024;
 
 export interface SiteLinkEvents {
+  /** Resolves with the name in the topics of the site that has this id. */
+  readonly topicOf: (id: string) => Promise<string>;
   readonly onBatch: (site: string, payload: Buffer) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -25,10 +27,11 @@ export class SiteLink {
   isUp = false;
   readonly #client: MqttClient;
   readonly #onError: SiteLinkEvents["onError"];
+  readonly #topicOf: SiteLinkEvents["topicOf"];
   #shared: string[] = [];
   #asking = 0;
 
-  constructor(login: BrokerLogin, { onBatch, onError }: SiteLinkEvents) {
+  constructor(login: BrokerLogin, { topicOf, onBatch, onError }: SiteLinkEvents) {
     const clientId = `tardigrade-fleet-${crypto.randomUUID().slice(0, 8)}`;
     const client = connectBroker(login, {
       clientId,
@@ -41,6 +44,7 @@ export class SiteLink {
     });
     this.#client = client;
     this.#onError = onError;
+    this.#topicOf = topicOf;
     client.setMaxListeners(ASKING_MAX + 1);
     sendAtOnce(client);
     client.on("connect", () => this.#subscribe());
@@ -90,9 +94,10 @@ export class SiteLink {
   };
 
   /** `caller` appears in the site's audit log. */
-  async ask<T>(site: string, caller: string, work: (client: BridgeClient) => Promise<T>): Promise<T> {
+  async ask<T>(id: string, caller: string, work: (client: BridgeClient) => Promise<T>): Promise<T> {
     if (!this.isUp)
       throw new TardigradeError("BROKER_UNREACHABLE", "The fleet server is not connected to its broker.");
+    const site = await this.#topicOf(id);
     if (this.#asking >= ASKING_MAX)
       throw new TardigradeError("QUEUE_FULL", "Too many requests wait for sites; try again soon.");
     const client = new BridgeClient(this.#client, { site }, caller);

@@ -2,8 +2,10 @@
 
 import { codeOf } from "../gateway/ports.ts";
 import type { Connections, Database, Query } from "./database.ts";
+import { REUSED, TWINS } from "./identity/senders.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";
 import type { SiteLink } from "./site-link.ts";
+import { ARE_LOGINS_SUSPENDED, SUSPENDED } from "./users/stored-accounts.ts";
 
 /** Three heartbeats. */
 export const SILENT_MS = 180_000;
@@ -24,6 +26,19 @@ const WATCHES = [
     when: IS_SILENT,
     summary: "The site has sent nothing for more than three minutes",
     advice: "Check its power and its network, and run `tardi doctor` there.",
+  },
+  {
+    code: "SITE_DUPLICATE",
+    when: `site in (select site from (${TWINS} and o.${IS_SILENT}) twins)`,
+    summary: "The site has the data folder of another one that has gone silent, so it may have been renamed",
+    advice:
+      "`tardi fleet sites` names the other site. Join the two with `tardi fleet rename OLD NEW --merge`, or retire the other.",
+  },
+  {
+    code: "SITE_NAME_REUSED",
+    when: `site in (${REUSED})`,
+    summary: "A gateway sends under a former name of this site, and its data is not stored",
+    advice: "If it is this site, give it the present name. Otherwise give it a name that no site has had.",
   },
   {
     code: "DOWNLINK_DEAD",
@@ -116,6 +131,12 @@ export function judgeSites(database: Connections): Promise<void> {
         mayRaise,
       );
     }
+    await setAlerts(
+      query,
+      { ...SUSPENDED, code: "LOGINS_SUSPENDED", severity: "error" },
+      `select '' as site where ${ARE_LOGINS_SUSPENDED}`,
+      true,
+    );
     // A site of version 0.3.0 does not compare its alerts, and may never report that one has ended.
     await query(`update fleet.alerts a set cleared = now() from fleet.sites s
       where a.site = s.site and cleared is null and id not like 'fleet %' and health->'openAlerts' = '0'

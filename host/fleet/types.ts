@@ -12,10 +12,19 @@ export const FLEET_CODES = [
   "BROKER_UNREACHABLE",
   "INGEST_FAILING",
   "SITES_SILENT",
+  "SITE_DUPLICATE",
+  "SITE_NAME_REUSED",
+  "LOGINS_SUSPENDED",
 ] as const;
 
 export interface FleetSite {
+  /** Its id, which is the name under which it joined. */
   readonly site: string;
+  readonly name: string;
+  /** After a rename, this is the old name until the site has reported under the new one. */
+  readonly sendsAs: string;
+  /** The id of a silent site whose data folder this one seems to have. */
+  readonly twinOf: string | null;
   /** "expected" before its first message, "silent", or the state that the site last reported. */
   readonly state: string;
   readonly lastSeenMs: number;

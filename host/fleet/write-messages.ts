@@ -7,6 +7,7 @@ import { isSuperseded, versionAt } from "../store/history/replaced.ts";
 import { ClockUses } from "./clocks.ts";
 import { type Query, writeRows } from "./database.ts";
 import { applyEdit, replacedRanges } from "./history-edits.ts";
+import { identifySenders, noteTwins } from "./identity/senders.ts";
 import { noticeLostCommits } from "./lost-commits.ts";
 import { uuidOf } from "./message-ids.ts";
 import { cachedSeriesOf, type Sorted, sortMessages, wordsOf } from "./messages.ts";
@@ -23,9 +24,9 @@ export interface Written {
   readonly epoch: string;
   /** The number of new readings. */
   readonly readings: number;
-  /** The sites whose messages were written. The others are retired. */
-  readonly accepted: ReadonlySet<string>;
-  /** The sites that the database did not know. */
+  /** The ids of the sites whose messages were written, by the names under which they sent them. */
+  readonly accepted: ReadonlyMap<string, string>;
+  /** The ids of the sites that the database did not know, or that were merged. */
   readonly unknown: ReadonlySet<string>;
 }
 
@@ -36,6 +37,7 @@ interface LockedSite {
   /** The end of its last replaced range. */
   readonly replacedMs: number | null;
   readonly isNew: boolean;
+  readonly hasPosition: boolean;
 }
 
 type Fresh = Awaited<ReturnType<typeof freshMessages>>;
@@ -53,17 +55,27 @@ export async function writeMessages(
   given: readonly Sorted[],
   sink?: RawSink,
 ): Promise<Written> {
-  const sites = await lockSites(query, given);
+  const ids = await identifySenders(query, given);
+  const identified = given.flatMap((one) => {
+    const from = ids.get(one.from);
+    return from === undefined ? [] : { ...one, from, sentAs: one.from };
+  });
+  const sites = await lockSites(query, identified);
   const accepted = new Set(sites.map(({ site }) => site));
-  const all = given.filter(({ from }) => accepted.has(from));
+  const all = identified.filter(({ from }) => accepted.has(from));
   const epoch = await noticeLostCommits(query, [...accepted]);
   const { readings, refusals } = await writeStored(query, all, sites, sink);
   await writePresent(query, all);
+  const placed = new Set(sites.filter(({ hasPosition }) => hasPosition).map(({ site }) => site));
+  await noteTwins(
+    query,
+    all.filter(({ from }) => !placed.has(from)),
+  );
   await writeSites(query, [...all, ...noticesOf(refusals)]);
   return {
     epoch,
     readings,
-    accepted,
+    accepted: new Map([...ids].filter(([, id]) => accepted.has(id))),
     unknown: new Set(sites.filter(({ isNew }) => isNew).map(({ site }) => site)),
   };
 }
@@ -184,7 +196,8 @@ async function lockSites(query: Query, all: readonly Sorted[]): Promise<LockedSi
     [names],
   );
   return query(
-    `select site, ${msOf("repaired_until")} as ms, value as "replacedMs", is_expected as "isNew"
+    `select site, ${msOf("repaired_until")} as ms, value as "replacedMs",
+       is_expected or health ? 'isMerged' as "isNew", health ? 'position' as "hasPosition"
      from fleet.sites left join fleet.records on kind = 'replaced until' and key = site where site = any($1) and retired is null`,
     [names],
   );
@@ -236,7 +249,7 @@ const ALERTS = `insert into fleet.alerts as a (site, id, raised, cleared, alert,
   on conflict (site, id, raised) do update set cleared = excluded.cleared, alert = excluded.alert, is_owed = excluded.is_owed
   where not a.alert ? 'clearedMs'`;
 /** A site that does not compare sends no clock corrections either, so its times may differ for good. */
-const SITES = `update fleet.sites s set last_seen = now(), health = (s.health - case when given.health = '{}' then '' else 'rules' end) || given.health,
+const SITES = `update fleet.sites s set last_seen = now(), health = (s.health - 'isMerged' - case when given.health = '{}' then '' else 'rules' end) || given.health,
     is_expected = false, needs_review = needs_review or "hasNews",
     rejected = s.rejected + given.rejected,
     comparable_since = case when given.health->'compares' = 'false' then now() else s.comparable_since end,
@@ -250,10 +263,11 @@ const REJECTED = `insert into fleet.rejected (site, reason, beginning)
   select * from json_to_recordset($1::text::json) as r(site text, reason text, beginning text)`;
 
 async function writePresent(query: Query, all: readonly Sorted[]): Promise<void> {
-  const devices = all.flatMap(({ from: site, status: messages }) =>
+  const devices = all.flatMap(({ from: site, sentAs, status: messages }) =>
     messages.map(({ type, device, presence, timeMs: ms, values, ...status }) => {
       const { label, place, app, tags } = status;
-      const words = presence === "removed" ? [] : wordsOf([device, site, label, place, app, tags].join());
+      const words =
+        presence === "removed" ? [] : wordsOf([device, site, sentAs, label, place, app, tags].join());
       return { site, device, presence, ms, status, words: words.slice(0, WORDS_MAX) };
     }),
   );

@@ -2,8 +2,10 @@
  * Brings what happens into the model and tells views to paint, a few times a second. What a longer absence
  * left out is read anew as a whole.
  */
+
 import { useLayoutEffect, useReducer } from "preact/hooks";
 import type { Session } from "../api/schemas.ts";
+import type { FleetSite } from "../fleet/types.ts";
 import type { Devices } from "../gateway/features/devices/schemas.ts";
 import type { GatewayEvent } from "../gateway/service.ts";
 import { after, every, monotonicMs, syncClock } from "./clock.ts";
@@ -98,7 +100,13 @@ class Store {
   isLoaded = false;
   /** Set on a fleet server's page, which has no event stream. */
   fleet:
-    | { readonly isAllSites: boolean; pathOf(path: string): string; readAlerts(): Promise<void> }
+    | {
+        readonly isAllSites: boolean;
+        pathOf(path: string): string;
+        readAlerts(): Promise<void>;
+        refresh(): Promise<void>;
+        sites: ReadonlyMap<string, FleetSite>;
+      }
     | undefined;
   #closeStream: () => void = () => undefined;
   #painters = new Set<() => void>();
@@ -299,4 +307,9 @@ export function useStore(): Store {
   const [, paint] = useReducer((count: number) => count + 1, 0);
   useLayoutEffect(() => store.onPaint(() => paint(undefined)), []);
   return store;
+}
+
+/** Returns the present name of the site that has this id. */
+export function siteName(id: string): string {
+  return store.fleet?.sites.get(id)?.name ?? id;
 }

@@ -1,5 +1,7 @@
-/** docs/reference/configuration.md: every key of tardigrade.yaml, from the schema that checks the file. */
+/** Every key of tardigrade.yaml and of fleet.yaml, from the schemas that check those files. */
+
 import { configSchemaJson } from "../../host/config/schema.ts";
+import { DEFAULTS, FleetFile } from "../../host/fleet/config.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 interface Schema {
@@ -36,9 +38,32 @@ CONFIG_INVALID site.yaml:2:3: unknown key "prot" in mqtt. Did you mean "port"? A
 
 \`tardi config\` shows every key. It can also [change](../guides/settings.md) every key except \`data\` without editing the file.`;
 
+const FLEET_INTRO = `This file configures a [fleet server](../guides/fleet.md). Every key is optional, except that a key marked *needed* is required once its section is present. A running instance follows changes of \`users\`, and the other keys need a restart.`;
+
 export function configurationPage(): string {
-  const sections = Object.entries(configSchemaJson().properties as Record<string, Schema>);
-  const rows = table(
+  return page("host/config/schema.ts", "tardigrade.yaml", [INTRO, keyTable(configSchemaJson() as Schema)]);
+}
+
+export function fleetConfigurationPage(): string {
+  return page("host/fleet/config.ts", "fleet.yaml", [
+    FLEET_INTRO,
+    keyTable(withDefaults(FleetFile as Schema, DEFAULTS)),
+  ]);
+}
+
+function withDefaults(schema: Schema, value: unknown): Schema {
+  if (value === undefined) return schema;
+  if (schema.properties === undefined) return { ...schema, default: value };
+  const keys = Object.entries(schema.properties).map(([name, under]) => [
+    name,
+    withDefaults(under, Object(value)[name]),
+  ]);
+  return { ...schema, properties: Object.fromEntries(keys) };
+}
+
+function keyTable({ properties = {} }: Schema): string {
+  const sections = Object.entries(properties);
+  return table(
     sections.flatMap(([name, schema]) => keysOf({ path: name, schema, isRequired: false })),
     [
       { title: "key", of: ({ path }) => code(path) },
@@ -47,7 +72,6 @@ export function configurationPage(): string {
       { title: "description", of: ({ schema }) => prose(schema.description ?? "") },
     ],
   );
-  return page("host/config/schema.ts", "tardigrade.yaml", [INTRO, rows]);
 }
 
 /** A section gives its keys; a list gives itself, and the keys of what it lists. */

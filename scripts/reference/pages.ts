@@ -3,7 +3,7 @@
 import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
-import { configurationPage } from "./configuration.ts";
+import { configurationPage, fleetConfigurationPage } from "./configuration.ts";
 import { dashboardJson } from "./dashboard.ts";
 import { familyPage } from "./device-families.ts";
 import { driverPage } from "./drivers.ts";
@@ -33,6 +33,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/drivers.md", driverPage()],
     ["docs/reference/errors.md", errorPage()],
     ["docs/reference/firmware.md", firmwarePage()],
+    ["docs/reference/fleet-configuration.md", fleetConfigurationPage()],
     ["docs/reference/http.md", await httpPage()],
     ["docs/reference/library.md", libraryPage()],
     ["docs/reference/limits.md", limitsPage()],

@@ -7,13 +7,13 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
-import { NoFields, Nothing } from "../../gateway/operations/schema-parts.ts";
+import { fields, NoFields, Nothing } from "../../gateway/operations/schema-parts.ts";
 import type { Identity } from "../identity.ts";
 import { doc, failures } from "../route-docs.ts";
 import * as schemas from "./schemas.ts";
 
-interface Call<Body> {
-  readonly admin: schemas.AdminService;
+interface Call<Service, Body> {
+  readonly admin: Service;
   readonly body: Body;
   /** The part `:id` of the path. */
   readonly id: string;
@@ -23,27 +23,33 @@ interface Call<Body> {
   requireAdminFirst(role: string): void;
 }
 
-interface Row<Body extends TObject = TObject> {
+interface Row<Service, Body extends TObject = TObject> {
   readonly at: `${"GET" | "POST" | "PATCH" | "DELETE"} /${string}`;
   readonly id: string;
   readonly summary: string;
   readonly body?: Body;
   /** The default is `Changed`. */
   readonly response?: TSchema;
-  handle(call: Call<Static<Body>>): unknown;
+  handle(call: Call<Service, Static<Body>>): unknown;
 }
 
-const row = <Body extends TObject>(one: Row<Body>): Row => one as object as Row;
+const rowFor =
+  <Service>() =>
+  <Body extends TObject>(one: Row<Service, Body>) =>
+    one as object as Row<Service>;
+const accountRow = rowFor<schemas.AccountService>();
+const row = rowFor<schemas.AdminService>();
+const config = { role: "admin" } as const;
 
-const ROWS = [
-  row({
+const ACCOUNT_ROWS = [
+  accountRow({
     at: "GET /api/access",
     id: "getAccess",
     summary: "Lists users, tokens and device passwords, without their secrets",
     response: schemas.Access,
     handle: ({ admin }) => admin.access(),
   }),
-  row({
+  accountRow({
     at: "POST /api/users",
     id: "addUser",
     summary: "Adds a user, and turns authentication on",
@@ -53,20 +59,20 @@ const ROWS = [
       return admin.addUser(body, caller);
     },
   }),
-  row({
+  accountRow({
     at: "PATCH /api/users/:id",
     id: "changeUser",
     summary: "Changes a user's role or password",
     body: schemas.UserChange,
     handle: ({ admin, id, body, caller }) => admin.changeUser(id, body, caller),
   }),
-  row({
+  accountRow({
     at: "DELETE /api/users/:id",
     id: "revokeUser",
     summary: "Revokes a user",
     handle: ({ admin, id }) => admin.revoke("user", id),
   }),
-  row({
+  accountRow({
     at: "POST /api/tokens",
     id: "addToken",
     summary: "Creates an API token",
@@ -76,12 +82,15 @@ const ROWS = [
       return admin.addToken(body, caller);
     },
   }),
-  row({
+  accountRow({
     at: "DELETE /api/tokens/:id",
     id: "revokeToken",
     summary: "Revokes an API token",
     handle: ({ admin, id }) => admin.revoke("token", id),
   }),
+];
+
+const ROWS = [
   row({
     at: "POST /api/device-passwords",
     id: "addDevicePassword",
@@ -158,8 +167,40 @@ export function addAdminRoutes(
   { admin = noService }: AdminRouteOptions,
   identity: Identity,
 ): void {
-  const config = { role: "admin" } as const;
-  const callOf = async (request: FastifyRequest): Promise<Call<Static<TObject>>> => ({
+  addRows<schemas.AdminService>(app, [...ACCOUNT_ROWS, ...ROWS], admin, identity);
+  const schema = {
+    operationId: "downloadBackup",
+    summary: "Returns a new backup of this node, which `tardi restore` reads",
+    querystring: NoFields,
+    body: NoFields,
+    response: { 200: ARCHIVE, ...failures },
+  };
+  app.post("/api/backups", { config, schema }, async (_request, reply) => {
+    const { bytes, content } = await (await admin()).backup();
+    return reply.type("application/gzip").header("content-length", bytes).send(content);
+  });
+}
+
+/** Adds the routes for users and tokens to a fleet server. */
+export function addFleetAccountRoutes(
+  app: FastifyInstance,
+  service: schemas.AccountService,
+  identity: Identity,
+): void {
+  const rows = ACCOUNT_ROWS.map((one) => ({
+    ...one,
+    ...(one.body && { body: fields({ ...one.body.properties, ...schemas.SiteLimit.properties }) }),
+  }));
+  addRows(app, rows, async () => service, identity);
+}
+
+function addRows<Service>(
+  app: FastifyInstance,
+  rows: readonly Row<Service>[],
+  admin: () => Promise<Service>,
+  identity: Identity,
+): void {
+  const callOf = async (request: FastifyRequest): Promise<Call<Service, Static<TObject>>> => ({
     admin: await admin(),
     body: Object(request.body),
     id: Object(request.params).id,
@@ -173,7 +214,7 @@ export function addAdminRoutes(
         );
     },
   });
-  for (const { at, id, summary, body, response = schemas.Changed, handle } of ROWS) {
+  for (const { at, id, summary, body, response = schemas.Changed, handle } of rows) {
     const [method = "", url = ""] = at.split(" ");
     const schema = {
       ...doc(id, summary, response),
@@ -183,17 +224,6 @@ export function addAdminRoutes(
     };
     app.route({ method, url, config, schema, handler: async (request) => handle(await callOf(request)) });
   }
-  const schema = {
-    operationId: "downloadBackup",
-    summary: "Returns a new backup of this node, which `tardi restore` reads",
-    querystring: NoFields,
-    body: NoFields,
-    response: { 200: ARCHIVE, ...failures },
-  };
-  app.post("/api/backups", { config, schema }, async (_request, reply) => {
-    const { bytes, content } = await (await admin()).backup();
-    return reply.type("application/gzip").header("content-length", bytes).send(content);
-  });
 }
 
 function noService(): never {

@@ -17,6 +17,20 @@ const createdMs = TimeMs("When it was created");
 const shownTo = Type.Optional(Type.String({ description: "The person who chose or saw the secret" }));
 const AnyObject = Type.Unsafe<Readonly<Record<string, unknown>>>({ type: "object" });
 
+const sites = Type.Optional(
+  Type.Array(Type.String(), { description: "At a fleet server: the ids of its only sites" }),
+);
+
+/** A fleet server takes this field too, wherever it takes a role. */
+export const SiteLimit = fields({
+  sites: Type.Optional(
+    Type.Array(text("Name of a site", 31), {
+      minItems: 1,
+      description: "The only sites that it may use, such as north, south; * allows all",
+    }),
+  ),
+});
+type SiteLimit = Static<typeof SiteLimit>;
 export const Named = fields({ id: text("Name of the user, or id of the token or device") });
 export const NewUser = fields({
   name: text("Lower-case letters, digits and . _ -"),
@@ -41,12 +55,13 @@ export const NewDevice = fields({
 });
 
 export const Access = Type.Object({
-  users: Type.Array(Type.Object({ name: Type.String(), role: Role, createdMs, shownTo })),
+  users: Type.Array(Type.Object({ name: Type.String(), role: Role, sites, createdMs, shownTo })),
   tokens: Type.Array(
     Type.Object({
       id: Type.String(),
       name: Type.String(),
       role: Role,
+      sites,
       createdMs,
       shownTo,
       expiresMs: Type.Optional(TimeMs("When it expires")),
@@ -54,6 +69,14 @@ export const Access = Type.Object({
   ),
   devices: Type.Array(
     Type.Object({ id: Type.String(), topics: Type.Array(Type.String()), createdMs, shownTo }),
+  ),
+  configured: Type.Optional(
+    Type.Array(Type.Object({ name: Type.String(), role: Role, sites }), {
+      description: "At a fleet server: the users in fleet.yaml",
+    }),
+  ),
+  suspended: Type.Optional(
+    Type.String({ description: "At a fleet server: why the users and tokens do not work" }),
   ),
 });
 
@@ -149,13 +172,20 @@ export type AlertLists = Static<typeof AlertLists>;
 export type AlertEdit = Static<typeof AlertEdit>;
 export type Discovery = Static<typeof Discovery>;
 
-export interface AccessService {
+export interface AccountService {
   access(): Access;
-  addUser(user: Static<typeof NewUser>, caller: Principal): Promise<Changed>;
-  changeUser(name: string, change: Static<typeof UserChange>, caller: Principal): Promise<Changed>;
-  addToken(token: Static<typeof NewToken>, caller: Principal): Promise<Changed>;
-  addDevice(device: Static<typeof NewDevice>, caller: Principal): Promise<Changed>;
+  addUser(user: Static<typeof NewUser> & SiteLimit, caller: Principal): Promise<Changed>;
+  changeUser(
+    name: string,
+    change: Static<typeof UserChange> & SiteLimit,
+    caller: Principal,
+  ): Promise<Changed>;
+  addToken(token: Static<typeof NewToken> & SiteLimit, caller: Principal): Promise<Changed>;
   revoke(kind: "user" | "token" | "device", id: string): Promise<Changed>;
+}
+
+export interface AccessService extends AccountService {
+  addDevice(device: Static<typeof NewDevice>, caller: Principal): Promise<Changed>;
 }
 
 export interface ListService {

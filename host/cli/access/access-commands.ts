@@ -2,11 +2,12 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ROLES, type Role } from "../../gateway/access/access-file.ts";
+import { type Accounts, ALL_SITES, type CredentialKind } from "../../gateway/access/accounts.ts";
 import type { WayIn } from "../../gateway/access/authentication.ts";
 import { secretsKnownTo } from "../../gateway/access/known-secrets.ts";
 import { loginName } from "../../gateway/access/password.ts";
 import { systemClock } from "../../io/clock.ts";
-import { type CredentialKind, Credentials } from "../../server/access/credentials.ts";
+import { Credentials } from "../../server/access/credentials.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { age, counted, note, print, printJson, table } from "../../terminal/output.ts";
 import { firstLine } from "./first-line.ts";
@@ -15,6 +16,14 @@ export interface AccessOptions {
   /** Data folder of the gateway. */
   readonly data: string;
   readonly json?: boolean;
+}
+
+/** Users and tokens are in a gateway's data folder, or in a fleet's database. */
+export type AccountPlace = { readonly data: string } | { readonly fleet: Accounts; readonly config?: string };
+type AccountOptions = AccountPlace & { readonly json?: boolean; readonly sites?: readonly string[] };
+
+function accounts(place: AccountPlace): Accounts {
+  return "fleet" in place ? place.fleet : credentials(place).accounts;
 }
 
 function credentials({ data }: AccessOptions): Credentials {
@@ -34,19 +43,19 @@ function roleNamed(name: string): Role {
 
 export async function userAdd(
   typed: string,
-  options: AccessOptions & PasswordOptions & { readonly role: string },
+  options: AccountOptions & PasswordOptions & { readonly role: string },
 ): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(options.role);
-  const made = await credentials(options).addUser(name, role, await typedPassword(options));
+  const made = await accounts(options).addUser(name, role, await typedPassword(options), options.sites);
   if (options.json) return printJson({ name, role, ...(made === undefined ? {} : { password: made }) });
   print(`User ${name} has the role ${role}.`);
   if (made !== undefined) print(`Password (shown only once): ${made}`);
 }
 
-export async function userPassword(typed: string, options: AccessOptions & PasswordOptions): Promise<void> {
+export async function userPassword(typed: string, options: AccountOptions & PasswordOptions): Promise<void> {
   const name = loginName(typed) ?? "";
-  const made = await credentials(options).setPassword(name, await typedPassword(options));
+  const made = await accounts(options).setPassword(name, await typedPassword(options));
   if (options.json) printJson({ name, ...(made === undefined ? {} : { password: made }) });
   else {
     print(
@@ -57,11 +66,13 @@ export async function userPassword(typed: string, options: AccessOptions & Passw
   await confirmInSite(options, "the old password");
 }
 
-export async function userRole(typed: string, roleName: string, options: AccessOptions): Promise<void> {
+export async function userRole(typed: string, roleName: string, options: AccountOptions): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(roleName);
-  await credentials(options).setRole(name, role);
+  await accounts(options).changeUser(name, { role, sites: options.sites });
   if (options.json) printJson({ name, role });
+  else if (options.sites)
+    print(`User ${name} now has the role ${role} for these sites: ${options.sites.join(", ")}.`);
   else
     print(
       `User ${name} now has the role ${role}. The password is unchanged, but the user must log in again.`,
@@ -79,11 +90,11 @@ async function typedPassword({ passwordStdin }: PasswordOptions): Promise<string
 
 export async function tokenAdd(
   typed: string,
-  options: AccessOptions & { readonly role: string; readonly days?: number },
+  options: AccountOptions & { readonly role: string; readonly days?: number },
 ): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(options.role);
-  const { id, token, ...expires } = await credentials(options).addToken(name, role, options.days);
+  const { id, token, ...expires } = await accounts(options).addToken(name, role, options.days, options.sites);
   if (options.json) return printJson({ id, name, role, token, ...expires });
   print(
     `Token ${id} (${name}) has the role ${role}${options.days === undefined ? "" : ` for ${options.days} days`}.`,
@@ -142,14 +153,14 @@ export async function accessOpen(options: AccessOptions): Promise<void> {
 export async function revoke(
   what: CredentialKind,
   name: string,
-  options: AccessOptions & { readonly all?: boolean },
+  options: AccountOptions & { readonly all?: boolean },
 ): Promise<void> {
   const known = what === "user" ? (loginName(name) ?? "") : name;
-  const access = credentials(options).read();
+  const access = accounts(options).read();
   const secrets = what === "user" ? secretsKnownTo(access, known) : [];
   const isFollowUp = options.all && secrets.length > 0 && !access.users.some((user) => user.name === known);
-  if (!isFollowUp) await credentials(options).revoke(what, known);
-  if (options.all) for (const { kind, id } of secrets) await credentials(options).revoke(kind, id);
+  if (!isFollowUp) await accounts(options).revoke(what, known);
+  if (options.all) for (const { kind, id } of secrets) await accounts(options).revoke(kind, id);
   if (!options.json) {
     print(`The ${what} ${known} is revoked. Its open connections are closed within three seconds.`);
     if (secrets.length > 0) print(options.all ? "These are revoked too:" : `${known} may still know these:`);
@@ -167,8 +178,8 @@ export async function revoke(
 /**
  * Warns of each other node that may still accept `what`, and returns their names. Undefined outside a site.
  */
-async function confirmInSite(options: AccessOptions, what: string): Promise<readonly string[] | undefined> {
-  const nodes = await credentials(options).unconfirmedNodes();
+async function confirmInSite(options: AccountOptions, what: string): Promise<readonly string[] | undefined> {
+  const nodes = "fleet" in options ? undefined : await credentials(options).unconfirmedNodes();
   if (nodes === undefined) return undefined;
   for (const { node, reason } of nodes) note(`Warning: node ${node} may still accept ${what}: ${reason}.`);
   if (nodes.length > 0)
@@ -178,19 +189,27 @@ async function confirmInSite(options: AccessOptions, what: string): Promise<read
   return nodes.map(({ node }) => node);
 }
 
-export function list(what: CredentialKind, options: AccessOptions): void {
-  const access = credentials(options).read();
+export function list(what: CredentialKind, options: AccountOptions): void {
+  const access = accounts(options).read();
   const nowMs = systemClock().wallMs();
   const since = (ms: number) => `${age(nowMs - ms)} ago`;
   const left = (ms: number | undefined): string =>
     ms === undefined ? "never" : ms <= nowMs ? "expired" : `in ${age(ms - nowMs)}`;
+  const limit = (sites: readonly string[] = [ALL_SITES]) => "fleet" in options && { sites: sites.join() };
   const rows = {
-    user: () => access.users.map(({ name, role, createdMs }) => ({ name, role, created: since(createdMs) })),
+    user: () =>
+      access.users.map(({ name, role, sites, createdMs }) => ({
+        name,
+        role,
+        ...limit(sites),
+        created: since(createdMs),
+      })),
     token: () =>
-      access.tokens.map(({ id, name, role, createdMs, expiresMs, shownTo }) => ({
+      access.tokens.map(({ id, name, role, sites, createdMs, expiresMs, shownTo }) => ({
         id,
         name,
         role,
+        ...limit(sites),
         created: since(createdMs),
         expires: left(expiresMs),
         creator: shownTo ?? "unknown",
@@ -206,7 +225,10 @@ export function list(what: CredentialKind, options: AccessOptions): void {
   const first = rows[0];
   if (first === undefined) {
     const role = what === "device" ? undefined : "ROLE";
-    const add = nextStep`tardi ${what} add NAME ${{ role, data: options.data }}`;
+    const add =
+      "fleet" in options
+        ? nextStep`tardi fleet ${what} add NAME ${{ role, config: options.config }}`
+        : nextStep`tardi ${what} add NAME ${{ role, data: options.data }}`;
     return print(`There is no ${what}. Add one with \`${add}\`.`);
   }
   print(

@@ -1,6 +1,8 @@
 /** The options of the commands that manage users, tokens, device passwords and the audit log. */
+
 import type { Command } from "commander";
 import { integer } from "../arguments.ts";
+import { type AccountHome, addAccountCommands, addListAndRevoke } from "./account-options.ts";
 
 /** With the data folder, in which whatever the command writes is its owner's alone. */
 async function located<T extends { readonly data?: string; readonly config?: string }>(options: T) {
@@ -16,38 +18,12 @@ export function addAccess(program: Command): void {
       .option("--data <folder>", "data folder (default: the one in the configuration)")
       .option("--json", "print the result as JSON");
   const all = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
-  const user = program.command("user").description("manage the users who can log in to a gateway");
-  folder(
-    user
-      .command("add <name>")
-      .description("add a user; a password is generated unless you give --password-stdin"),
-  )
-    .requiredOption(
-      "--role <role>",
-      "a viewer can read, an operator can also send commands, and an admin can also read the audit log",
-    )
-    .option("--password-stdin", "read the password from the first line of standard input")
-    .action(async (name, options) => (await commands()).userAdd(name, await located(options)));
-  folder(
-    user
-      .command("password <name>")
-      .description("set a new password, and log out everyone who used the old one"),
-  )
-    .option(
-      "--password-stdin",
-      "read the password from the first line of standard input instead of generating one",
-    )
-    .action(async (name, options) => (await commands()).userPassword(name, await located(options)));
-  folder(
-    user.command("role <name> <role>").description("change a user's role to viewer, operator or admin"),
-  ).action(async (name, role, options) => (await commands()).userRole(name, role, await located(options)));
-  const token = program
-    .command("token")
-    .description("manage API tokens for programs such as scripts, Prometheus and CI");
-  folder(token.command("add <name>").description("create a token, which is shown only once"))
-    .requiredOption("--role <role>", "role of the token: viewer, operator or admin")
-    .option("--days <days>", "days until the token expires (default: it never expires)", integer(1, 36_500))
-    .action(async (name, options) => (await commands()).tokenAdd(name, await located(options)));
+  const home: AccountHome = {
+    kind: "gateway",
+    locate: folder,
+    open: async (options, work) => work(await located(options)),
+  };
+  addAccountCommands(program, home);
   const device = program.commands.find((command) => command.name() === "device") as Command;
   folder(device.command("add <id>").description("create a password for a device, which is shown only once"))
     .option(
@@ -83,19 +59,7 @@ export function addAccess(program: Command): void {
         "turn off authentication for clients on this machine; all users, tokens and device passwords must be revoked first",
       ),
   ).action(async (options) => (await commands()).accessOpen(await located(options)));
-  for (const [what, command] of Object.entries({ user, token, device }) as ["user", Command][]) {
-    folder(command.command("list").description(`list every ${what} that can log in`)).action(
-      async (options) => (await commands()).list(what, await located(options)),
-    );
-    const revoke = folder(command.command(`revoke <${what === ("token" as string) ? "id" : "name"}>`))
-      .description(`revoke a ${what}'s access immediately`)
-      .action(async (name, options) => (await commands()).revoke(what, name, await located(options)));
-    if (what === "user")
-      revoke.option(
-        "--all",
-        "also revoke each token, user and device password whose secret this person has seen",
-      );
-  }
+  addListAndRevoke(device, "device", home);
 }
 
 export function addAudit(program: Command): void {

@@ -111,6 +111,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "corrections set": ["tardi corrections set meter-1 water 2026-03-01T14:30 425.31 --comment misread"],
   forecast: ["tardi forecast", "tardi forecast tank-1 level --below 10"],
   recovery: ["tardi recovery on app pump-01", "tardi recovery off link pump-01"],
+  "fleet rename": ["tardi fleet rename north harbour --passwords /etc/mosquitto/passwords"],
+  "fleet user add": ["tardi fleet user add nora --role viewer --sites north,south"],
   "user add": ["tardi user add ana --role operator"],
   "token add": ["tardi token add prometheus --role viewer --days 365"],
   audit: ["tardi audit --failed", "tardi audit search water --device greenhouse-01 --on 2026-03-03"],

@@ -2,6 +2,7 @@
  * Runs the gateway's alert manager over the alerts of all sites. One instance at a time does so, and another
  * continues from its records. That instance also sends the heartbeat, which proves that alerts can get out.
  */
+
 import { isTimeZone } from "../../core/time-zone.ts";
 import { AlertManager } from "../../gateway/features/alerts/alert-manager.ts";
 import type { Origin } from "../../gateway/features/alerts/notifier.ts";
@@ -16,8 +17,9 @@ import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Clock, Logger, Meter, Templates } from "../../io/seams.ts";
 import { receiverOf, type Ways } from "../../observe/receivers.ts";
-import type { FleetConfig } from "../config.ts";
+import { DEFAULTS, type FleetConfig } from "../config.ts";
 import type { Query } from "../database.ts";
+import { readNames, SiteNames } from "../identity/names.ts";
 import { conditionsOf, type OpenAlert, readOpenAlerts, silenceOf } from "./conditions.ts";
 import { takePastAlerts } from "./past-alerts.ts";
 import { LeasedRecords, readRecords } from "./records.ts";
@@ -41,12 +43,15 @@ export class Notifications {
   readonly #manager: AlertManager;
   /** The time zones that the sites have reported, as far as this server knows the zones. */
   #zones: ReadonlyMap<string, string> | undefined;
+  #names = new SiteNames();
+  readonly #configured: AlertSettings;
   #heartbeatMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(config: FleetConfig, parts: NotificationParts) {
     const records = new LeasedRecords(parts.query, parts.clock);
     this.settings = { ...DEFAULT_SETTINGS, ...config.alerts, receivers: receiversOf(config, parts) };
+    this.#configured = { ...this.settings };
     this.#parts = parts;
     this.#heartbeat = config.heartbeat;
     this.#records = records;
@@ -55,7 +60,7 @@ export class Notifications {
       site: FLEET,
       records,
       leads: () => records.leads,
-      originOf: (id) => this.#originOf(id),
+      originOf: (id, raisedMs) => this.#originOf(id, raisedMs),
       settings: () => this.settings,
       silencesAt: (timeMs) =>
         new Map([
@@ -76,6 +81,8 @@ export class Notifications {
   async step(): Promise<void> {
     const [{ query }, records] = [this.#parts, this.#records];
     if (this.#isClosed) return;
+    await this.#readNames();
+    if (this.#isClosed) return;
     await records.renew();
     if (this.#isClosed || !records.leads) return;
     const notices = await takePastAlerts(query, records, this.settings);
@@ -94,7 +101,7 @@ export class Notifications {
     );
     records.show("acknowledgements", this.#acknowledgements(open));
     this.#manager.step();
-    if (open.every(({ site }) => site !== "")) this.#beat();
+    if (open.every(({ site, alert }) => site !== "" || alert.code === "LOGINS_SUSPENDED")) this.#beat();
   }
 
   /** The lease is handed over at once, unless a notification is still on its way. */
@@ -107,6 +114,25 @@ export class Notifications {
     stop();
   }
 
+  /** Alerts have the ids of their sites, and fleet.yaml may use any of a site's names. */
+  async #readNames(): Promise<void> {
+    const names = await readNames(this.#parts.query);
+    const { idOf } = names;
+    const { receivers, ignore, maintenance = [] } = this.#configured;
+    const withIds = (one: object): object => {
+      const { site, sites }: { site?: string; sites?: string[] } = one;
+      return { ...one, ...(site && { site: idOf(site) }), ...(sites && { sites: sites.map(idOf) }) };
+    };
+    // The notifier takes a new object for a changed receiver.
+    if (!names.hasSameIds(this.#names))
+      Object.assign(this.settings, {
+        receivers: receivers.map(withIds),
+        ignore: ignore.map(withIds),
+        maintenance: maintenance.map(withIds),
+      });
+    this.#names = names;
+  }
+
   async #readZones(): Promise<void> {
     const rows = await this.#parts.query<{ zone: string; sites: string[] }>(
       "select health->>'timeZone' as zone, json_agg(site) as sites from fleet.sites where health ? 'timeZone' group by 1",
@@ -116,10 +142,13 @@ export class Notifications {
     this.#zones = new Map(valid.flatMap(({ zone, sites }) => sites.map((site) => [site, zone] as const)));
   }
 
-  /** Makes a notification look as if its site had sent it. */
-  #originOf(alertId: string): Origin {
+  /**
+   * Makes a notification look as if its site had sent it. An alert keeps the name under which it was raised,
+   * because a receiver such as Alertmanager would otherwise take it for another alert.
+   */
+  #originOf(alertId: string, raisedMs?: number): Origin {
     const [site, id] = splitId(alertId);
-    return { site: site || FLEET, id, timeZone: this.#zones?.get(site) };
+    return { site: this.#names.nameOf(site, raisedMs) || FLEET, id, timeZone: this.#zones?.get(site) };
   }
 
   #acknowledgements(open: readonly OpenAlert[]): [string, Tables["acknowledgements"]][] {
@@ -137,7 +166,10 @@ export class Notifications {
   }
 
   #beat(): void {
-    const [{ url, everySeconds = 60 } = {}, { clock, logger }] = [this.#heartbeat, this.#parts];
+    const [{ url, everySeconds = DEFAULTS.heartbeat.everySeconds } = {}, { clock, logger }] = [
+      this.#heartbeat,
+      this.#parts,
+    ];
     const isFailing = this.settings.receivers.some(({ name }) => this.#manager.notifier.failureOf(name));
     if (url === undefined || isFailing || clock.monotonicMs() < this.#heartbeatMs) return;
     this.#heartbeatMs = clock.monotonicMs() + everySeconds * 1000;

@@ -23,6 +23,8 @@ import type { Principal } from "./principal.ts";
 export const HASHING_MAX = 2;
 /** Waiting for their turn; beyond it log-ins are refused. */
 export const WAITING_MAX = 16;
+/** Nobody can guess a chosen token of this length, so failures at its address need not lock it out. */
+const LONG_TOKEN_CHARS = 32;
 const TOKEN = /^tardi_([0-9a-f]{8})_([A-Za-z0-9_-]{43})$/;
 
 /** Whether it is written like one of `tardi token add`: a password may begin like it. */
@@ -46,8 +48,8 @@ export interface AccessControlOptions {
   readonly failures: KeyedLimiter;
   /** Limits failures with passwords, by address. */
   readonly addressFailures: KeyedLimiter;
-  /** People have chosen the tokens, as in fleet.yaml. Such a token has no id, and may be guessable. */
-  readonly hasChosenTokens?: boolean;
+  /** Returns the tokens that people have chosen, as in fleet.yaml. They have no id, and may be guessable. */
+  readonly chosenTokens?: () => AccessFile["tokens"];
 }
 
 export interface Attempt {
@@ -92,11 +94,10 @@ export class AccessControl {
   /** Undefined when it is none. Throws RATE_LIMITED. */
   byToken(text: string, { address }: Attempt): Principal | undefined {
     const { access, secrets, nowMs, failures } = this.#options;
-    if (this.#options.hasChosenTokens) return this.#byChosenToken(text, networkOf(address));
-    const [, id, secret] = TOKEN.exec(text) ?? [];
-    if (id === undefined || secret === undefined) return undefined;
+    const [, id = "", secret = ""] = TOKEN.exec(text) ?? [];
     const token = credentialsOf(access()).tokens.get(id);
-    if (token === undefined) return undefined;
+    if (token === undefined)
+      return this.#options.chosenTokens && this.#byChosenToken(text, networkOf(address));
     const key = `${networkOf(address)} token ${id}`;
     requireRoom(failures, key);
     if (!secrets.matches(secret, token.hash)) {
@@ -193,10 +194,10 @@ export class AccessControl {
 
   /** A script that repeats one outdated token meets its own limit first, and so locks nobody else out. */
   #byChosenToken(text: string, network: string): Principal | undefined {
-    const { access, secrets, failures, addressFailures } = this.#options;
+    const { chosenTokens, secrets, failures, addressFailures } = this.#options;
     const hash = secrets.hash(text);
-    requireRoom(addressFailures, network);
-    const token = access().tokens.find((one) => one.hash === hash);
+    const token = chosenTokens?.().find((one) => one.hash === hash);
+    if (token === undefined || text.length < LONG_TOKEN_CHARS) requireRoom(addressFailures, network);
     if (token !== undefined) return asToken(token);
     requireRoom(failures, `${network} ${hash}`);
     failures.take(`${network} ${hash}`);

@@ -24,7 +24,12 @@ interface Shown {
   readonly shownTo?: string;
 }
 
-export interface User extends Shown {
+interface Limited {
+  /** At a fleet server, these are the ids of the only sites that it may use. */
+  readonly sites?: readonly string[];
+}
+
+export interface User extends Shown, Limited {
   readonly name: string;
   readonly role: Role;
   readonly password?: HashedPassword;
@@ -33,7 +38,7 @@ export interface User extends Shown {
   readonly createdMs: number;
 }
 
-export interface Token extends Shown {
+export interface Token extends Shown, Limited {
   /** Public part, by which it is found and revoked. */
   readonly id: string;
   readonly name: string;
@@ -154,6 +159,11 @@ export function withPassword(
 /** Throws NOT_FOUND. */
 export function withRole(access: AccessFile, name: string, role: Role): AccessFile {
   return withChanged(access, name, (user) => ({ ...user, role }));
+}
+
+/** Throws NOT_FOUND. */
+export function withSites(access: AccessFile, name: string, limit: Limited): AccessFile {
+  return withChanged(access, name, ({ sites: _old, ...kept }) => ({ ...kept, ...limit }));
 }
 
 function withChanged(access: AccessFile, name: string, edit: (user: User) => User): AccessFile {

@@ -8,19 +8,12 @@ import {
   type AccessFile,
   EMPTY_ACCESS,
   parseAccess,
-  type Role,
   serializeAccess,
-  type User,
   withDevice,
   withNewKey,
-  without,
-  withPassword,
-  withRole,
-  withToken,
-  withUser,
 } from "../../gateway/access/access-file.ts";
+import { type AccountStore, Accounts } from "../../gateway/access/accounts.ts";
 import { hasSomebody, WAYS_IN, type WayIn } from "../../gateway/access/authentication.ts";
-import { newPassword } from "../../gateway/access/password.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { replacePrivateFile } from "../../io/machine/durable-files.ts";
@@ -31,11 +24,8 @@ import { readMembership } from "../site/membership-file.ts";
 import { auditCommand, personHere } from "./local-actor.ts";
 import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
 
-const DAY_MS = 86_400_000;
 /** The errors that are audited. If the disk has failed, the audit log cannot be written either. */
 const REFUSALS: ReadonlySet<string> = new Set(["REQUEST_INVALID", "NOT_FOUND"]);
-
-export type CredentialKind = "user" | "token" | "device";
 
 export interface CredentialCounts {
   readonly users: number;
@@ -44,6 +34,8 @@ export interface CredentialCounts {
 }
 
 export class Credentials {
+  readonly accounts: Accounts;
+  readonly store: AccountStore = { read: () => this.read(), change: (...change) => this.#change(...change) };
   readonly #data: string;
   readonly #shownTo: string;
   readonly #onAuditFailure: ((error: Error) => void) | undefined;
@@ -57,6 +49,12 @@ export class Credentials {
     this.#data = data;
     this.#shownTo = shownTo;
     this.#onAuditFailure = onAuditFailure;
+    this.accounts = new Accounts({
+      store: this.store,
+      secrets: systemSecrets(),
+      clock: systemClock(),
+      shownTo,
+    });
   }
 
   read(): AccessFile {
@@ -73,57 +71,13 @@ export class Credentials {
     return { http: isRequired("http"), mqtt: isRequired("mqtt"), ...countsOf(access) };
   }
 
-  /** Returns the generated password, if none was `chosen`. */
-  async addUser(name: string, role: Role, chosen: string | undefined): Promise<string | undefined> {
-    const { made, ...password } = await userSecret(chosen);
-    const user = { name, role, ...password, shownTo: this.#shownTo, createdMs: systemClock().wallMs() };
-    await this.#change("user add", `${name} ${role}`, (access) => withUser(access, user));
-    return made;
-  }
-
-  /** Returns the generated password, if none was `chosen`. Everything that the old one opened is closed. */
-  async setPassword(name: string, chosen: string | undefined): Promise<string | undefined> {
-    const { made, ...password } = await userSecret(chosen);
-    await this.#change("user password", name, (access) =>
-      withPassword(access, name, { ...password, shownTo: this.#shownTo }),
-    );
-    return made;
-  }
-
-  setRole(name: string, role: Role): Promise<void> {
-    return this.#change("user role", `${name} ${role}`, (access) => withRole(access, name, role));
-  }
-
-  async addToken(
-    name: string,
-    role: Role,
-    days: number | undefined,
-  ): Promise<{ readonly id: string; readonly token: string; readonly expiresMs?: number }> {
-    const secrets = systemSecrets();
-    const secret = secrets.secret();
-    const id = secrets.id();
-    const createdMs = systemClock().wallMs();
-    const expires = days === undefined ? {} : { expiresMs: createdMs + days * DAY_MS };
-    const token = {
-      id,
-      name,
-      role,
-      hash: secrets.hash(secret),
-      shownTo: this.#shownTo,
-      createdMs,
-      ...expires,
-    };
-    await this.#change("token add", `${id} ${name} ${role}`, (access) => withToken(access, token));
-    return { id, token: `tardi_${id}_${secret}`, ...expires };
-  }
-
   /** Replaces the token of this folder's commands. Those of a site's other nodes stay. */
   async renewLocalToken(): Promise<void> {
     const former = readLocalToken(this.#data);
-    const { token } = await this.addToken(LOCAL_TOKEN, "admin", undefined);
+    const { token } = await this.accounts.addToken(LOCAL_TOKEN, "admin", undefined);
     await replacePrivateFile(join(this.#data, LOCAL_TOKEN), Buffer.from(`${token}\n`));
     for (const { id } of this.read().tokens)
-      if (former?.startsWith(`tardi_${id}_`)) await this.revoke("token", id);
+      if (former?.startsWith(`tardi_${id}_`)) await this.accounts.revoke("token", id);
   }
 
   /** Returns the device's password. */
@@ -141,10 +95,6 @@ export class Credentials {
       withNewKey(access, id, { ...hashes, shownTo: this.#shownTo }),
     );
     return password;
-  }
-
-  revoke(kind: CredentialKind, name: string): Promise<void> {
-    return this.#change(`${kind} revoke`, name, (access) => without(access, kind, name));
   }
 
   /** Lets everybody on this machine in. Throws REQUEST_INVALID while any credential exists. */
@@ -198,15 +148,6 @@ export class Credentials {
 
 function countsOf({ users, tokens, devices }: AccessFile): CredentialCounts {
   return { users: users.length, tokens: tokens.length, devices: devices.length };
-}
-
-async function userSecret(
-  chosen: string | undefined,
-): Promise<Pick<User, "password" | "mosquitto"> & { readonly made?: string }> {
-  const secrets = systemSecrets();
-  if (chosen !== undefined) return { password: await secrets.hashPassword(newPassword(chosen)) };
-  const made = secrets.secret();
-  return { password: await secrets.hashPassword(made), mosquitto: secrets.mosquittoHash(made), made };
 }
 
 function deviceSecret(): { readonly password: string; readonly hash: string; readonly mosquitto: string } {

@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { readFleetConfig } from "../../fleet/config.ts";
 import { openFleetServer } from "../../fleet/fleet-server.ts";
-import { watchedFile } from "../../io/access-store.ts";
+import { watchFileUsers } from "../../fleet/users/file-users.ts";
 import { systemClock } from "../../io/clock.ts";
 import { withoutSecrets } from "../../io/yaml/secrets.ts";
 import { createLogger } from "../../observe/logger.ts";
@@ -20,7 +20,7 @@ export async function fleetCommand(options: {
   const path = options.config ?? "fleet.yaml";
   // A pipe can be read only once.
   const users = statSync(path, { throwIfNoEntry: false })?.isFile()
-    ? watchedFile({ path, parse: () => readFleetConfig(path).users, clock, logger })
+    ? watchFileUsers(path, config.users ?? [], { clock, logger })
     : () => config.users;
   const server = await openFleetServer(config, { clock, logger, users, version: packageVersion() });
   const signalled = new Promise((resolve) => process.once("SIGINT", resolve).once("SIGTERM", resolve));

@@ -1,12 +1,16 @@
-/** `tardi fleet add`, `retire` and `sites`. They work on the database, whether or not an instance runs. */
+/** The commands of `tardi fleet` for sites. They work on the database, whether or not an instance runs. */
+
 import { stringify } from "yaml";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { appendAudit } from "../../fleet/audit-table.ts";
-import { type FleetConfig, readFleetConfig } from "../../fleet/config.ts";
+import { DEFAULTS, type FleetConfig, readFleetConfig } from "../../fleet/config.ts";
 import type { Query } from "../../fleet/database.ts";
+import { readNames } from "../../fleet/identity/names.ts";
+import { renameSite } from "../../fleet/identity/rename.ts";
+import { SCHEMA_LOCK } from "../../fleet/migrations.ts";
 import { openDatabase } from "../../fleet/open-database.ts";
 import { listSites } from "../../fleet/queries.ts";
-import { addSite, retireSite } from "../../fleet/sites.ts";
+import { addSite, findActiveSite, refuseServerName, retireSite } from "../../fleet/sites.ts";
 import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemSecrets } from "../../io/secrets.ts";
@@ -26,14 +30,12 @@ const ONLY_DATABASE = { onlyDatabase: true };
 const RELOAD = "Reload mosquitto, for example with `systemctl reload mosquitto`.";
 
 export async function addCommand(site: string, options: SiteOptions): Promise<void> {
-  const [config, secrets] = [readFleetConfig(options.config, ONLY_DATABASE), systemSecrets()];
-  const { url: given, port = 1884 } = config.mqtt ?? {};
-  const password = secrets.secret();
-  await change(config, options, {
-    action: "site/add",
-    site,
-    edit: addSite,
-    hash: secrets.mosquittoHash(password),
+  const config = readFleetConfig(options.config, ONLY_DATABASE);
+  const { url: given, port = DEFAULTS.mqtt.port } = config.mqtt ?? {};
+  const password = systemSecrets().secret();
+  await change(config, options, { action: "site/add", names: [site] }, async (query, logins) => {
+    await addSite(query, site);
+    logins.set(site, systemSecrets().mosquittoHash(password));
   });
   const url = given?.replace(/^(\w+:\/\/).*@/, "$1") ?? `mqtt://127.0.0.1:${port}`;
   const settings = {
@@ -48,11 +50,72 @@ export async function addCommand(site: string, options: SiteOptions): Promise<vo
     );
 }
 
+export async function passwordCommand(given: string, options: SiteOptions): Promise<void> {
+  const config = readFleetConfig(options.config, ONLY_DATABASE);
+  if (config.mqtt?.url === undefined)
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "The embedded broker has no passwords. Set mqtt.url to use another broker.",
+    );
+  const password = systemSecrets().secret();
+  const site = await change(
+    config,
+    options,
+    { action: "site/password", names: [given] },
+    async (query, logins) => {
+      const { name } = await findActiveSite(query, given);
+      await removeLogins(query, logins, name);
+      logins.set(name, systemSecrets().mosquittoHash(password));
+      return name;
+    },
+  );
+  const settings = { site, forward: { username: site, password } };
+  if (options.json) return printJson(settings);
+  print(`Change these keys in the site's tardigrade.yaml:\n\n${stringify(settings)}`);
+  print(`The password is not shown again. ${options.passwords ? RELOAD : "Set it at your broker."}`);
+}
+
+export async function renameCommand(
+  site: string,
+  name: string,
+  options: SiteOptions & { readonly merge?: boolean },
+): Promise<void> {
+  const config = readFleetConfig(options.config, ONLY_DATABASE);
+  const { id, topic } = await change(
+    config,
+    options,
+    { action: "site/rename", names: [site, name] },
+    async (query, logins) => {
+      const renamed = await renameSite(query, { site, name, merge: options.merge }, config);
+      const hash = logins.get(renamed.topic);
+      if (hash !== undefined) logins.set(name, hash);
+      else if (options.passwords)
+        throw new TardigradeError(
+          "NOT_FOUND",
+          `${options.passwords} has no log-in for ${renamed.topic}. Give the broker's file, or leave --passwords out.`,
+        );
+      return renamed;
+    },
+  );
+  if (options.json) return printJson({ site: id, name, sendsAs: topic });
+  print(`The site is now called ${name}. Its id in the tables and in the API is still ${id}.`);
+  if (topic === name) return;
+  const hasLogin = config.mqtt?.url !== undefined;
+  if (hasLogin)
+    print(
+      options.passwords
+        ? `Its password also works for the new name. ${RELOAD}`
+        : `Create the log-in ${name} at your broker.`,
+    );
+  const settings = { site: name, ...(hasLogin && { forward: { username: name } }) };
+  print(`It can send as ${topic} until you change its tardigrade.yaml:\n\n${stringify(settings)}`);
+}
+
 export async function retireCommand(site: string, options: SiteOptions): Promise<void> {
-  await change(readFleetConfig(options.config, ONLY_DATABASE), options, {
-    action: "site/retire",
-    site,
-    edit: retireSite,
+  const config = readFleetConfig(options.config, ONLY_DATABASE);
+  await change(config, options, { action: "site/retire", names: [site] }, async (query, logins) => {
+    await retireSite(query, site);
+    await removeLogins(query, logins, site);
   });
   if (options.json) return printJson({ site });
   print(
@@ -66,49 +129,68 @@ export async function sitesCommand(options: SiteOptions): Promise<void> {
   );
   if (options.json) return printJson({ sites });
   const rows = sites.map((one) => [
-    one.site,
+    one.name === one.site ? one.name : `${one.name} (id ${one.site})`,
     one.state,
     `${one.online} of ${one.devices}`,
     one.severity ? `${one.severity}: ${one.worstAlert}` : "",
   ]);
   print(table(["site", "gateway", "online", "worst alert"], rows));
+  for (const { name, sendsAs, twinOf } of sites) {
+    if (sendsAs !== name) print(`${name} still sends as ${sendsAs}.`);
+    if (twinOf)
+      print(
+        `${name} reports the data folder of ${twinOf}. If you know that it is the same site, run \`tardi fleet rename ${twinOf} ${name} --merge\`.`,
+      );
+  }
 }
 
-/** The audit log's lock also keeps two commands from writing the password file at once. */
-function change(
+/** The lines of mosquitto's password file, as the hash for each name. A comment has no hash. */
+type Logins = Map<string, string | undefined>;
+
+/** Removes the log-ins for all names that the site has had. */
+async function removeLogins(query: Query, logins: Logins, site: string): Promise<void> {
+  const { idOf } = await readNames(query, [site]);
+  for (const name of logins.keys()) if (idOf(name) === idOf(site)) logins.delete(name);
+}
+
+function change<T>(
   config: FleetConfig,
   { passwords }: SiteOptions,
-  {
-    action,
-    site,
-    edit,
-    hash,
-  }: {
-    readonly action: string;
-    readonly site: string;
-    readonly edit: typeof addSite;
-    readonly hash?: string;
-  },
-): Promise<void> {
-  if (site === config.mqtt?.username)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `${site} is the fleet server's own user at the broker; choose another name.`,
-    );
+  { action, names }: { readonly action: string; readonly names: readonly string[] },
+  edit: (query: Query, logins: Logins) => Promise<T>,
+): Promise<T> {
+  for (const name of names) refuseServerName(name, config);
   return within(config, async (query) => {
-    await edit(query, site);
-    await appendAudit(query, [
-      { timeMs: systemClock().wallMs(), who: whoIsHere(), via: "cli", action, target: site, outcome: "ok" },
-    ]);
-    if (passwords === undefined) return;
-    const text = readText(passwords);
+    // Two commands must not write the password file at once.
+    await query(`select pg_advisory_xact_lock(${SCHEMA_LOCK}, -1)`);
+    const text = passwords === undefined ? "" : readText(passwords);
     if (text === undefined)
       throw new TardigradeError(
         "FILE_UNREADABLE",
         `${passwords} does not exist; give mosquitto's password_file.`,
       );
-    const others = text.split("\n").filter((line) => line !== "" && !line.startsWith(`${site}:`));
-    writeForMosquitto(passwords, [...others, ...(hash ? [`${site}:${hash}`] : []), ""].join("\n"));
+    const lines = text
+      .split("\n")
+      .filter(Boolean)
+      .map((line) => line.split(":"));
+    const logins: Logins = new Map(lines.map(([name = "", ...rest]) => [name, rest.join(":") || undefined]));
+    const result = await edit(query, logins);
+    await appendAudit(query, [
+      {
+        timeMs: systemClock().wallMs(),
+        who: whoIsHere(),
+        via: "cli",
+        action,
+        target: names.join(" "),
+        outcome: "ok",
+      },
+    ]);
+    if (passwords !== undefined)
+      writeForMosquitto(
+        passwords,
+        [...logins].map((parts) => `${parts.filter(Boolean).join(":")}\n`).join(""),
+      );
+    return result;
   });
 }
 

@@ -74,7 +74,7 @@ export async function initGateway(options: GatewayInitOptions): Promise<Initiali
   process.umask(0o022);
   writeFileSync(path, configText(options, "0.0.0.0"), { flag: "wx" });
   writePrivately();
-  const password = await credentials.addUser(admin, "admin", undefined).catch((error: unknown) => {
+  const password = await credentials.accounts.addUser(admin, "admin", undefined).catch((error: unknown) => {
     unlinkSync(path);
     throw error;
   });

@@ -9,7 +9,7 @@ import { ageText, countText, timeText, valueText } from "../format.ts";
 import { SERIES_MAX, seriesKey, seriesKeysOf } from "../graph/series.ts";
 import { useRefusal } from "../refusal.ts";
 import { withQuery } from "../route.ts";
-import { store } from "../store.ts";
+import { siteName, store } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
 import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";
 import { DeviceLink } from "./device-link.tsx";
@@ -112,7 +112,7 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
       <Severity of={alert.severity} />
       {store.fleet?.isAllSites && site && (
         <a href={`sites/${site}/`}>
-          <strong>{site}</strong>
+          <strong>{siteName(site)}</strong>
         </a>
       )}
       {state !== "raised" && (

@@ -9,7 +9,7 @@ import { SERIES_MAX, seriesKey } from "../graph/series.ts";
 import { TileView, titleOf } from "../pages/dashboards/tile.tsx";
 import { usePolled } from "../polled.ts";
 import { type Params, setParams, useRoute, withQuery } from "../route.ts";
-import { store } from "../store.ts";
+import { siteName, store } from "../store.ts";
 import { alertsByDevice } from "../triage.ts";
 import { mainValues, stateText } from "../values.ts";
 import { idOf, type ShownDevice } from "./known-devices.ts";
@@ -189,7 +189,7 @@ const Ranking: typeof TileView = ({ tile, children }) => {
             .map((metric) => (
               <li key={idOf(device)}>
                 <Name device={device} severity={alerts.get(idOf(device))?.severity} />{" "}
-                <small>{device.site}</small>
+                <small>{siteName(device.site)}</small>
                 {device.state !== "online" && <StateMark state={device.state} />}
                 <ReadingAge device={idOf(device)} metric={metric} isBrief />{" "}
                 <strong>{valueText(metric.value, metric.unit)}</strong>

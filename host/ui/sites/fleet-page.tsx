@@ -6,6 +6,7 @@
 import { render } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { Session } from "../../api/schemas.ts";
+import type { FleetSite } from "../../fleet/types.ts";
 import { every } from "../clock.ts";
 import { Navigation } from "../components/navigation.tsx";
 import { Audit } from "../pages/audit/audit.tsx";
@@ -14,8 +15,9 @@ import { Dashboards } from "../pages/dashboards/dashboards.tsx";
 import { Login, Who } from "../pages/login/login.tsx";
 import { Logs } from "../pages/logs/logs.tsx";
 import { Reports } from "../pages/reports/reports.tsx";
+import { Access } from "../pages/setup/access.tsx";
 import { useRoute, useScrollMemory } from "../route.ts";
-import { ask, store, useStore } from "../store.ts";
+import { ask, siteName, store, useStore } from "../store.ts";
 import { isUnanswered } from "../triage.ts";
 import { DesiredStates } from "./desired.tsx";
 import { Devices, FleetTile } from "./devices.tsx";
@@ -38,6 +40,7 @@ const FLEET_VIEWS = [
   { ...CHARTS, group: "Diagnose" },
   { path: "/desired", name: "Desired state", icon: "setup", Content: DesiredStates, group: "Manage" },
   { path: "/jobs", name: "Jobs", icon: "download", Content: Jobs, group: "Manage" },
+  { path: "/access", name: "Access", icon: "setup", Content: AccessPage, group: "Manage", isForAdmins: true },
   { path: "/audit", name: "Audit", icon: "audit", Content: Audit, group: "Manage", isForAdmins: true },
 ] as const;
 const SITE_VIEWS = [
@@ -59,11 +62,19 @@ async function readAlerts(): Promise<void> {
   store.changed();
 }
 
+async function readSites(): Promise<void> {
+  const { sites } = await ask<{ sites: FleetSite[] }>("api/fleet/sites");
+  if (store.fleet) store.fleet.sites = new Map(sites.map((one) => [one.site, one]));
+}
+
 async function refresh(): Promise<void> {
   try {
     const session = await ask<Session>("api/session");
     // No view is shown before the alerts are known, because it would say that all is well.
-    await Promise.all([SITE === undefined ? readAlerts() : read("api/alerts"), devices.refresh()]);
+    await Promise.all([
+      SITE === undefined ? readAlerts() : read("api/alerts"),
+      readSites().then(() => devices.refresh()),
+    ]);
     if (store.session === undefined && SITE !== undefined) readAlerts().catch(() => undefined);
     store.session = session;
     await ask("readyz");
@@ -78,14 +89,24 @@ async function refresh(): Promise<void> {
   store.changed();
 }
 
+function AccessPage() {
+  return (
+    <>
+      <h1>Access</h1>
+      <Access />
+    </>
+  );
+}
+
 function App() {
   const { connection, session, model } = useStore();
   const { path } = useRoute();
   useScrollMemory(path);
+  const name = SITE && siteName(SITE);
   const waiting = session === undefined ? 0 : model.alerts.filter(isUnanswered).length;
   useLayoutEffect(() => {
-    document.title = `${waiting > 0 ? `(${waiting}) ` : ""}${SITE ?? "All sites"} – Tardigrade`;
-  }, [waiting]);
+    document.title = `${waiting > 0 ? `(${waiting}) ` : ""}${name ?? "All sites"} – Tardigrade`;
+  }, [waiting, name]);
   useLayoutEffect(() => {
     const [, site, id] = /^\/device\/([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(path) ?? [];
     if (site !== undefined) location.replace(`${ROOT}sites/${site}/#/device/${id}`);
@@ -96,7 +117,7 @@ function App() {
     <>
       <header>
         <strong class="brand">
-          Tardigrade <small>{SITE ?? "all sites"}</small>
+          Tardigrade <small>{name ?? "all sites"}</small>
         </strong>
         <Navigation views={VIEWS} waiting={waiting} />
         <span class="grow" />
@@ -108,7 +129,10 @@ function App() {
       </p>
       <main id="main" tabIndex={-1}>
         {connection === "login" ? (
-          <Login hint="Enter the token that `users` in fleet.yaml gives you." open={refresh} />
+          <Login
+            hint="Enter your name and password, or only a token. An admin creates them under Access, or with `tardi fleet user add`."
+            open={refresh}
+          />
         ) : (
           session && (device ? <SiteDevice key={device} id={device} /> : <Content />)
         )}
@@ -117,7 +141,7 @@ function App() {
   );
 }
 
-store.fleet = { isAllSites: SITE === undefined, pathOf, readAlerts };
+store.fleet = { isAllSites: SITE === undefined, pathOf, readAlerts, refresh, sites: new Map() };
 Object.assign(store.model, { devices });
 const root = document.getElementById("app");
 if (root !== null) render(<App />, root);

@@ -7,7 +7,7 @@ import type { FleetDevice } from "../../fleet/types.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { after } from "../clock.ts";
 import { type Params, withQuery } from "../route.ts";
-import { ask, store } from "../store.ts";
+import { ask, siteName, store } from "../store.ts";
 import { SITE } from "./scope.ts";
 
 /** The components read only the fields that the fleet's database has. */
@@ -68,7 +68,7 @@ export class KnownDevices extends Map<string, DeviceSummary> {
     for (const one of devices)
       this.set(
         idOf(one),
-        SITE ? one : { ...one, id: idOf(one), label: `${one.label ?? one.id} (${one.site})` },
+        SITE ? one : { ...one, id: idOf(one), label: `${one.label ?? one.id} (${siteName(one.site)})` },
       );
     return devices.map(idOf);
   }

@@ -1,6 +1,7 @@
 /** What the fleet server's lists share. */
 
 import type { ComponentChildren } from "preact";
+import { siteName } from "../store.ts";
 import { moodOf } from "../triage.ts";
 import { ROOT } from "./scope.ts";
 
@@ -21,7 +22,7 @@ export function Pill({ state }: { readonly state: string }) {
 }
 
 export function SiteLink({ site, view = "" }: { readonly site: string; readonly view?: string }) {
-  return <a href={`${ROOT}sites/${site}/#/${view}`}>{site}</a>;
+  return <a href={`${ROOT}sites/${site}/#/${view}`}>{siteName(site)}</a>;
 }
 
 export function Table({

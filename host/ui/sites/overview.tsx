@@ -7,26 +7,25 @@ import { Icon } from "../components/icons.tsx";
 import { Empty, Prose } from "../components/parts.tsx";
 import { agoText, bytesText, counted, countText } from "../format.ts";
 import { Alerts } from "../pages/alerts/alerts.tsx";
-import { usePolled } from "../polled.ts";
 import type { Words } from "../site-words.ts";
 import { store, useStore } from "../store.ts";
 import { isUnanswered, keyOf, moodOf, mostUrgent, openAlerts } from "../triage.ts";
 import { DeviceList } from "./devices.tsx";
-import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
+import { Pill, SiteLink, Table } from "./lists.tsx";
+import { Rename } from "./rename.tsx";
 import { SITE } from "./scope.ts";
 
 const ALERTS_SHOWN = 3;
 
-const useSites = () => usePolled<{ sites: FleetSite[] }>("api/fleet/sites", undefined, REFRESH_MS)[0]?.sites;
+const useSites = () => [...(useStore().fleet?.sites.values() ?? [])];
 
 export function AllAlerts() {
-  const sites = useSites() ?? [];
+  const sites = useSites();
   return <Alerts sites={SITE ? [] : sites.map(({ site }) => site).sort()} />;
 }
 
 export function Overview() {
   const [sites, open] = [useSites(), openAlerts(useStore().model.alerts)];
-  if (sites === undefined) return <p>Loading …</p>;
   const { mood, text } = verdictOf(sites);
   const sum = (of: readonly FleetSite[], key: "devices" | "online"): string =>
     countText(of.reduce((all, one) => all + one[key], 0));
@@ -56,6 +55,7 @@ export function Overview() {
         </p>
       )}
       {SITE ? <DeviceList /> : <Sites sites={sites} />}
+      {SITE && sites[0] && store.session?.role === "admin" && <Rename of={sites[0]} />}
     </>
   );
 }
@@ -101,7 +101,7 @@ function Sites({ sites }: { readonly sites: readonly FleetSite[] }) {
         {sites.map((one) => (
           <tr key={one.site}>
             <th scope="row">
-              <SiteLink site={one.site} />
+              <SiteLink site={one.site} /> {one.name !== one.site && <small>id {one.site}</small>}
             </th>
             <td>
               <Pill state={conditionOf(one)} />

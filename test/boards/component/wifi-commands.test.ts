@@ -32,8 +32,8 @@ test("only an admin changes a board's network, and no message or audit entry has
   const program = await benchProgram("esp32-c3");
   const credentials = new Credentials(data);
   const secret = await credentials.addDevice("pot", []);
-  await credentials.addUser("ada", "admin", LOGIN);
-  await credentials.addUser("otto", "operator", LOGIN);
+  await credentials.accounts.addUser("ada", "admin", LOGIN);
+  await credentials.accounts.addUser("otto", "operator", LOGIN);
   const port = await freePort();
   const url = `mqtt://127.0.0.1:${port}`;
   const running = await startGateway({

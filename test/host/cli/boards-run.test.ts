@@ -56,7 +56,7 @@ test("each board logs in with its own password, and a person's log-in is told so
   await writeImage(image, await builtApp("firmware/apps/check/app.ts"));
   for (const id of ["board-01", "board-02"])
     appendFileSync(logins, await tardi(`device add ${id} --data ${data} --json`));
-  const password = await new Credentials(data).addUser("ana", "admin", undefined);
+  const password = await new Credentials(data).accounts.addUser("ana", "admin", undefined);
   const port = await freePort();
   const text = `data: ${data}\nlog: { level: silent }\nmqtt: { port: ${port} }\nhttp: { port: 0 }\n`;
   const gateway = await runGateway(loadConfig(text, "x.yaml"));

@@ -12,7 +12,7 @@ async function rig(passwords: boolean) {
   const routes = [{ service: "it" }, { path: "/open", role: "none", service: "it" }];
   const place = placeWith({ passwords, services: [{ name: "it", urls: [it.url] }], routes });
   const credentials = new Credentials(place.data, () => undefined);
-  await credentials.addUser("ana", "viewer", PASSWORD);
+  await credentials.accounts.addUser("ana", "viewer", PASSWORD);
   return { it, credentials, proxy: await proxyAt(place) };
 }
 
@@ -27,7 +27,7 @@ test("a password gives the user's role until it is changed, and never reaches th
   expect((await ask(proxy, "/open", { auth: `${auth}3` })).status).toBe(200);
   expect(it.seen[0]?.headers["x-forwarded-user"]).toBe("ana");
   expect(it.seen.filter(({ headers }) => "authorization" in headers)).toEqual([]);
-  await credentials.setPassword("ana", undefined);
+  await credentials.accounts.setPassword("ana", undefined);
   await until("the old password is refused", async () => (await ask(proxy, "/", { auth })).status === 401);
 });
 

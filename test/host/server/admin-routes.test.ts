@@ -11,10 +11,10 @@ import { ended, running } from "../../support/processes.ts";
 const [folder, port] = [scratchFolder(), await freePort()];
 const data = join(folder, "data");
 const credentials = new Credentials(data);
-await credentials.addUser("first", "admin", undefined);
-await credentials.addUser("second", "viewer", undefined);
-const admin = await credentials.addToken("setup", "admin", undefined);
-const operator = await credentials.addToken("shift", "operator", undefined);
+await credentials.accounts.addUser("first", "admin", undefined);
+await credentials.accounts.addUser("second", "viewer", undefined);
+const admin = await credentials.accounts.addToken("setup", "admin", undefined);
+const operator = await credentials.accounts.addToken("shift", "operator", undefined);
 const config = { data, mqtt: { port: 0 }, http: { port }, log: { level: "silent" }, store: { segmentMb: 1 } };
 writeFileSync(join(folder, "tardigrade.yaml"), JSON.stringify(config));
 const gateway = await running(["gateway", "run", "--announce"], /"ready"/, folder);
@@ -36,8 +36,8 @@ async function request(line: string, body?: object, { token } = admin) {
 const roles = () => credentials.read().users.map(({ name, role }) => `${name} ${role}`);
 
 test("the last admin keeps that role until there is another admin", async () => {
-  await credentials.setRole("first", "admin");
-  await credentials.setRole("second", "viewer");
+  await credentials.accounts.changeUser("first", { role: "admin" });
+  await credentials.accounts.changeUser("second", { role: "viewer" });
   const refused = { status: 400, text: expect.stringContaining("is the last user with the role admin") };
   for (const role of ["operator", "viewer"])
     expect(await request("PATCH /api/users/first", { role })).toEqual(refused);
@@ -54,8 +54,8 @@ test("two admins cannot be demoted at once", async () => {
     ["first", "second"].map((name) => request(`PATCH /api/users/${name}`, { role: "operator" })),
   );
   expect(roles().filter((role) => role.endsWith("admin"))).toHaveLength(1);
-  await credentials.setRole("first", "operator");
-  await credentials.setRole("second", "admin");
+  await credentials.accounts.changeUser("first", { role: "operator" });
+  await credentials.accounts.changeUser("second", { role: "admin" });
 });
 
 test.for<[string, object?]>([
@@ -68,10 +68,14 @@ test.for<[string, object?]>([
 });
 
 test("removing a person names all that they have seen, also through a token, and --all revokes it", async () => {
-  await credentials.addUser("leaver", "admin", undefined);
-  await credentials.addToken("leaver-laptop", "viewer", undefined);
-  await credentials.addToken("leavers", "viewer", undefined);
-  const theirs = await new Credentials(data, undefined, "leaver").addToken("script", "admin", undefined);
+  await credentials.accounts.addUser("leaver", "admin", undefined);
+  await credentials.accounts.addToken("leaver-laptop", "viewer", undefined);
+  await credentials.accounts.addToken("leavers", "viewer", undefined);
+  const theirs = await new Credentials(data, undefined, "leaver").accounts.addToken(
+    "script",
+    "admin",
+    undefined,
+  );
   await expect
     .poll(async () => (await request("GET /api/access", undefined, theirs)).status, { timeout: 60_000 })
     .toBe(200);

@@ -28,7 +28,7 @@ async function open(mqtt = "") {
     ["second", "operator"],
     ["viewer", "viewer"],
   ] as const)
-    passwords[name] = String(await credentials.addUser(name, role, undefined));
+    passwords[name] = String(await credentials.accounts.addUser(name, role, undefined));
   const text = `
 data: ${data}
 mqtt: { port: ${port}, username: shared, password: shared-password, role: device${mqtt} }

@@ -40,7 +40,7 @@ const PATIENCE = { timeout: 60_000 };
 const [main = 0, plain = 0, forUsers = 0] = await freePorts(3);
 const credentials = new Credentials(data);
 const passwords: Record<string, string | undefined> = {
-  ana: await credentials.addUser("ana", "admin", undefined),
+  ana: await credentials.accounts.addUser("ana", "admin", undefined),
   pot: await credentials.addDevice("pot", []),
   plug: await credentials.addDevice("plug", ["tele/plug/#"]),
   all: "the-shared-password",
@@ -91,7 +91,7 @@ test.each([
 });
 
 test("a token counts as a user, whatever name comes with it", async () => {
-  const { token: password } = await credentials.addToken("script", "admin", undefined);
+  const { token: password } = await credentials.accounts.addToken("script", "admin", undefined);
   await expect.poll(() => outcome(forUsers, "any", { password }), PATIENCE).toBe("ok");
   expect(await outcome(plain, "any", { password })).toBe("users-not-allowed");
   expect(await outcome(plain, "plug", { password })).toBe("wrong-password");
@@ -107,7 +107,7 @@ test("without TLS a device has only its topics, and stays connected until its pa
     await expect(plug.publishAsync(topic, "", { qos: 1 })).rejects.toThrow("Not authorized");
   await expect(plug.subscribeAsync("tardi/home/plug/down")).rejects.toThrow("Not authorized");
   const lamp = await logIn(plain, "lamp");
-  await credentials.revoke("device", "lamp");
+  await credentials.accounts.revoke("device", "lamp");
   await expect.poll(() => lamp.connected, PATIENCE).toBe(false);
   await plug.publishAsync("tele/plug/STATE", "{}", { qos: 1 });
 });

@@ -4,9 +4,9 @@ import type { Mutant } from "../table.ts";
 export const ROWS: readonly Mutant[] = [
   {
     name: "the last admin can become an operator",
-    file: "host/server/admin/access-service.ts",
-    find: 'role !== undefined && role !== "admin"',
-    replace: 'role === "viewer"',
+    file: "host/api/admin/account-service.ts",
+    find: 'after.users.some(({ role }) => role === "admin")',
+    replace: 'after.users.some(({ role }) => role !== "viewer")',
     test: "test/host/server/admin-routes.test.ts",
   },
   {

@@ -49,17 +49,25 @@ export async function startPostgres(settings: readonly string[] = []) {
     child.kill("SIGQUIT");
     return ended(child);
   };
+  /** Resolves with the URL of an empty database. */
+  const create = async (): Promise<string> => {
+    const name = `fleet${++made}`;
+    await admin.query(`create database ${name}`);
+    return urlOf(name);
+  };
   await start();
   return {
     port,
     query: admin.query,
     start,
     kill,
-    /** Resolves with the URL of an empty database. */
-    create: async (): Promise<string> => {
-      const name = `fleet${++made}`;
-      await admin.query(`create database ${name}`);
-      return urlOf(name);
+    create,
+    /** Restores a dump into a new database, and resolves with its URL. */
+    copy: async (url: string): Promise<string> => {
+      const input = execFileSync(join(POSTGRES_BIN, "pg_dump"), ["-n", "fleet", url]);
+      const restored = await create();
+      execFileSync(join(POSTGRES_BIN, "psql"), ["-q", "-v", "ON_ERROR_STOP=1", restored], { input });
+      return restored;
     },
     [Symbol.asyncDispose]: async () => {
       await admin.close();

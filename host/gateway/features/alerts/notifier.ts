@@ -41,7 +41,7 @@ export interface NotifierParts {
   readonly records: Records;
   readonly receivers: () => readonly Receiver[];
   readonly leads: () => boolean;
-  readonly originOf: (alertId: string) => Origin;
+  readonly originOf: (alertId: string, raisedMs?: number) => Origin;
 }
 
 export interface Failure {
@@ -284,7 +284,7 @@ export class Notifier {
 
   #notificationOf({ alert, step }: Pick<Pending, "alert" | "step">): Notification {
     const { serial, timeMs, update, replaces } = step;
-    const { site, id, timeZone } = this.#parts.originOf(alert.id);
+    const { site, id, timeZone } = this.#parts.originOf(alert.id, alert.raisedMs);
     return {
       id: `${this.#parts.site}-${timeMs}-${serial}`,
       site,

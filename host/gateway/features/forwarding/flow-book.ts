@@ -130,6 +130,12 @@ export abstract class FlowBook implements PacketStore {
     return instead;
   }
 
+  /** Gives the open batches this topic. Call it before the link reads them. */
+  readdressBatches(topic: string): void {
+    for (const flow of this.flows.values())
+      if (flow.topic.endsWith("/bridge/batch")) this.flows.set(flow.messageId, { ...flow, topic });
+  }
+
   /** Drops the oldest packet that is set aside. Returns its offset, or -1 if there is none. */
   dropAside(): number {
     for (const flow of this.flows.values()) {

@@ -161,6 +161,8 @@ export class Forwarder {
     this.alerts = new ForwarderAlerts(options);
     this.#passRemoved();
     this.#progressMs = clock.monotonicMs();
+    // After a rename, neither the broker nor the fleet server takes the topic with the old name.
+    if (options.live?.hold) journal.readdressBatches(this.#format.probe(true).topic);
     this.#link = options.link(journal, options.live);
     this.#stopLink = [
       this.#link.onState((up) => {

@@ -13,7 +13,7 @@ import { Failure } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { countText, dateTimeText, numberText, unitText, valueText } from "../../format.ts";
 import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
-import { ask, store } from "../../store.ts";
+import { ask, siteName, store } from "../../store.ts";
 
 const SHOWN_MAX = 200;
 const FIELDS = [
@@ -185,7 +185,7 @@ function Series({ series }: { readonly series: ReportSeries }) {
   return (
     <section class="panel report" aria-label={`${site} ${device} ${series.metric}`}>
       <h2>
-        {site}, {deviceLabel}: {metricLabel}
+        {siteName(site)}, {deviceLabel}: {metricLabel}
         {unitText(unit) && ` in ${unitText(unit)}`}
       </h2>
       <p class="quiet">{facts.filter(Boolean).join(" · ")}</p>

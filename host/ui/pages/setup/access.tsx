@@ -1,13 +1,15 @@
 /** The forms for users, API tokens and device passwords. */
+
 import { useState } from "preact/hooks";
 import type { Access as AccessList, Changed } from "../../../api/admin/schemas.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
+import { Prose } from "../../components/parts.tsx";
 import { counted, dateTimeText } from "../../format.ts";
 import { Form } from "../../forms/form.tsx";
 import { Remove, Secret, savedText, useAnswer, useBodySchema } from "../../forms/parts.tsx";
 import type { Values } from "../../forms/values.ts";
-import { ask, store, useStore } from "../../store.ts";
+import { ask, siteName, store, useStore } from "../../store.ts";
 
 export function Access() {
   return useStore().session?.authentication ? <Lists /> : <FirstAdmin />;
@@ -15,18 +17,19 @@ export function Access() {
 
 function FirstAdmin() {
   const schema = useBodySchema("post", "api/users");
-  const { role, ...properties } = schema?.properties ?? {};
+  const { role, sites, ...properties } = schema?.properties ?? {};
   const create = async ({ name, password }: Values): Promise<void> => {
     await ask("api/users", { method: "POST", body: { name, password, role: "admin" } });
     await ask("api/session", { method: "POST", body: { user: name, password } });
-    await store.open();
+    await (store.fleet?.refresh() ?? store.open());
   };
   return (
     <section class="panel" aria-labelledby="first-admin">
       <h2 id="first-admin">Create the first admin</h2>
       <p>
-        This turns authentication on for the dashboard, the API and the built-in MQTT broker. Devices that
-        connect without a password are refused from then on, so create their passwords next.
+        {store.fleet
+          ? "This turns authentication on for the dashboard and the API."
+          : "This turns authentication on for the dashboard, the API and the built-in MQTT broker. Devices that connect without a password are refused from then on, so create their passwords next."}
       </p>
       {schema && (
         <Form
@@ -42,18 +45,18 @@ function FirstAdmin() {
 function Lists() {
   const { answer, failure, reload } = useAnswer<AccessList>("api/access");
   if (answer === undefined) return <Failure text={failure} />;
-  const users = answer.users.map(({ name, role, shownTo }) => ({
+  const users = answer.users.map(({ name, role, sites, shownTo }) => ({
     shownTo,
     id: name,
     name,
-    about: role,
-    editable: { role },
+    about: rightsText(role, sites),
+    editable: { role, sites: sites?.map(siteName) ?? ["*"] },
   }));
-  const tokens = answer.tokens.map(({ id, name, role, expiresMs, shownTo }) => ({
+  const tokens = answer.tokens.map(({ id, name, role, sites, expiresMs, shownTo }) => ({
     shownTo,
     id,
     name,
-    about: `${role} · ${id} · ${expiryText(expiresMs)}`,
+    about: `${rightsText(role, sites)} · ${id} · ${expiryText(expiresMs)}`,
   }));
   const devices = answer.devices.map(({ id, topics, shownTo }) => ({
     shownTo,
@@ -63,11 +66,44 @@ function Lists() {
   }));
   return (
     <>
+      {answer.suspended && (
+        <p role="alert" class="banner">
+          <Prose text={answer.suspended} />
+        </p>
+      )}
       <Credentials one="user" path="api/users" rows={users} reload={reload} />
       <Credentials one="token" path="api/tokens" rows={tokens} reload={reload} />
-      <Credentials one="device password" path="api/device-passwords" rows={devices} reload={reload} />
+      {store.fleet ? (
+        <FileUsers users={answer.configured ?? []} />
+      ) : (
+        <Credentials one="device password" path="api/device-passwords" rows={devices} reload={reload} />
+      )}
     </>
   );
+}
+
+function FileUsers({ users }: { readonly users: NonNullable<AccessList["configured"]> }) {
+  if (users.length === 0) return null;
+  return (
+    <section class="panel" aria-label="fleet.yaml">
+      <h2>{counted(users.length, "user")} in fleet.yaml</h2>
+      <p>To change or remove them, edit that file at every instance.</p>
+      <ul class="rows">
+        {users.map(({ name, role, sites }) => (
+          <li key={name}>
+            <span class="grow">
+              <strong>{name}</strong>
+              <small>{rightsText(role, sites)}</small>
+            </span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function rightsText(role: string, sites: readonly string[] | undefined): string {
+  return sites === undefined ? role : `${role} of ${sites.map(siteName).join(", ")}`;
 }
 
 function expiryText(expiresMs: number | undefined): string {

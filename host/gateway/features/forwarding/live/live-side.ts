@@ -312,7 +312,11 @@ export class UplinkLive implements LiveSide {
     const { backlogBytes = 0, delivery } = this.#forwarder?.info() ?? {};
     const hasFailed = this.#problems.has("requests") || this.#problems.has("responses");
     return siteHealth(this.#host, {
-      ...(this.#comparison && { compares: true, position: this.#comparison.position }),
+      ...(this.#comparison && {
+        compares: true,
+        log: this.#host.log.id.toString(36),
+        position: this.#comparison.position,
+      }),
       ...(this.#options.confirm && {
         timeZone: nameOfZone(this.#host.timeZone),
         rules: this.#host.queries.rules().fleet,

@@ -71,6 +71,8 @@ export function alertMessage(
 export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {
   /** Set if the site compares its data with the fleet server's by itself. */
   readonly compares?: true;
+  /** The id of the log, by which a fleet server notices that a site's name was edited. */
+  readonly log?: string;
   /** Where the site must begin again if the server's database loses what came after this message. */
   readonly position?: string | undefined;
   /** Only a fleet server gets the time zone, and the digests of the rules that the site has from it. */

@@ -1,0 +1,80 @@
+/** Users and tokens, as the HTTP API of a gateway or of a fleet server changes them. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { AccessFile } from "../../gateway/access/access-file.ts";
+import { type AccountParts, type AccountStore, Accounts } from "../../gateway/access/accounts.ts";
+import { personBehind, secretsKnownTo } from "../../gateway/access/known-secrets.ts";
+import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
+import type { AccountService, Changed } from "./schemas.ts";
+
+export interface AccountServiceParts extends Omit<AccountParts, "shownTo"> {
+  /** Resolves when the caller's next request will see the change. */
+  applied(secret?: string): Promise<Changed>;
+  /** Returns whether there is an admin outside the store. */
+  hasOtherAdmin?(): boolean;
+}
+
+export function accountService(parts: AccountServiceParts): AccountService {
+  const { applied, hasOtherAdmin } = parts;
+  const store: AccountStore = {
+    ...parts.store,
+    // The check is under the store's lock, because two admins may demote each other at once.
+    change: (action, target, edit) =>
+      parts.store.change(action, target, (before) => {
+        const after = edit(before);
+        if (!hasOtherAdmin?.()) requireAdminLeft(before, after);
+        return after;
+      }),
+  };
+  const seenBy = (caller: Principal): Accounts =>
+    new Accounts({ ...parts, store, shownTo: personBehind(store.read(), caller) });
+  return {
+    access: () => {
+      const { users, tokens, devices } = store.read();
+      return {
+        users: users.map(({ name, role, sites, createdMs, shownTo }) => ({
+          name,
+          role,
+          sites,
+          createdMs,
+          shownTo,
+        })),
+        tokens: tokens.map(({ id, name, role, sites, createdMs, expiresMs, shownTo }) => ({
+          id,
+          name,
+          role,
+          sites,
+          createdMs,
+          expiresMs,
+          shownTo,
+        })),
+        devices: devices.map(({ id, topics, createdMs, shownTo }) => ({ id, topics, createdMs, shownTo })),
+      };
+    },
+    addUser: async ({ name, role, password, sites }, caller) =>
+      applied(await seenBy(caller).addUser(name.trim().toLowerCase(), role, password, sites)),
+    changeUser: async (name, change, caller) => {
+      if (Object.keys(change).length === 0)
+        throw new TardigradeError("REQUEST_INVALID", "Give a role, a password or both.");
+      await seenBy(caller).changeUser(name, change);
+      return applied();
+    },
+    addToken: async ({ name, role, days, sites }, caller) =>
+      applied((await seenBy(caller).addToken(name, role, days, sites)).token),
+    revoke: async (kind, id) => {
+      await seenBy(ANONYMOUS).revoke(kind, id);
+      const known =
+        kind === "user" ? secretsKnownTo(store.read(), id).map(({ description }) => description) : [];
+      const warning = `${id} may still know ${known.join(", ")}. Revoke or change each of them.`;
+      return { ...(await applied()), ...(known.length > 0 && { warnings: [warning] }) };
+    },
+  };
+}
+
+function requireAdminLeft(before: AccessFile, after: AccessFile): void {
+  const last = before.users.find(({ role }) => role === "admin");
+  if (last !== undefined && !after.users.some(({ role }) => role === "admin"))
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `${last.name} is the last user with the role admin. Add another admin first.`,
+    );
+}

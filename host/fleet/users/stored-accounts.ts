@@ -1,0 +1,114 @@
+/**
+ * Keeps the users and tokens in one row of fleet.records.
+ *
+ * A backup can bring back somebody who was revoked since, so restored log-ins are suspended until an admin
+ * resumes them. The row names the table that it was written to, and a restored dump has a new table. A copy
+ * of the database's files has the same one, so there only a running instance notices, by the revision.
+ */
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { type AccessFile, EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
+import type { AccountStore } from "../../gateway/access/accounts.ts";
+import type { Connections, Query } from "../database.ts";
+import { findSites } from "../identity/names.ts";
+
+const ROW = "kind = 'accounts' and key = ''";
+/** A new server may give a table the same number as the old one did, but hardly the same transaction too. */
+const HOME = `(select format('%s %s', oid, xmin) from pg_type where oid = 'fleet.records'::text::regtype)`;
+const IS_SUSPENDED = `value->>'home' is distinct from ${HOME}`;
+export const ARE_LOGINS_SUSPENDED = `exists (select from fleet.records where ${ROW} and ${IS_SUSPENDED})`;
+/** With the time in it, a change after a restore has a higher revision than those that were lost. */
+const NEXT_REVISION =
+  "greatest((value->>'revision')::bigint + 1, (extract(epoch from now()) * 1000)::bigint)";
+const merge = (fields: string): string =>
+  `update fleet.records set value = (value::jsonb || jsonb_build_object(${fields}))::json where ${ROW}`;
+
+export const SUSPENDED = {
+  summary: "The log-ins in the database are suspended, because a restore may have brought revoked ones back",
+  advice:
+    "Check `tardi fleet user list` and `tardi fleet token list`, repeat the changes since the backup, and run `tardi fleet user resume`.",
+} as const;
+
+interface Stored {
+  readonly access: AccessFile;
+  /** It is 0 if the database has never had a log-in. */
+  readonly revision: number;
+  readonly isSuspended: boolean;
+}
+const NOTHING: Stored = { access: EMPTY_ACCESS, revision: 0, isSuspended: false };
+
+export interface StoredAccounts extends AccountStore {
+  /** Returns what was read last. */
+  state(): Stored;
+  refresh(): Promise<void>;
+  resume(): Promise<void>;
+}
+
+/** `audit` runs in the transaction of each change. */
+export async function openStoredAccounts(
+  database: Connections,
+  audit?: (query: Query, action: string, target: string) => Promise<void>,
+): Promise<StoredAccounts> {
+  let known = NOTHING;
+  // Reads take turns, because one that was overtaken would look like a restore.
+  let reading = Promise.resolve();
+  const read = async (): Promise<void> => {
+    known = await readAfter(database.query, known);
+  };
+  const refresh = (): Promise<void> => {
+    reading = reading.then(read, read);
+    return reading;
+  };
+  const write = async (
+    action: string,
+    target: string,
+    work: (query: Query) => Promise<unknown>,
+  ): Promise<void> => {
+    await refresh();
+    await database.transaction((query) => work(query).then(() => audit?.(query, action, target)));
+    // The change counts even if this fails, and its secret must be shown.
+    await refresh().catch(() => undefined);
+  };
+  await refresh();
+  return {
+    refresh,
+    state: () => known,
+    read: () => known.access,
+    findSites: (names) => findSites(database.query, names),
+    change: (action, target, edit) => write(action, target, (query) => applyEdit(query, edit)),
+    resume: () =>
+      write("user resume", "", (query) => query(merge(`'home', ${HOME}, 'revision', ${NEXT_REVISION}`))),
+  };
+}
+
+async function readAfter(query: Query, known: Stored): Promise<Stored> {
+  const [row] = await query<Omit<Stored, "access"> & { access: AccessFile | null }>(
+    `select value->'revision' as revision, ${IS_SUSPENDED} as "isSuspended",
+       case when (value->>'revision')::bigint <> $1 then value->'access' end as access from fleet.records where ${ROW}`,
+    [known.access === EMPTY_ACCESS ? 0 : known.revision],
+  );
+  if (row === undefined) return { ...NOTHING, revision: known.revision };
+  const hasGoneBack = row.revision < known.revision;
+  if (hasGoneBack)
+    await query(`${merge("'home', null")} and (value->>'revision')::bigint = $1`, [row.revision]);
+  return { ...row, access: row.access ?? known.access, isSuspended: row.isSuspended || hasGoneBack };
+}
+
+async function applyEdit(query: Query, edit: (access: AccessFile) => AccessFile): Promise<void> {
+  const [locked] = await query<{ access: AccessFile | null }>(
+    `insert into fleet.records values ('accounts', '', json_build_object('home', ${HOME}))
+     on conflict (kind, key) do update set key = '' returning value->'access' as access`,
+  );
+  let access: AccessFile;
+  try {
+    access = edit(locked?.access ?? EMPTY_ACCESS);
+  } catch (error) {
+    if (!isTardigradeError(error)) throw error;
+    throw new TardigradeError(error.code, error.message.replace("`tardi ", "`tardi fleet "));
+  }
+  if ([...access.users, ...access.tokens].some(({ role, sites }) => role === "admin" && sites))
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "An admin always has all sites. Choose another role, or give * as the sites.",
+    );
+  await query(merge(`'access', $1::text::jsonb, 'revision', ${NEXT_REVISION}`), [JSON.stringify(access)]);
+}
