@@ -16,3 +16,20 @@ export interface Confirmation {
   /** The answer to the site's message of the type `compare` that has this `number`. */
   readonly answer?: { readonly number: number; readonly body: unknown };
 }
+
+/** Identifies one change that a fleet server has made at a site. */
+export interface Generation {
+  /** The database's epoch. A restored database may use a number again, but in another epoch. */
+  readonly epoch: string;
+  readonly number: number;
+  /** In a request, the generation that the site has named with the ticket. */
+  readonly after?: Generation | null;
+}
+
+const GENERATION_MAX = 1e15;
+
+export function isGeneration(value: unknown): value is Generation {
+  const { epoch, number } = Object(value);
+  const isEpoch = typeof epoch === "string" && /^[0-9a-f-]{1,36}$/.test(epoch);
+  return isEpoch && Number.isInteger(number) && number > 0 && number < GENERATION_MAX;
+}

@@ -16,7 +16,7 @@ import type { BrokerLogin } from "../io/mqtt/login.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
 import { parseOutsideJson } from "../io/outside-json.ts";
 import { systemRandom } from "../io/random.ts";
-import type { Dispose } from "../io/seams.ts";
+import type { Clock, Dispose } from "../io/seams.ts";
 import { followBrokers } from "./broker-failover.ts";
 import { logInPreferringVersion5 } from "./broker-login.ts";
 
@@ -45,7 +45,7 @@ interface Pending {
   /** How far it is, where the answer takes long. */
   progressed(data: unknown): void;
   /** Sends the request again with the ticket that a site's uplink has issued. Only the first call counts. */
-  confirm(ticket: string): void;
+  confirm(ticket: string, generation: unknown): void;
   /** Adds a part of a long response, and returns the whole when it is complete. */
   assemble(part: Static<typeof Part>): string | undefined;
   cancelTimeout: Dispose;
@@ -63,7 +63,9 @@ export interface RequestOptions {
 export class BridgeClient {
   readonly client: MqttClient;
   readonly site: string;
-  readonly #clock = systemClock();
+  /** Runs when a site has issued a ticket. It returns further fields for the request, or rejects to end it. */
+  permit: ((offer: { readonly verb: string; readonly generation: unknown }) => Promise<object>) | undefined;
+  readonly #clock: Clock;
   readonly #pending = new Map<string, Pending>();
   readonly #caller: string | undefined;
   readonly #onMessage: OnMessageCallback;
@@ -74,7 +76,13 @@ export class BridgeClient {
   #followsState = false;
 
   /** The connection must be subscribed to the responses. `caller` is for the site's audit log. */
-  constructor(client: MqttClient, { site, topicPrefix = "" }: Omit<BridgeOptions, "url">, caller?: string) {
+  constructor(
+    client: MqttClient,
+    { site, topicPrefix = "" }: Omit<BridgeOptions, "url">,
+    caller?: string,
+    clock: Clock = systemClock(),
+  ) {
+    this.#clock = clock;
     // A user name without a password may be a token.
     this.#caller = caller ?? (client.options.password === undefined ? undefined : client.options.username);
     this.#prefix = topicPrefix;
@@ -169,19 +177,23 @@ export class BridgeClient {
         });
       const topic = this.#prefix + bridgeTopic(this.site, `request/${verb}`);
       const asked = (): string => JSON.stringify({ ...body, transaction, ...confirmation });
+      const fail = (error: Error): void => {
+        this.#pending.delete(transaction);
+        pending.cancelTimeout();
+        reject(error);
+      };
       const send = (): void =>
         void this.client.publish(topic, asked(), { qos: 1 }, (error) => {
           if (!isForbidden(error)) return;
-          this.#pending.delete(transaction);
-          pending.cancelTimeout();
           const role = roleForVerb(verb);
-          reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
+          fail(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
         });
       const waitAgain = (): void => {
         pending.cancelTimeout();
         pending.cancelTimeout = timeOut();
       };
       let partsChars = 0;
+      let hasTicket = false;
       const pending: Pending = {
         resolve,
         reject,
@@ -191,11 +203,17 @@ export class BridgeClient {
           waitAgain();
           onProgress?.(data);
         },
-        confirm: (ticket) => {
-          if (confirmation !== undefined) return;
-          confirmation = { ticket, caller: this.#caller };
-          waitAgain();
-          send();
+        confirm: (ticket, generation) => {
+          if (hasTicket) return;
+          hasTicket = true;
+          const proceed = (fields: object): void => {
+            if (!this.#pending.has(transaction)) return;
+            confirmation = { ...fields, ticket, caller: this.#caller };
+            waitAgain();
+            send();
+          };
+          if (this.permit === undefined) proceed({});
+          else this.permit({ verb, generation }).then(proceed).catch(fail);
         },
         assemble: ({ index, of, text }) => {
           partsChars += Math.max(text.length, PART_CHARS_MIN);
@@ -226,7 +244,7 @@ export class BridgeClient {
     if (answer.status === "progress") return pending.progressed(answer.data);
     if (answer.status === "part")
       return this.#answered((Value.Check(Part, answer) && pending.assemble(answer)) || "");
-    if (typeof answer.ticket === "string") return pending.confirm(answer.ticket);
+    if (typeof answer.ticket === "string") return pending.confirm(answer.ticket, answer.generation);
     this.#pending.delete(answer.transaction);
     pending.cancelTimeout();
     if (answer.status === "ok") return pending.resolve(answer.data);

@@ -9,12 +9,14 @@ import { listAlerts } from "./alerts/answers.ts";
 import { forRequests } from "./database.ts";
 import { listDesired, NewDesired, saveDesired } from "./desired/wanted.ts";
 import { DeviceSearch, findDevices } from "./devices.ts";
+import { Choice, choose, showBehind } from "./generations/choice.ts";
 import { requireAllSites } from "./http-server.ts";
 import { addRelease, createJob, type JobRequest, listJobs, NewJob, stopJob } from "./jobs.ts";
 import { isWritable } from "./open-database.ts";
 import { addOperations, type OperationParts } from "./operations.ts";
 import { listSites } from "./queries.ts";
 import type { Retention } from "./retention.ts";
+import { previewDesired, previewJob } from "./waves/preview.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -31,6 +33,7 @@ export function addApi(app: FastifyInstance, parts: FleetApiParts): void {
   );
   addOperations(app, parts);
   addFleetRoutes(app, parts);
+  addDifferenceRoutes(app, parts);
   // Anybody may ask, so the requests share their answers.
   const canStore = seldom(() => isWritable(database.pool("control").query), { clock, everyMs: 200 });
   app.get("/healthz", { config: { role: "none" } }, () => ({ state: "live" }));
@@ -41,6 +44,37 @@ export function addApi(app: FastifyInstance, parts: FleetApiParts): void {
       ...(parts.store && { readings: !parts.store.isFailing }),
     };
     return reply.code(Object.values(state).every(Boolean) ? 200 : 503).send(state);
+  });
+}
+
+/** These show what the server would change, and take a person's choice if it is behind. */
+function addDifferenceRoutes(app: FastifyInstance, { database, callers }: FleetApiParts): void {
+  const pages = forRequests(database.pool("pages"));
+  const { query } = pages;
+  app.post<{ Body: JobRequest }>("/api/fleet/jobs/preview", { schema: { body: NewJob } }, (request) =>
+    previewJob(query, request.body, callers.sitesOf(request)),
+  );
+  app.post<{ Body: Static<typeof NewDesired> }>(
+    "/api/fleet/desired/preview",
+    { schema: { body: NewDesired } },
+    (request) => {
+      requireAllSites(callers.sitesOf(request));
+      return previewDesired(query, request.body);
+    },
+  );
+  app.get("/api/fleet/behind", async (request) => {
+    const allowed = callers.sitesOf(request);
+    const behind = await showBehind(query);
+    return {
+      behind: behind && {
+        ...behind,
+        sites: behind.sites.filter(({ site }) => allowed?.includes(site) ?? true),
+      },
+    };
+  });
+  app.post<{ Body: Static<typeof Choice> }>("/api/fleet/behind", { schema: { body: Choice } }, (request) => {
+    requireAllSites(callers.sitesOf(request));
+    return choose(pages, request.body).then(() => ({}));
   });
 }
 

@@ -7,6 +7,7 @@ import { applyCorrections } from "./clocks.ts";
 import type { Database } from "./database.ts";
 import { reviewSites } from "./desired/review.ts";
 import type { Expiry } from "./expiry.ts";
+import { noticeBehind } from "./generations/hold.ts";
 import type { Ingest } from "./ingest.ts";
 import { JobRunner, type JobRunnerParts } from "./job-runner.ts";
 import type { LineStore } from "./line-protocol.ts";
@@ -48,6 +49,7 @@ export async function startChores(parts: ChoreParts): Promise<Dispose> {
   const stops = [
     repeat(2000, () => takeShare(database, link)),
     repeat(1000, () => notifications.step()),
+    repeat(2000, () => link.isUp && noticeBehind(database, link)),
     repeat(1000, () => reviewSites(database, onError)),
     repeat(1000, () => link.isUp && jobs.look()),
     repeat(2000, () => applyCorrections(database)),

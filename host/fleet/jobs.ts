@@ -9,6 +9,7 @@ import { isGroup, tagOf } from "../gateway/tags.ts";
 import { type Connections, type Query, storableJson } from "./database.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
 import type { FleetJob } from "./types.ts";
+import { PACE_FIELDS, WATCHED_UNTIL } from "./waves/turns.ts";
 
 const LISTED_MAX = 50;
 const WAVES = [10, 50];
@@ -21,6 +22,7 @@ export const NewJob = Type.Object(
     sites: Type.Optional(Type.Array(Type.String({ pattern: "^[a-z0-9-]{1,31}$" }), { minItems: 1 })),
     /** The percentages of the sites that have begun after each wave. A single site goes before them. */
     waves: Type.Optional(Type.Array(Type.Number({ minimum: 0, maximum: 100 }), { maxItems: 20 })),
+    ...PACE_FIELDS,
   },
   closed,
 );
@@ -44,30 +46,36 @@ export async function releaseFile(query: Query, id: string): Promise<Uint8Array>
 }
 
 /** The job covers the allowed sites that have the target's devices now. Throws REQUEST_INVALID. */
-export function createJob(
-  database: Connections,
-  request: JobRequest,
-  { by, allowed }: { readonly by: string; readonly allowed: Sites },
-): Promise<{ readonly id: unknown }> {
-  const { rollout, settings, resend, waves } = request;
+export async function checkedJob(query: Query, request: JobRequest, allowed: Sites) {
+  const { rollout, settings, resend } = request;
   const invalid = (message: string): Error => new TardigradeError("REQUEST_INVALID", message);
   if ([rollout, settings, resend].filter(Boolean).length !== 1)
     throw invalid("A job needs exactly one of rollout, settings and resend.");
   const { release, target: typed, force, ...policy } = rollout ?? {};
   policyOf(policy);
   const target = typed?.trim().toLowerCase() ?? (settings && `tag:${settings.tag}`) ?? "";
-  return database.transaction(async (query) => {
-    const rows = await query<{ site: string }>(
-      `select site from fleet.sites s where ${IS_ALLOWED} and retired is null and not is_expected and ($4 or exists (
+  const rows = await query<{ site: string }>(
+    `select site from fleet.sites s where ${IS_ALLOWED} and retired is null and not is_expected and ($4 or exists (
          select from fleet.devices where site = s.site and presence <> 'removed' and (device = $2 or status->'tags' ? $3)))`,
-      [allowed, target, isGroup(target) ? tagOf(target) : "", resend !== undefined],
-    );
-    const fitting = rows.map(({ site }) => site);
-    const sites = [...new Set(request.sites ?? fitting)];
-    const unfit = sites.find((site) => !fitting.includes(site));
-    if (unfit !== undefined || sites.length === 0)
-      throw invalid(`You have no site${unfit ? ` "${unfit}"` : ""}${target && ` with ${target}`}.`);
-    const file = release === undefined ? undefined : summarizeRelease(await releaseFile(query, release));
+    [allowed, target, isGroup(target) ? tagOf(target) : "", resend !== undefined],
+  );
+  const fitting = rows.map(({ site }) => site);
+  const sites = [...new Set(request.sites ?? fitting)];
+  const unfit = sites.find((site) => !fitting.includes(site));
+  if (unfit !== undefined || sites.length === 0)
+    throw invalid(`You have no site${unfit ? ` "${unfit}"` : ""}${target && ` with ${target}`}.`);
+  const file = release === undefined ? undefined : summarizeRelease(await releaseFile(query, release));
+  return { sites, target, release: file };
+}
+
+export function createJob(
+  database: Connections,
+  request: JobRequest,
+  { by, allowed }: { readonly by: string; readonly allowed: Sites },
+): Promise<{ readonly id: unknown }> {
+  const { settings, resend, waves } = request;
+  return database.transaction(async (query) => {
+    const { sites, target, release: file } = await checkedJob(query, request, allowed);
     const what = file ? `${file.name} ${file.version}` : JSON.stringify(settings?.desired);
     const title = resend
       ? `Send again from ${new Date(resend.fromMs).toISOString()}`
@@ -90,7 +98,7 @@ export function earlyWaves(sites: number, percentages: readonly number[] = WAVES
 /** No further site begins. Only somebody who has all of the job's sites can stop it. Throws NOT_FOUND. */
 export async function stopJob(query: Query, allowed: Sites, id: number): Promise<void> {
   const rows = await query(
-    `update fleet.jobs set is_stopped = true where id = $2 and ($1::text[] is null or not request ? 'wanted')
+    `update fleet.jobs set is_stopped = true where id in ($2, -$2::int) and ($1::text[] is null or not request ? 'wanted')
        and not exists (select from fleet.job_sites where job = $2 and not ${IS_ALLOWED}) returning id`,
     [allowed, id],
   );
@@ -103,8 +111,9 @@ export function listJobs(query: Query, allowed: Sites): Promise<FleetJob[]> {
     `select id, request->>'title' as title, created_by as by, ${msOf("created")} as "createdMs",
        case when bool_or(state = 'failed') then 'failed' when bool_and(state = 'done') then 'done'
          when is_stopped then 'stopped' else 'running' end as state,
-       json_agg(json_build_object('site', site, 'state', state, 'detail', detail) order by site) as sites
-     from fleet.jobs join fleet.job_sites on job = id where ${IS_ALLOWED} and review is null group by id order by id desc limit ${LISTED_MAX}`,
+       json_agg(json_strip_nulls(json_build_object('site', site, 'state', state, 'detail', detail,
+         'watchedUntilMs', ${WATCHED_UNTIL})) order by site) as sites
+     from fleet.jobs join fleet.job_sites s on job = id where ${IS_ALLOWED} and not request ? 'wanted' group by id order by id desc limit ${LISTED_MAX}`,
     [allowed],
   );
 }

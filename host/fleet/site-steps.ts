@@ -1,5 +1,5 @@
 /** What jobs and desired states ask of one site. */
-import { isTardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { uploadRelease } from "../client/rollout-client.ts";
 import { refusalReasonOf } from "../gateway/features/rollouts/refusals.ts";
@@ -14,6 +14,13 @@ export const PATIENT = { timeoutMs: 30_000 };
 
 /** Without `state`, the step keeps the one that it has. */
 export type Progress = Partial<JobStep> & { readonly cursor?: string | undefined };
+
+const TEMPORARY = /UNREACHABLE|TIMED_OUT|TIMEOUT|OUTCOME_UNKNOWN|QUEUE_FULL|LINK_DOWN|^KV_|^DISK_/;
+
+/** Returns whether to try again. A site that restarts during an upload has lost its first parts. */
+export function isTemporary(error: TardigradeError): boolean {
+  return TEMPORARY.test(error.code) || refusalReasonOf(error) === "UPLOAD_INCOMPLETE";
+}
 
 export async function isStopped(query: Query, job: number): Promise<boolean> {
   return (await query("select id from fleet.jobs where id = $1 and is_stopped", [job])).length > 0;

@@ -1,9 +1,10 @@
 /** The alerts that a site cannot raise about itself: it is silent, takes no requests, or falls behind. */
 
 import { codeOf } from "../gateway/ports.ts";
-import type { Connections, Database, Query } from "./database.ts";
+import { type Connections, type Database, type Query, storableJson } from "./database.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";
 import type { SiteLink } from "./site-link.ts";
+import { CHANGE_CODES, findChangeAlerts } from "./waves/change-alerts.ts";
 
 /** Three heartbeats. */
 export const SILENT_MS = 180_000;
@@ -39,7 +40,7 @@ const WATCHES = [
   },
   {
     code: "DESIRED_STATE_FAILED",
-    when: "site in (select site from fleet.job_sites join fleet.desired using (job) where state = 'failed')",
+    when: "site in (select site from fleet.job_sites s join fleet.desired d on s.job in (d.job, -d.job) where state = 'failed')",
     summary: "The site could not reach a desired state, so no further site gets it",
     advice: "Read the reason on the page Desired state, and then change the state or try again.",
   },
@@ -116,6 +117,7 @@ export function judgeSites(database: Connections): Promise<void> {
         mayRaise,
       );
     }
+    await setChangeAlerts(query);
     // A site of version 0.3.0 does not compare its alerts, and may never report that one has ended.
     await query(`update fleet.alerts a set cleared = now() from fleet.sites s
       where a.site = s.site and cleared is null and id not like 'fleet %' and health->'openAlerts' = '0'
@@ -147,6 +149,27 @@ async function judgeHearing(
   // When it ends, the slower sites get their time to connect again.
   await query("update fleet.chores set done = now() where name = 'deaf'");
   return { outage: "SITES_SILENT", hasListened: false };
+}
+
+/** These alerts have a text for each site, which follows the facts. */
+async function setChangeAlerts(query: Query): Promise<void> {
+  const found = (await findChangeAlerts(query)).map(({ site, ...alert }) => ({
+    site,
+    id: alert.id,
+    alert: { ...alert, message: `${alert.summary}. ${alert.advice}` },
+  }));
+  // A silent site has an alert already. While the server is behind, it cannot say that a difference is gone.
+  await query(
+    `with found as (select * from json_to_recordset($1::text::json) as r(site text, id text, alert jsonb)),
+       ended as (update fleet.alerts set cleared = now() where cleared is null and id like 'fleet %' and alert->>'code' = any($2)
+         and (site, id) not in (select site, id from found) and not exists (select from found where id = 'fleet SERVER_BEHIND')),
+       reworded as (update fleet.alerts a set alert = f.alert from found f
+         where cleared is null and a.site = f.site and a.id = f.id and a.alert <> f.alert)
+     insert into fleet.alerts select site, id, now(), null, alert from found f
+     where not exists (select from fleet.alerts where cleared is null and site = f.site and id = f.id)
+       and not exists (select from fleet.sites where site = f.site and ${IS_SILENT})`,
+    [storableJson(found), CHANGE_CODES],
+  );
 }
 
 /** Keeps the alert open for just the sites that a query selects. */

@@ -9,6 +9,9 @@ export const FLEET_CODES = [
   "DOWNLINK_DEAD",
   "BACKLOG_GROWING",
   "DESIRED_STATE_FAILED",
+  "DESIRED_STATE_DIFFERS",
+  "JOB_INCOMPLETE",
+  "SERVER_BEHIND",
   "BROKER_UNREACHABLE",
   "INGEST_FAILING",
   "SITES_SILENT",
@@ -63,6 +66,8 @@ export interface JobStep {
   readonly site: string;
   readonly state: "waiting" | "running" | "done" | "failed";
   readonly detail: string;
+  /** It is present while other sites wait for the end of this site's watch. */
+  readonly watchedUntilMs?: number;
 }
 
 export interface FleetJob {
@@ -82,6 +87,47 @@ export interface Difference {
   readonly why?: string | undefined;
 }
 
+export interface Pace {
+  /** How long each wave of sites is watched. */
+  readonly watchMs: number;
+  /** How long a site may take to confirm settings or rules. */
+  readonly patienceMs: number;
+}
+
+export interface SiteDifferences {
+  readonly site: string;
+  readonly total: number;
+  /** The first twenty. */
+  readonly differences: readonly Difference[];
+}
+
+/** What a desired state or a job would change. */
+export interface Preview extends Pace {
+  readonly devices: number;
+  readonly conforming: number;
+  /** How many sites have begun after each wave. */
+  readonly waves: readonly number[];
+  readonly rules: readonly { readonly name: string; readonly change: "added" | "changed" | "removed" }[];
+  readonly rulesWatchMs?: number;
+  readonly sites: readonly SiteDifferences[];
+}
+
+/** Why the server changes nothing, and what it would change. */
+export interface BehindView {
+  readonly cause: "restored" | "recovered" | "site";
+  readonly sinceMs: number;
+  /** It identifies this difference in the choice. */
+  readonly seen: string;
+  readonly sites: readonly (SiteDifferences & {
+    /** The site has taken a change that the database does not know. */
+    readonly isAhead: boolean;
+    /** Without this, the differences come from what the database had stored. */
+    readonly isHeard: boolean;
+    /** The site's version remembers generations. */
+    readonly remembers: boolean;
+  })[];
+}
+
 export interface DesiredView {
   readonly tag: string;
   readonly job: number;
@@ -91,7 +137,7 @@ export interface DesiredView {
   /** The name and the version of the wanted release. */
   readonly firmware: string | null;
   /** As it was posted. */
-  readonly wanted: {
+  readonly wanted: Partial<Pace> & {
     readonly rollout?: { readonly release: string; readonly watchMs?: number };
     readonly settings?: DeviceSummary["reported"];
     readonly rules?: readonly Rule[];

@@ -11,6 +11,7 @@ import { consumption } from "./features/consumption/consumption.ts";
 import { deviceEvents } from "./features/devices/device-events.ts";
 import { deviceTopics } from "./features/devices/device-topics.ts";
 import { enrolment } from "./features/enrolment/enrolment.ts";
+import { fleetGeneration } from "./features/fleet-rules/fleet-generation.ts";
 import { fleetRules } from "./features/fleet-rules/fleet-rules.ts";
 import { forwarding } from "./features/forwarding/forwarding.ts";
 import { groups } from "./features/groups/groups.ts";
@@ -38,6 +39,7 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     traces,
     deviceTopics({ intervalMs: limits.stateIntervalMs }),
     fromFleet.feature,
+    fleetGeneration(options),
     alerts(fromFleet.alerts, options.machine),
     outputs,
     shadows,

@@ -12,7 +12,7 @@ import type { CommandService, CommandView } from "./features/commands/types.ts";
 import type { ConsumptionService } from "./features/consumption/types.ts";
 import type { DeviceService, DeviceSummary } from "./features/devices/types.ts";
 import type { EnrolmentService } from "./features/enrolment/types.ts";
-import type { FleetRuleService } from "./features/fleet-rules/types.ts";
+import type { FleetGenerationService, FleetRuleService } from "./features/fleet-rules/types.ts";
 import type { GroupService } from "./features/groups/types.ts";
 import type { HealthService, HealthView } from "./features/health/types.ts";
 import type { InsightService } from "./features/insight/types.ts";
@@ -146,6 +146,7 @@ export interface GatewayService
     ApplyService,
     CommandService,
     ConsumptionService,
+    FleetGenerationService,
     FleetRuleService,
     ReportService,
     DeviceService,

@@ -1,9 +1,13 @@
 /** Takes one site a step towards a desired state. Any step can be repeated. */
+
+import { isTardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
 import { isOpen } from "../../gateway/features/rollouts/types.ts";
 import type { Query } from "../database.ts";
-import { isStopped, PATIENT, type Progress, progressOf, startRollout } from "../site-steps.ts";
-import { isDone, plansOf } from "./review.ts";
+import { isStopped, isTemporary, PATIENT, type Progress, progressOf, startRollout } from "../site-steps.ts";
+import { NOW_MS } from "../waves/turns.ts";
+import type { Plan } from "./plan.ts";
+import { isDone, noteRefusal, plansOf } from "./review.ts";
 import type { Desired } from "./wanted.ts";
 
 /** A wave need not wait long for a device that is offline, because it gets its own rollout later. */
@@ -11,17 +15,24 @@ const PATIENCE_MS = 300_000;
 /** So many requests fit into a step's lease. */
 const DEVICES_MAX = 50;
 
-/** `mark` is in the author of the job's rollouts. */
-export async function converge(
-  query: Query,
-  client: BridgeClient,
-  {
-    job,
-    site,
-    mark,
-    wanted,
-  }: Pick<Desired, "wanted"> & { readonly job: number; readonly site: string; readonly mark: string },
-): Promise<Progress> {
+interface Step extends Pick<Desired, "wanted"> {
+  readonly job: number;
+  readonly site: string;
+  /** It is in the author of the job's rollouts. */
+  readonly mark: string;
+}
+
+export async function convergeRules(query: Query, client: BridgeClient, step: Step): Promise<Progress> {
+  const { job, site, wanted } = step;
+  const plan = (await plansOf(query, site)).get(job);
+  if (!plan?.canAct) return { state: plan && isDone(plan) ? "done" : "waiting" };
+  await noteSending(query, step);
+  await client.request("uplink/rules", { group: wanted.tag, rules: wanted.rules ?? [] }, PATIENT);
+  return {};
+}
+
+export async function convergeDevices(query: Query, client: BridgeClient, step: Step): Promise<Progress> {
+  const { job, site, mark, wanted } = step;
   const firmware = wanted.rollout && (await client.request("firmware", {}, PATIENT));
   const own = firmware?.rollouts.find(({ by }) => by.includes(mark));
   const plan = (await isStopped(query, job)) ? undefined : (await plansOf(query, site)).get(job);
@@ -33,11 +44,8 @@ export async function converge(
   if (own && !isWithdrawn && own.state !== "done") return progressOf(own);
   if (plan === undefined) return { state: "waiting" };
   if (isDone(plan)) return { state: "done" };
-  if (!plan.canAct) return plan.isUnconfirmed ? {} : { state: "waiting" };
-  if (plan.needsRules)
-    await client.request("uplink/rules", { group: wanted.tag, rules: wanted.rules ?? [] }, PATIENT);
-  for (const [device, desired] of [...plan.settings].slice(0, DEVICES_MAX))
-    await client.request("shadow/set", { device, desired, yieldToAutomations: true });
+  if (!plan.canAct) return { state: "waiting" };
+  await sendSettings(query, client, step, plan);
   const [first] = plan.outdated;
   if (first === undefined || firmware === undefined || wanted.rollout === undefined) return {};
   const other = firmware.rollouts.find(isOpen);
@@ -51,4 +59,21 @@ export async function converge(
     { patienceMs: PATIENCE_MS, ...wanted.rollout, target },
   );
   return progress;
+}
+
+async function sendSettings(query: Query, client: BridgeClient, step: Step, plan: Plan): Promise<void> {
+  if (plan.hasEffect) await noteSending(query, step);
+  for (const [device, desired] of [...plan.settings].slice(0, DEVICES_MAX))
+    await client.request("shadow/set", { device, desired }).catch((error: unknown) => {
+      if (!isTardigradeError(error) || isTemporary(error)) throw error;
+      return noteRefusal(query, step, device, error.message);
+    });
+}
+
+/** The deadline begins before the request, whose response may be lost. */
+async function noteSending(query: Query, { job, site }: Step): Promise<void> {
+  await query(
+    `update fleet.job_sites set review = jsonb_build_object('sentMs', ${NOW_MS}) || review where job = $1 and site = $2`,
+    [job, site],
+  );
 }

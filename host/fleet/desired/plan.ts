@@ -15,6 +15,8 @@ export interface SiteFacts {
   /** The digests of the rules that the site has for each tag, or null if it accepts none. */
   readonly rules: Readonly<Record<string, number>> | null;
   readonly devices: readonly PlannedDevice[];
+  /** Why the site has lately refused the settings of each device. */
+  readonly refused?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface Plan {
@@ -26,9 +28,11 @@ export interface Plan {
   /** The site would refuse a rollout to the whole tag. */
   hasUnfit: boolean;
   readonly settings: Map<string, Record<string, Value>>;
+  /** Some of those settings are for a device that is online. */
+  hasEffect: boolean;
+  /** The rules differ, and the site can take them now. */
   needsRules: boolean;
-  /** A device that is online has not yet confirmed what it was sent. */
-  isUnconfirmed: boolean;
+  /** The server can send a release or settings now. */
   canAct: boolean;
 }
 
@@ -43,8 +47,8 @@ export function planOf(desired: Desired, all: readonly Desired[], site: SiteFact
     outdated: [],
     hasUnfit: false,
     settings: new Map(),
+    hasEffect: false,
     needsRules: false,
-    isUnconfirmed: false,
     canAct: false,
   };
   const digest = Object.entries(site.rules ?? {}).find(([name]) => name === tag)?.[1];
@@ -61,11 +65,15 @@ export function planOf(desired: Desired, all: readonly Desired[], site: SiteFact
     plan.differences.length > 0 &&
     !desired.release &&
     Object.keys(desired.wanted.settings ?? {}).length === 0;
+  const refused = new Map(Object.entries(site.refused ?? {}));
   for (const device of devices) {
     const others = all.filter(({ wanted }) => wanted.tag !== tag && device.tags?.includes(wanted.tag));
     const before = plan.differences.length;
+    const refusal = refused.get(device.id);
     // A setting may be new in the release, or mean something else there.
-    if (!awaitsRelease(plan, device, desired, others)) planSettings(plan, device, desired, others);
+    if (!awaitsRelease(plan, device, desired, others))
+      planSettings(plan, { ...device, refusal }, desired, others);
+    plan.hasEffect ||= device.state === "online" && plan.settings.has(device.id);
     plan.devices += 1;
     plan.conforming += Number(plan.differences.length === before && !provesNothing);
   }
@@ -77,7 +85,19 @@ export function planOf(desired: Desired, all: readonly Desired[], site: SiteFact
   return {
     ...plan,
     differences: plan.differences.map((one) => ({ ...one, why: hindrance ?? one.why })),
-    canAct: hindrance === undefined && (plan.needsRules || plan.outdated.length + plan.settings.size > 0),
+    needsRules: hindrance === undefined && plan.needsRules,
+    canAct: hindrance === undefined && plan.outdated.length + plan.settings.size > 0,
+  };
+}
+
+/** Returns the part of a plan that concerns the rules, which have waves of their own. */
+export function rulesPartOf(plan: Plan): Plan {
+  const differences = plan.differences.filter(({ device }) => device === undefined);
+  return {
+    ...plan,
+    differences,
+    conforming: differences.length > 0 ? 0 : plan.devices,
+    canAct: plan.needsRules,
   };
 }
 
@@ -114,7 +134,7 @@ function awaitsRelease(
 
 function planSettings(
   plan: Plan,
-  device: PlannedDevice,
+  device: PlannedDevice & { readonly refusal: string | undefined },
   { wanted }: Desired,
   others: readonly Desired[],
 ): void {
@@ -122,7 +142,7 @@ function planSettings(
   for (const [key, value] of Object.entries(wanted.settings ?? {})) {
     if (isSame(reported?.[key], value) && isSame(desired?.[key] ?? value, value)) continue;
     const rival = others.find((other) => !isSame(other.wanted.settings?.[key] ?? value, value));
-    let why = conflictWith(rival) ?? settingProblem(device, key, value);
+    let why = conflictWith(rival) ?? settingProblem(device, key, value) ?? device.refusal;
     if (why === undefined && isSame(desired?.[key], value)) {
       const holder = overruled?.[key];
       why = holder
@@ -130,7 +150,6 @@ function planSettings(
         : state === "online"
           ? "The device has not confirmed it."
           : OFFLINE;
-      plan.isUnconfirmed ||= state === "online" && !holder;
     } else if (why === undefined) plan.settings.set(id, { ...plan.settings.get(id), [key]: value });
     const present = isSame(reported?.[key], value) ? desired?.[key] : reported?.[key];
     plan.differences.push({ device: id, what: `${key} is ${present ?? "missing"}, not ${value}`, why });

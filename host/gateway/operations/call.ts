@@ -6,12 +6,19 @@ import type { ErrorCode } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { GroupOutcome } from "../features/groups/types.ts";
 
+/**
+ * The connection on which a request has arrived, if that gives it a right. Only the code that owns the
+ * connection sets it. No field of a request can, and nodes do not pass it on.
+ */
+export type Origin = "uplink";
+
 /** What a handler gets beside its input. */
 export interface Call<Service> {
   readonly service: Service;
   readonly clock: Clock;
   /** The name of the user, token or client that asks. */
   readonly by: string;
+  readonly origin?: Origin | undefined;
   /** It is aborted when the caller has left. Only HTTP can tell that. */
   readonly signal?: AbortSignal | undefined;
   /** An operation on a group calls this with each device's outcome. */

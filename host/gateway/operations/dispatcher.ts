@@ -7,13 +7,14 @@ import type { Clock, Random } from "../../io/seams.ts";
 import type { GroupOutcome } from "../features/groups/types.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
-import type { Callable } from "./call.ts";
+import type { Callable, Origin } from "./call.ts";
 import { ASKED_MAX, type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
 export interface Caller {
   readonly by: string;
+  readonly origin?: Origin;
   /** The caller's network address, if it is known. */
   readonly from?: string | undefined;
   /** Runs before the handler, if this node carries out the operation. */
@@ -56,7 +57,11 @@ export class Dispatcher {
   }
 
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */
-  runHere(operation: Callable, input: Input, { by, check, signal, tell = () => undefined }: Caller): unknown {
+  runHere(
+    operation: Callable,
+    input: Input,
+    { by, origin, check, signal, tell = () => undefined }: Caller,
+  ): unknown {
     check?.();
     const { feature } = operation;
     const service = feature === undefined ? this.#parts.service : this.#parts.serviceOf?.(feature);
@@ -65,7 +70,7 @@ export class Dispatcher {
         "NOT_FOUND",
         `The feature "${feature}" is not turned on in this gateway's configuration.`,
       );
-    return operation.handle(input, { service, clock: this.#parts.clock, by, signal, tell });
+    return operation.handle(input, { service, clock: this.#parts.clock, by, origin, signal, tell });
   }
 
   /** Works like runHere(), but on the node that owns the device, if the operation needs that. */

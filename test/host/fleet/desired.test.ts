@@ -6,14 +6,15 @@ import { type PlannedDevice, planOf } from "../../../host/fleet/desired/plan.ts"
 import { applySettings } from "../../../host/fleet/site-steps.ts";
 import { checkedRequest } from "../../../host/gateway/bridge/requests.ts";
 import "../../../host/gateway/features/apply/group-transactions.ts";
+import type { Caller } from "../../../host/gateway/operations/dispatcher.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const RULES = [{ name: "Warm", metric: "t", above: 5, forSeconds: 0 }];
 
-function clientOf(world: GatewayWorld, by = "uplink for ana"): BridgeClient {
+function clientOf(world: GatewayWorld, caller: Caller = { by: "ana", origin: "uplink" }): BridgeClient {
   const request = async (verb: string, body = {}) => {
     const { operation, input } = checkedRequest(verb, structuredClone(body));
-    const output = Object(await world.gateway.operations.runHere(operation, input, { by }));
+    const output = Object(await world.gateway.operations.runHere(operation, input, caller));
     return operation.isForGroup ? { outcomes: await output.outcomes } : output;
   };
   return { request: (verb, body) => world.settle(request(verb, body)) } as BridgeClient;
@@ -85,8 +86,9 @@ test("a job leaves an offline device a desired value, but not a misspelt one", a
 
 test("the fleet's rules outlast a power cut, and count only while the site accepts them", async () => {
   const { world, device } = await siteWith({ acceptsFleetRules: true });
-  const send = (by?: string) => clientOf(world, by).request("uplink/rules", { group: "cold", rules: RULES });
-  await expect(send("olga")).rejects.toThrow(/Only a fleet server/);
+  const send = (caller?: Caller) =>
+    clientOf(world, caller).request("uplink/rules", { group: "cold", rules: RULES });
+  await expect(send({ by: "uplink for olga" })).rejects.toThrow(/Only a fleet server/);
   await send();
   await world.crash("power", { acceptsFleetRules: true });
   await world.clock.advance(1000);

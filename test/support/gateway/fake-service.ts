@@ -186,6 +186,8 @@ export function fakeService(): FakeService {
     outlook: async () => [],
     forecast: async ({ device, metric }) => ({ part: `device:${device}`, metric, unit: "", verdict: "" }),
     rules: () => ({ rules: [] }),
+    fleetGeneration: () => null,
+    takeFleetGeneration: async () => undefined,
     setFleetRules: async () => undefined,
     report: async () => ({ series: [] }),
     consumption: async ({ device, metric, by = "day" }) => {

@@ -7,11 +7,9 @@ import { SiteRecord } from "../../site-record.ts";
 import { tagOf } from "../../tags.ts";
 import type { AlertsOptions, Rule } from "../alerts/settings.ts";
 import type { Feature } from "../feature.ts";
-import { digestOfRules, type FleetRuleService, type RulesInForce } from "./types.ts";
+import { digestOfRules, type FleetRuleService, READ_EVERY_MS, type RulesInForce } from "./types.ts";
 
 const NAME = "fleet-rules";
-/** The other nodes of a site read a change within this time. */
-const READ_EVERY_MS = 10_000;
 
 /** The feature must open before the alerts, which get the returned options. */
 export function fleetRules({ alerts, transactions: shared, acceptsFleetRules }: GatewayOptions): {

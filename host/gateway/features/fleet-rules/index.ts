@@ -42,9 +42,9 @@ export const fleetRules = declareFeature({
       input: fields({ group: Tag, rules: FleetRules }),
       output: Nothing,
       mqtt: { verb: "uplink/rules" },
-      handle: ({ group, rules }, { service, by }) => {
-        // No user's name has a space. The site's own operators may not change rules.
-        if (!by.startsWith("uplink for "))
+      handle: ({ group, rules }, { service, origin }) => {
+        // The site's own operators may not change rules.
+        if (origin !== "uplink")
           throw new TardigradeError("FORBIDDEN", "Only a fleet server may send this request.");
         return service.setFleetRules(group, checkedRules(rules)).then(() => ({}));
       },

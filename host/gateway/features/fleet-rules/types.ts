@@ -1,6 +1,17 @@
-/** The alert rules that a fleet server has given a site. */
+/** What a site keeps for its fleet server: alert rules, and the generation of the last change. */
 import { crc32 } from "../../../../protocols/crc.ts";
+import type { Generation } from "../../../../protocols/uplink.ts";
 import type { Rule } from "../alerts/types.ts";
+
+/** The other nodes of a site read a change within this time. */
+export const READ_EVERY_MS = 10_000;
+
+export interface FleetGenerationService {
+  /** Returns the generation of a fleet server's last change, as far as this node knows. */
+  fleetGeneration(): Generation | null;
+  /** Stores the generation of a change that is about to begin. Rejects with TIMED_OUT if it is outdated. */
+  takeFleetGeneration(given: unknown): Promise<void>;
+}
 
 export interface RulesInForce {
   /** The site's own rules, and those of its fleet server. */

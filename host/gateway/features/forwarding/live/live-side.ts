@@ -316,6 +316,7 @@ export class UplinkLive implements LiveSide {
       ...(this.#options.confirm && {
         timeZone: nameOfZone(this.#host.timeZone),
         rules: this.#host.queries.rules().fleet,
+        generation: this.#host.queries.fleetGeneration(),
       }),
       backlogBytes,
       delivery,

@@ -49,7 +49,7 @@ export class UplinkRequests {
     let ended: ReturnType<typeof audited> | undefined;
     this.#running += 1;
     try {
-      const { ticket, caller, ...given } = parse(payload);
+      const { ticket, caller, generation, ...given } = parse(payload);
       request = given;
       // A broker does not say who has published a message.
       if (typeof caller === "string") by = `uplink for ${caller.slice(0, CALLER_CHARS_MAX)} (unverified)`;
@@ -60,9 +60,13 @@ export class UplinkRequests {
         if (ticket === undefined) return respond(this.#ticketResponse(verb, transaction));
         // The first copy gets the response.
         if (!this.#isFirstUse(ticket, verb)) return;
+        if (generation !== undefined) await this.#takeGeneration(generation);
       }
       ended = this.#audited(verb, request, by);
-      const output = await this.#run(operation, input, by, (data) =>
+      // Only a desired state sets one device for a job. A server of version 0.4.0 sends no generation.
+      const isJob = generation !== undefined || /, job \d+-/.test(by);
+      const yields = isJob && verb === "shadow/set" && !operation.isForGroup && { yieldToAutomations: true };
+      const output = await this.#run(operation, { ...input, ...yields }, by, (data) =>
         respond({ status: "progress", transaction, data }),
       );
       ended({ outcome: outcomeOf(operation, output) });
@@ -103,7 +107,17 @@ export class UplinkRequests {
     return {
       ...errorResponse(transaction, new TardigradeError("REQUEST_INVALID", message)),
       ticket: this.#tickets.issue(verb),
+      generation: this.#host.queries.fleetGeneration(),
     };
+  }
+
+  /** A node that has stalled meanwhile may have lost the uplink to one that has taken later changes. */
+  async #takeGeneration(generation: unknown): Promise<void> {
+    const { clock, queries } = this.#host;
+    const untilMs = clock.monotonicMs() + TICKET_MS;
+    await queries.takeFleetGeneration(generation);
+    if (clock.monotonicMs() > untilMs)
+      throw new TardigradeError("TIMED_OUT", "The site was too slow to begin the request. Send it again.");
   }
 
   #isFirstUse(ticket: unknown, verb: string): boolean {
@@ -124,14 +138,11 @@ export class UplinkRequests {
 
   #run(operation: ListedOperation, input: Request, by: string, onProgress: (data: unknown) => void): unknown {
     const { operations, clock } = this.#host;
-    // A fleet server of version 0.4.0 does not say so, but only its desired states set one device for a job.
-    const yields = operation.mqtt.verb === "shadow/set" &&
-      /, job \d+-/.test(by) && { yieldToAutomations: true };
     if (!operation.isForGroup)
-      return operations.run(operation, { ...input, ...yields }, { by, from: this.#options.target });
+      return operations.run(operation, input, { by, origin: "uplink", from: this.#options.target });
     return reported(
       clock,
-      (tell) => operations.runHere(operation, input, { by, tell }) as GroupRun,
+      (tell) => operations.runHere(operation, input, { by, origin: "uplink", tell }) as GroupRun,
       onProgress,
     );
   }

@@ -1,5 +1,6 @@
 /** The messages that describe the present: a device's status, an alert, and the site's health. */
 
+import type { Generation } from "../../../../../protocols/uplink.ts";
 import type { GatewayInfo } from "../../../service.ts";
 import { shownDesired } from "../../../state/shown-desired.ts";
 import type { AlertView } from "../../alerts/types.ts";
@@ -76,6 +77,7 @@ export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>,
   /** Only a fleet server gets the time zone, and the digests of the rules that the site has from it. */
   readonly timeZone?: string;
   readonly rules?: Readonly<Record<string, number>> | undefined;
+  readonly generation?: Generation | null;
   readonly delivery: string | undefined;
   /** "failed" means that requests are turned on, but that the broker does not let them through. */
   readonly requests: "off" | "viewer" | "operator" | "failed";
