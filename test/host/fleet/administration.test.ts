@@ -1,0 +1,24 @@
+// @needs postgresql
+/** Seeds of an administrator's actions. TARDIGRADE_SEED chooses the first, and TARDIGRADE_SEEDS their number. */
+import { afterAll, expect, test } from "vitest";
+import { ACTIONS, administer } from "../../support/fleet/administration/actions.ts";
+import { Office } from "../../support/fleet/administration/office.ts";
+import { startPostgres } from "../../support/fleet/postgres.ts";
+import { byTier } from "../../support/tier.ts";
+
+const postgres = await startPostgres(["fsync=off", "jit=off"]);
+afterAll(() => postgres[Symbol.asyncDispose]());
+
+const { TARDIGRADE_SEED = 1, TARDIGRADE_SEEDS = byTier({ short: 1, deep: 30 }) } = process.env;
+const SEEDS = Array.from({ length: Number(TARDIGRADE_SEEDS) }, (_, at) => Number(TARDIGRADE_SEED) + at);
+
+test.for(SEEDS)(
+  "no site takes an older decision, and each reading is stored once: seed %i",
+  { timeout: 600_000 },
+  async (seed) => {
+    const shops = [{}, { isOld: seed % 3 === 0 }, { nodes: seed % 2 === 0 ? 3 : 1 }];
+    await using office = await Office.open(await postgres.create(), shops, seed);
+    const ledger = await administer(office, ACTIONS, seed === 1 ? 1 : 2);
+    expect(ledger.taken).toBeGreaterThan(2 * shops.length);
+  },
+);
