@@ -82,10 +82,13 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await press("Add a tag");
   await fill({ Tag: "freezer" });
   await press("Save");
+  await press("Start the change");
   await press("Add a rule");
   await fill({ name: "Too warm", metric: "temperature", above: "-15", for: "0" });
   await press("Save");
-  await sees(/north.*accepts no rules.*west.*is silent/s, "desired");
+  await sees(/What will change.*Too warm is added/s, "preview");
+  await press("Start the change");
+  await sees(/Rule Too warm.*north.*accepts no rules.*west.*is silent/s, "desired");
   await open("/#/");
   await sees(/^3 alerts need attention.*0 of 3 sites.*north\s+critical.*south\s+error/s, "first");
   await press("Acknowledge");
@@ -131,6 +134,13 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   } as const;
   for (const [name, [path, text]] of Object.entries(others))
     await open(path).then(() => sees(text, IS_DEEP ? name : undefined));
+  await open("/#/desired");
+  // A restore writes the row again, as this does.
+  await fleet.column("update fleet.records set value = value where kind = 'database'");
+  await sees(/restored from a dump.*rules are missing \(tag:freezer/s, "behind");
+  await press("Keep what the sites have");
+  await sees(/tag:freezer\s+stopped/);
+  await open(others.reports[0]).then(() => sees(others.reports[1]));
   await page.emulateMedia({ media: "print" });
   expect(await page.locator("nav:visible, form:visible").count()).toBe(0);
   if (IS_DEEP) await page.screenshot({ path: "build/screenshots/leak-print-1440-light.png" });

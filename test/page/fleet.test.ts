@@ -90,6 +90,7 @@ test("an operator finds and commands a device, and follows a bad and a good rele
       .setInputFiles({ name: "lamp.wasm", mimeType: "application/wasm", buffer });
     await form.getByLabel("tag").fill("lamps");
     await press("Roll out");
+    await press("Start the change");
   };
   // The page's shortest watch is too long for a test.
   await page.route("**/api/fleet/jobs", (route) => {

@@ -12,8 +12,10 @@ import { textOf } from "../forms/values.ts";
 import { WATCHES } from "../pages/firmware/firmware.tsx";
 import { useRefusal } from "../refusal.ts";
 import { ask } from "../store.ts";
+import { Behind } from "./behind.tsx";
 import { settingsIn, uploadRelease } from "./jobs.tsx";
 import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
+import { usePreview, watchText } from "./preview.tsx";
 
 const PATH = "api/fleet/desired";
 const RULE_FIELDS = ["name", "metric", "above", "below", "forSeconds", "severity"];
@@ -24,13 +26,18 @@ type Site = DesiredView["sites"][number];
 export function DesiredStates() {
   const { answer, failure, reload } = useAnswer<{ desired: DesiredView[] }>(PATH, REFRESH_MS);
   const [isAdding, setAdding] = useState(false);
-  const save: Save = (body) => ask(PATH, { method: "POST", body }).finally(reload);
+  const { propose: save, preview } = usePreview(PATH, () => {
+    setAdding(false);
+    void reload();
+  });
   return (
     <>
       <h1>Desired state</h1>
+      <Behind />
       <p class="quiet">
         Every device with the tag gets this state, also one that was offline or is added later. A change goes
-        to one site first, then to 10 %, 50 % and all of them. A failure stops the rest.
+        to one site first, then to 10 %, 50 % and all of them. Each wave is watched, and a failure or an alert
+        stops the rest.
       </p>
       {useRefusal() === undefined && (
         <p>
@@ -39,9 +46,8 @@ export function DesiredStates() {
           </button>
         </p>
       )}
-      {isAdding && (
-        <Editor save={(body) => save({ ...body, rules: [], replaces: 0 }).then(() => setAdding(false))} />
-      )}
+      {isAdding && <Editor save={(body) => save({ ...body, rules: [], replaces: 0 })} />}
+      {preview}
       <Failure text={failure} />
       {answer?.desired.length === 0 && (
         <Empty title="No desired state yet">
@@ -67,7 +73,9 @@ function Desired({ desired, save }: { readonly desired: DesiredView; readonly sa
   const mayEdit = useRefusal() === undefined;
   const schema = useBodySchema("post", PATH)?.properties?.rules?.items;
   const change: Save = (changes) => save({ ...wanted, ...changes });
-  const differing = sites.filter(({ state, differences }) => state !== "done" || differences.length > 0);
+  const differing = sites.filter(
+    ({ state, differences, watchedUntilMs }) => watchedUntilMs || state !== "done" || differences.length > 0,
+  );
   const sum = (key: "devices" | "conforming"): number => sites.reduce((all, one) => all + one[key], 0);
   const overall = differing.length > 0 ? "differs" : sites.length > 0 ? "reached" : "no device yet";
   return (
@@ -150,7 +158,7 @@ function Desired({ desired, save }: { readonly desired: DesiredView; readonly sa
 }
 
 function Differences({
-  of: { site, state, detail, differences, devices, conforming },
+  of: { site, state, detail, differences, devices, conforming, watchedUntilMs },
   isStopped,
 }: {
   readonly of: Site;
@@ -168,10 +176,11 @@ function Differences({
         <SiteLink site={site} />
       </th>
       <td>
-        <Pill state={state === "done" ? "differs" : state} />
+        <Pill state={watchedUntilMs ? "watched" : state === "done" ? "differs" : state} />
       </td>
       <td class="whole">
         <ul>
+          {watchedUntilMs && <li>{watchText(watchedUntilMs)}</li>}
           {detail && (
             <li>
               <Prose text={detail} />
@@ -197,7 +206,7 @@ function Differences({
 
 function Editor({ wanted, save }: { readonly wanted?: DesiredView["wanted"]; readonly save: Save }) {
   const { run, failure, isBusy } = useAction();
-  const [watch, setWatch] = useState(String(wanted?.rollout?.watchMs ?? WATCHES[1][0]));
+  const [watch, setWatch] = useState(String(wanted?.watchMs ?? wanted?.rollout?.watchMs ?? WATCHES[1][0]));
   const submit = async (fields: FormData): Promise<void> => {
     const settings = settingsIn(fields);
     const kept = fields.has("any") ? undefined : wanted?.rollout?.release;
@@ -205,6 +214,7 @@ function Editor({ wanted, save }: { readonly wanted?: DesiredView["wanted"]; rea
     await save({
       tag: fields.get("tag"),
       settings,
+      watchMs: Object.keys(settings).length > 0 ? Number(watch) : undefined,
       rollout: release && { ...wanted?.rollout, release, watchMs: Number(watch) },
     });
   };

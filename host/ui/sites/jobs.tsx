@@ -10,7 +10,9 @@ import { WATCHES } from "../pages/firmware/firmware.tsx";
 import { usePolled } from "../polled.ts";
 import { useRefusal } from "../refusal.ts";
 import { ask } from "../store.ts";
+import { Behind } from "./behind.tsx";
 import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
+import { usePreview, watchText } from "./preview.tsx";
 
 const JOBS = "api/fleet/jobs";
 
@@ -18,20 +20,22 @@ export function Jobs() {
   const refusal = useRefusal();
   const { run, failure, isBusy } = useAction();
   const [watch, setWatch] = useState<string>(WATCHES[1][0]);
-  const jobs = usePolled<{ jobs: FleetJob[] }>(JOBS, isBusy, REFRESH_MS)[0]?.jobs;
+  const [started, setStarted] = useState(0);
+  const { propose, preview } = usePreview(JOBS, () => setStarted(started + 1));
+  const jobs = usePolled<{ jobs: FleetJob[] }>(JOBS, `${isBusy} ${started}`, REFRESH_MS)[0]?.jobs;
   const guard = { disabled: refusal !== undefined || isBusy, title: refusal };
   const submit = (jobOf: (fields: FormData, tag: string) => Promise<object>) => (event: Event) => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
     const tag = String(fields.get("tag")).trim().replace(/^tag:/, "");
-    run(async () => ask(JOBS, { method: "POST", body: await jobOf(fields, tag) }));
+    run(async () => propose(await jobOf(fields, tag)));
   };
   const rollOut = submit(async (fields, tag) => {
     const id = await uploadRelease(fields);
     return { rollout: { release: id, target: `tag:${tag}`, watchMs: Number(watch) } };
   });
   const apply = submit(async (fields, tag) => {
-    return { settings: { tag, desired: settingsIn(fields) } };
+    return { settings: { tag, desired: settingsIn(fields) }, watchMs: Number(watch) };
   });
   const tagField = (
     <label>
@@ -42,6 +46,7 @@ export function Jobs() {
   return (
     <>
       <h1>Jobs</h1>
+      <Behind />
       <div class="panel">
         <p class="quiet">
           A job goes to one site first, then to 10 %, 50 % and all of them. A failure stops the rest. A job
@@ -64,12 +69,14 @@ export function Jobs() {
             <input name="settings" placeholder="fanOnC=27" required />
           </label>
           {tagField}
+          <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
           <button type="submit" {...guard}>
             Apply
           </button>
         </form>
         <Failure text={failure} />
       </div>
+      {preview}
       {jobs?.map(({ id, title, state, by, createdMs, sites }) => (
         <section key={id} class="panel" aria-label={`Job ${id}`}>
           <h2>
@@ -90,7 +97,7 @@ export function Jobs() {
                   />
                 </td>
                 <td class="whole">
-                  <Prose text={step.detail} />
+                  <Prose text={step.detail} /> {step.watchedUntilMs && watchText(step.watchedUntilMs)}
                 </td>
               </tr>
             ))}
