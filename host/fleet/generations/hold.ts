@@ -30,7 +30,7 @@ const SEAL = `select value, case when xmin::text <> value->>'writer' then 'resto
 export const IS_HELD = `(exists (${BEHIND}) or exists (select from (${SEAL}) seal
   where cause is not null or ${NOW_MS} - (value->>'recoveredMs')::float8 between 0 and ${LISTEN_MS}))`;
 
-/** The job was stopped or replaced while one of its steps ran. */
+/** While a step ran, its job was stopped or replaced, or another instance finished the step. */
 export class JobStopped extends Error {}
 
 export async function noticeBehind(database: Connections, link: Pick<SiteLink, "confirm">): Promise<void> {
@@ -62,8 +62,9 @@ export async function permitChange(
   const fields = await database.transaction(async (query) => {
     // A restored database may have given the job's id to another job.
     const [job] = await query(
-      `select is_stopped, ${IS_HELD} as is_held from fleet.jobs where key = $1 for share`,
-      [jobKey],
+      `select is_stopped, ${IS_HELD} as is_held from fleet.jobs j join fleet.job_sites on job = id
+       where key = $1 and site = $2 and state = 'running' for share of j`,
+      [jobKey, site],
     );
     // A stopped job still withdraws a rollout that no device has taken.
     if (job === undefined || (job.is_stopped && verb !== "rollout/steer")) throw new JobStopped();

@@ -112,13 +112,27 @@ test("a number that is used again in another epoch counts neither at the site no
   expect([office.shops[0]?.state.target, (await office.behind())?.cause]).toEqual([1, "site"]);
 });
 
-test("a step that is under way sends nothing once its job is stopped", async () => {
+test.for([
+  ["its job is stopped", "update fleet.jobs set is_stopped = true"],
+  ["another instance has finished it", "update fleet.job_sites set state = 'done'"],
+  ["the database is restored", "update fleet.records set value = value where kind = 'database'"],
+] as const)("a step that is under way sends nothing once %s", async ([, sql]) => {
   await using office = await Office.open(await postgres.create(), [{}]);
-  const job = await office.want({ settings: { target: 1 } });
+  await office.startJob({ target: 1 });
   office.onPublish = (topic, body) => {
-    if (topic.endsWith("shadow/set")) void stopJob(office.database.query, null, job);
+    if (topic.endsWith("config/apply")) void office.database.query(sql);
     return body;
   };
   await office.world.pass("30s");
   expect(office.shops[0]?.state.target).toBe(0);
+});
+
+test("a site refuses a request whose generation it has had", async () => {
+  await using office = await Office.open(await postgres.create(), [{}]);
+  await setTarget(office, 1);
+  const generation = office.shops[0]?.site.gateway.fleetGeneration();
+  office.onPublish = (_topic, body) => ("ticket" in body ? { ...body, generation } : body);
+  await office.want({ settings: { target: 2 } });
+  await office.world.pass("20s");
+  expect(office.shops[0]?.state.target).toBe(1);
 });
