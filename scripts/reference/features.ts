@@ -29,6 +29,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "peers/fleet.test.ts",
         "peers/fleet-office.test.ts",
         "peers/fleet-kills.test.ts",
+        "host/fleet/administration.test.ts",
         "page/fleet.test.ts",
       ],
     },
@@ -108,6 +109,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "Readings by HTTP, as JSON, forms or InfluxDB's line protocol",
+      limits: "They need the embedded broker. Of InfluxDB's clients, only the one for JavaScript was tested.",
+      tests: ["host/server/http-readings.test.ts", "packages/secure-gateway.test.ts"],
+    },
+    {
       name: "Devices that describe themselves through Home Assistant's discovery",
       limits:
         "They were tested with messages in the form that six firmwares write, and not with real devices.",
@@ -153,6 +159,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "host/server/settings/keeper.test.ts",
         "host/server/settings/site-settings.test.ts",
       ],
+    },
+    {
+      name: "One file for a site's settings, rules, devices and dashboards, with diff, apply and pull",
+      limits: "The commands run on a gateway's machine. A fleet server's dashboards are not in a file.",
+      tests: ["host/server/settings/folder.test.ts", "host/io/yaml-rewrite.test.ts"],
     },
     {
       name: "Defaults that adapt to the machine's memory, CPU and storage",

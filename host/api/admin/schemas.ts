@@ -132,6 +132,7 @@ export const Discovery = Type.Object({
     Type.Object({
       host: Type.String(),
       port: Count,
+      protocol: oneOf(["mqtt", "http"] as const),
       hasTls: Type.Boolean(),
       allow: Type.Array(oneOf(LOGIN_KINDS)),
     }),
