@@ -10,7 +10,7 @@ import { DEFAULTS, type FleetConfig } from "./config.ts";
 import { type Database, forRequests } from "./database.ts";
 import { Expiry } from "./expiry.ts";
 import { type HttpParts, startHttpServer } from "./http-server.ts";
-import { readNames } from "./identity/names.ts";
+import { readTopic } from "./identity/names.ts";
 import { addSiteRoutes } from "./identity/routes.ts";
 import { Ingest } from "./ingest.ts";
 import { LineStore } from "./line-protocol.ts";
@@ -105,8 +105,7 @@ async function openParts(
   const link: SiteLink = new SiteLink(
     { ...mqtt, url: brokerUrl },
     {
-      topicOf: async (id) =>
-        (await readNames(forRequests(database.pool("control")).query, [id])).namingOf(id).topic,
+      topicOf: (id) => readTopic(forRequests(database.pool("control")).query, id),
       onError,
       onBatch: (site, payload) => ingest.receive(site, payload),
     },

@@ -4,7 +4,7 @@ import { SEVERITIES } from "../../protocols/table.ts";
 import type { HistoryPage, HistoryPoint } from "../gateway/features/devices/types.ts";
 import type { InputOf } from "../gateway/operations/table.ts";
 import type { Query } from "./database.ts";
-import { SITE_NAME } from "./identity/names.ts";
+import { SITE_NAME, SITE_TOPIC } from "./identity/names.ts";
 import { TWINS } from "./identity/senders.ts";
 import { seriesOf } from "./messages.ts";
 import { IS_SILENT } from "./site-watch.ts";
@@ -24,8 +24,7 @@ export function listSites(query: Query, sites: Sites): Promise<FleetSite[]> {
     (name) => `coalesce(health->'${name}', '0') as "${name}"`,
   );
   return query(
-    `select site, ${SITE_NAME} as name, original as "twinOf",
-       coalesce((select value->>'topic' from fleet.records where kind = 'site names' and key = site), site) as "sendsAs",
+    `select site, ${SITE_NAME} as name, original as "twinOf", ${SITE_TOPIC} as "sendsAs",
        case when is_expected then 'expected' when ${IS_SILENT} then 'silent' else coalesce(health->>'state', 'unknown') end as state,
        ${msOf("last_seen")} as "lastSeenMs", ${figures.join()}, rejected::float8, coalesce(open, 0)::int as "openAlerts",
        alert->>'severity' as severity, left(coalesce(alert->>'summary', alert->>'message'), 300) as "worstAlert"

@@ -33,7 +33,7 @@ export async function retireSite(query: Query, name: string): Promise<void> {
   await query("update fleet.devices set presence = 'removed', words = '{}' where site = $1", [site]);
   await query("update fleet.alerts set cleared = now() where site = $1 and cleared is null", [site]);
   await query(
-    "delete from fleet.job_sites where site = $1 and (state in ('waiting', 'running') or review is not null)",
+    "delete from fleet.job_sites where site = $1 and (state in ('waiting', 'running') or review ? 'devices')",
     [site],
   );
 }

@@ -29,6 +29,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "peers/fleet.test.ts",
         "peers/fleet-office.test.ts",
         "peers/fleet-kills.test.ts",
+        "host/fleet/users.test.ts",
+        "host/fleet/identity.test.ts",
         "host/fleet/administration.test.ts",
         "page/fleet.test.ts",
       ],

@@ -6,9 +6,11 @@
  * of the transaction that wrote it, which a row from a dump no longer matches. It also has an epoch, which
  * vanishes in a crash, a failover or a recovery from files (lost-commits.ts).
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { HEARTBEAT_MS, isGeneration } from "../../../protocols/uplink.ts";
 import type { Connections, Query } from "../database.ts";
+import { SITE_TOPIC } from "../identity/names.ts";
 import { SCHEMA_LOCK } from "../migrations.ts";
 import type { SiteLink } from "../site-link.ts";
 import { NOW_MS } from "../waves/turns.ts";
@@ -42,7 +44,7 @@ export async function noticeBehind(database: Connections, link: Pick<SiteLink, "
     const after = await query(BEHIND);
     const added = after.map(({ key }) => key).filter((key) => !before.some((one) => one.key === key));
     return query<{ site: string }>(
-      "select site from fleet.sites where retired is null and ($1 or site = any($2))",
+      `select ${SITE_TOPIC} as site from fleet.sites where retired is null and ($1 or site = any($2))`,
       [wasBroken && after.length > 0, added],
     );
   });

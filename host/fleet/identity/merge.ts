@@ -1,6 +1,8 @@
 /** Moves what a site has stored under a second id to its first one, and leaves out what both have. */
+import type { Generation } from "../../../protocols/uplink.ts";
 import { GROUP } from "../alerts/conditions.ts";
 import type { Query } from "../database.ts";
+import { addGeneration } from "../generations/generations.ts";
 import { seriesOf, sortMessages } from "../messages.ts";
 import { msOf } from "../queries.ts";
 import { freshMessages } from "../repeats.ts";
@@ -27,6 +29,7 @@ export async function mergeSites(query: Query, ids: Ids, hasOtherStore: boolean)
     );
   await moveEvents(query, ids);
   await moveAlerts(query, ids);
+  await moveDecisions(query, ids);
   await query("update fleet.clocks set site = $2 where site = $1", ids);
   await query(DEVICES, ids);
   // The first id keeps its position, because after a restore the site must send again from there.
@@ -44,7 +47,10 @@ export async function mergeSites(query: Query, ids: Ids, hasOtherStore: boolean)
 export async function forgetSite(query: Query, site: string): Promise<void> {
   for (const table of ["latest", "events", "devices", "alerts", "rejected", "job_sites", "sites"])
     await query(`delete from fleet.${table} where site = $1`, [site]);
-  await query("delete from fleet.records where kind in ('site twin', 'replaced until') and key = $1", [site]);
+  await query(
+    "delete from fleet.records where kind in ('site twin', 'replaced until', 'behind') and key = $1",
+    [site],
+  );
 }
 
 /** The readings count as repaired, so that they are recognised if their messages come again (repeats.ts). */
@@ -99,6 +105,31 @@ async function moveAlerts(query: Query, ids: Ids): Promise<void> {
   await query(ALERTS, ids);
 }
 
+/** A job that has waited for the first id must not undo what the site has taken under the second. */
+async function moveDecisions(query: Query, ids: Ids): Promise<void> {
+  const [from, to] = ids;
+  const [known] = await query<{ value: Generation[] }>(
+    "delete from fleet.records where kind = 'generation' and key = $1 returning value",
+    [from],
+  );
+  for (const generation of known?.value ?? []) await addGeneration(query, to, generation);
+  await query(
+    `insert into fleet.records select kind, $2, value from fleet.records where kind = 'behind' and key = $1
+     on conflict (kind, key) do update set value = excluded.value`,
+    ids,
+  );
+  await query(OVERTAKEN, ids);
+  await query(
+    `delete from fleet.job_sites s using fleet.job_sites o, fleet.jobs j
+     where s.site = $2 and o.site = $1 and o.job = s.job and j.id = s.job and not request ? 'resend'`,
+    ids,
+  );
+  await query(
+    "update fleet.job_sites set site = $2 where site = $1 and job not in (select job from fleet.job_sites where site = $2)",
+    ids,
+  );
+}
+
 async function* pagesOf<Row>(query: Query, sql: string, values: readonly unknown[]): AsyncIterable<Row[]> {
   await query(`declare moved no scroll cursor for ${sql}`, values);
   for (;;) {
@@ -109,6 +140,11 @@ async function* pagesOf<Row>(query: Query, sql: string, values: readonly unknown
   await query("close moved");
 }
 
+const OVERTAKEN = `update fleet.job_sites s set state = 'done', is_idle = true,
+    detail = 'Skipped, because the site has begun a later job under its new name.'
+  from fleet.jobs j where j.id = s.job and site = $2 and state in ('waiting', 'running') and not request ?| '{wanted,resend}'
+    and job < (select max(job) from fleet.job_sites join fleet.jobs l on l.id = job
+      where site = $1 and state <> 'waiting' and not l.request ? 'resend')`;
 const SENDS_AGAIN = `select from fleet.sites where site = $1 and epoch <> fleet.epoch()
   and (health->'compares' = 'true' or health->>'requests' <> 'off')`;
 const LACKING = `select (extract(epoch from time) * 1000)::float8 as "timeMs", value, 0 as nonce, clock::text,

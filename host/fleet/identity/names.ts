@@ -17,6 +17,10 @@ export interface Naming {
 export const SITE_NAME =
   "coalesce((select value->'names'->-1->>'name' from fleet.records where kind = 'site names' and key = site), site)";
 
+/** The name in that site's topics. */
+export const SITE_TOPIC =
+  "coalesce((select value->>'topic' from fleet.records where kind = 'site names' and key = site), site)";
+
 export class SiteNames {
   readonly #namings: ReadonlyMap<string, Naming>;
   readonly #ids: ReadonlyMap<string, string>;
@@ -56,6 +60,10 @@ export async function readNames(query: Query, only: readonly string[] | null = n
     [only],
   );
   return new SiteNames(rows.map(({ key, value }) => [key, value]));
+}
+
+export async function readTopic(query: Query, id: string): Promise<string> {
+  return (await readNames(query, [id])).namingOf(id).topic;
 }
 
 /** The rows of the kind "site id" are the index by name. */

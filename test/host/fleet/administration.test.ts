@@ -1,11 +1,15 @@
 // @needs postgresql
 /** Seeds of an administrator's actions. TARDIGRADE_SEED chooses the first, and TARDIGRADE_SEEDS their number. */
+
 import { afterAll, expect, test } from "vitest";
+import { scratchFolder } from "../../support/command-line.ts";
 import { ACTIONS, administer } from "../../support/fleet/administration/actions.ts";
+import { IdentityActions } from "../../support/fleet/administration/identity-actions.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
 import { byTier } from "../../support/tier.ts";
 
+const folder = scratchFolder();
 const postgres = await startPostgres(["fsync=off", "jit=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 
@@ -13,12 +17,20 @@ const { TARDIGRADE_SEED = 1, TARDIGRADE_SEEDS = byTier({ short: 1, deep: 30 }) }
 const SEEDS = Array.from({ length: Number(TARDIGRADE_SEEDS) }, (_, at) => Number(TARDIGRADE_SEED) + at);
 
 test.for(SEEDS)(
-  "no site takes an older decision, and each reading is stored once: seed %i",
+  "no site takes an older decision, no leaver returns, and each reading is stored once: seed %i",
   { timeout: 600_000 },
   async (seed) => {
     const shops = [{}, { isOld: seed % 3 === 0 }, { nodes: seed % 2 === 0 ? 3 : 1 }];
-    await using office = await Office.open(await postgres.create(), shops, seed);
-    const ledger = await administer(office, ACTIONS, seed === 1 ? 1 : 2);
+    await using office = await Office.open(
+      await postgres.create(),
+      shops.map((one) => ({ ...one, isWet: true })),
+      seed,
+    );
+    const ledger = await administer(
+      office,
+      [...ACTIONS, ...new IdentityActions(office, folder).actions],
+      seed === 1 ? 1 : 2,
+    );
     expect(ledger.taken).toBeGreaterThan(2 * shops.length);
   },
 );

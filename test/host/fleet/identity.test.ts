@@ -131,6 +131,28 @@ test.each(["view", "table"] as const)(
   },
 );
 
+test("after a merge, a job that waited for the old name does not undo a later one", async () => {
+  await using fleet = await startFleet({ database: await postgres.create() });
+  for (const site of ["north", "harbour"]) await fleet.deliver(site, [health()]);
+  await fleet.column(
+    `insert into fleet.jobs (request, waves, created_by, is_stopped) select '{}', '{1}', 'ada', true from generate_series(1, 3)`,
+  );
+  await fleet.column(`insert into fleet.job_sites values (1, 'north', 'waiting'), (2, 'north', 'waiting'),
+    (2, 'harbour', 'done'), (3, 'harbour', 'waiting')`);
+  await fleet.column(
+    `insert into fleet.records values ('generation', 'harbour', '[{"epoch":"e","number":7}]')`,
+  );
+  await rename(fleet, "north", "harbour", true);
+  expect(await fleet.column("select state from fleet.job_sites where site = 'north' order by job")).toEqual([
+    "done",
+    "done",
+    "waiting",
+  ]);
+  expect(
+    await fleet.column("select value from fleet.records where kind = 'generation' and key = 'north'"),
+  ).toEqual([[{ epoch: "e", number: 7 }]]);
+});
+
 test("a site that reports another's log gets nothing of it, and is a copy once the other reports", async () => {
   await using fleet = await startFleet({ database: await postgres.create() });
   const heartbeat = health({ compares: true, position: "k3x:10" });

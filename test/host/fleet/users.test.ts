@@ -76,7 +76,8 @@ test("a restored dump lets no leaver in, and the commands work despite a mistake
     "fleet LOGINS_SUSPENDED",
   ]);
   await fleetCommand("user resume", config);
-  await poll(statuses).toEqual([401, 200, 401]);
+  await poll(async () => (await fleet.ask("/api/session")).error.message).toContain("needs a token");
+  expect(await statuses()).toEqual([401, 200, 401]);
   expect(await fleetCommand("token list", config)).toMatchObject([{ name: "stayer", sites: "*" }]);
 });
 

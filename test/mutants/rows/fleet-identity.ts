@@ -82,4 +82,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: SITES,
   },
+  {
+    name: "a merge of sites revives an older job",
+    file: "host/fleet/identity/merge.ts",
+    find: "await query(OVERTAKEN, ids);",
+    replace: "",
+    test: SITES,
+  },
 ];

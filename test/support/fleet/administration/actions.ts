@@ -20,6 +20,10 @@ export interface Action {
   /** How often it is in each round. */
   readonly weight: number;
   run(story: Story): unknown;
+  /** Judges after every action of any kind. */
+  check?(): Promise<void>;
+  /** Runs when the rounds are over, and all sites are connected again. */
+  finish?(): Promise<void>;
 }
 
 export const ACTIONS: readonly Action[] = [
@@ -105,10 +109,12 @@ export async function administer(
       const [action] = deck.splice(random.below(deck.length), 1);
       world.note(`The administrator ${action?.name}. The last decision is ${ledger.decisions}.`);
       await action?.run(story);
+      for (const { check } of actions) await check?.();
       await world.pass(pick(["1s", "7s", "30s", "100s"]));
     }
   }
   await world.pass("5m");
+  for (const { finish } of actions) await finish?.();
   await decide(story);
   const isCurrent = (): boolean =>
     shops.every(

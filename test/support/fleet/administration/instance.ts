@@ -1,9 +1,11 @@
 /** An instance of the fleet server in simulated time: its real ingest and chores, without HTTP or a broker. */
+
 import { EventEmitter } from "node:events";
 import type { MqttClient } from "mqtt";
 import { BridgeClient } from "../../../../host/client/bridge-client.ts";
 import { type ChoreParts, startChores } from "../../../../host/fleet/chores.ts";
 import type { Database } from "../../../../host/fleet/database.ts";
+import { readTopic } from "../../../../host/fleet/identity/names.ts";
 import { Ingest } from "../../../../host/fleet/ingest.ts";
 import type { SiteLink } from "../../../../host/fleet/site-link.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
@@ -35,7 +37,8 @@ export class Instance {
       isUp: true,
       share: () => undefined,
       confirm: (site, confirmation) => send(bridgeTopic(site, "confirm"), JSON.stringify(confirmation)),
-      ask: (site, caller, work) => {
+      ask: async (id, caller, work) => {
+        const site = await readTopic(shared.query, id);
         const client = new BridgeClient(mqtt as MqttClient, { site }, caller, world.clock);
         return work(client).finally(() => client.detach());
       },

@@ -2,7 +2,9 @@
  * Judges by what the freezers are told and what they have sent. Each decision has the next number as its value,
  * so an older decision is a smaller value.
  */
+
 import assert from "node:assert/strict";
+import { findSites } from "../../../../host/fleet/identity/names.ts";
 import type { Office } from "./office.ts";
 
 /** A rule's limit is this much above its decision's number, so that it never fires. */
@@ -36,11 +38,11 @@ export class Ledger {
     const { shops, world, database } = this.#office;
     const owed = shops.map(({ acknowledged }) => [...acknowledged]);
     await world.pass("30s");
-    for (const [at, { site }] of shops.entries()) {
+    for (const [at, { site, name }] of shops.entries()) {
       const [row] = await database.query<{ stored: number[]; summed: number }>(
         `select array(select value from fleet.readings where series = l.series) as stored,
            (select sum(count)::int from fleet.hourly where series = l.series) as summed from fleet.latest l where site = $1 and metric = 'n'`,
-        [site.name],
+        await findSites(database.query, [name]),
       );
       const { stored = [], summed } = row ?? {};
       assert.deepEqual(

@@ -12,6 +12,8 @@ import { POSTGRES_BIN } from "../postgres.ts";
 import { Instance } from "./instance.ts";
 import { Shop, type ShopOptions } from "./shop.ts";
 
+const SIMULATED_TIME = "?options=-csearch_path%3Dpublic,pg_catalog";
+
 export class Office {
   readonly world: World;
   /** Time stands still during each query and transaction. */
@@ -26,7 +28,7 @@ export class Office {
 
   /** `url` is that of an empty database. */
   static async open(url: string, shops: readonly ShopOptions[], seed = 1): Promise<Office> {
-    const real = await openPostgres(`${url}?options=-csearch_path%3Dpublic,pg_catalog`);
+    const real = await openPostgres(url + SIMULATED_TIME);
     await real.query(`create sequence simulated_ms;
       create function public.now() returns timestamptz stable language plpgsql
         as 'begin return to_timestamp(pg_sequence_last_value(''public.simulated_ms'') / 1000.0); end';
@@ -45,18 +47,23 @@ export class Office {
     this.#real = real;
     this.database = {
       ...real,
-      query: (...statement) => this.#now(() => real.query(...statement)),
-      transaction: (work) => this.#now(() => real.transaction(work)),
+      query: (...statement) => this.atPresent(() => real.query(...statement)),
+      transaction: (work) => this.atPresent(() => real.transaction(work)),
       pool: () => this.database,
     };
     world.closers.push(() => real.close());
+  }
+
+  get url(): string {
+    return this.#url + SIMULATED_TIME;
   }
 
   async addShop(options: ShopOptions = {}): Promise<Shop> {
     const shop = new Shop(this.world, `shop-${this.shops.length + 1}`, options);
     this.shops.push(shop);
     shop.site.uplink.fleetServer = () => undefined;
-    shop.site.onForwarded = (topic, bytes) => {
+    shop.site.onForwarded = (own, bytes) => {
+      const topic = own.replace(shop.site.name, shop.name);
       const running = this.instances.filter(({ stepsLeft }) => stepsLeft > 0);
       const payload = Buffer.from(bytes);
       if (topic.endsWith("/batch"))
@@ -70,14 +77,14 @@ export class Office {
   startInstance(): void {
     const publish = (topic: string, sent: object): void => {
       const body = this.onPublish(topic, sent);
-      if (body)
-        this.shops.find(({ site }) => site.name === topic.split("/")[1])?.site.uplink.send(topic, body);
+      const shop = this.shops.find(({ name }) => name === topic.split("/")[1]);
+      if (body) shop?.site.uplink.send(topic.replace(shop.name, shop.site.name), body);
     };
     this.instances.push(new Instance(this.world, this.database, publish));
   }
 
   dump(): Promise<Buffer> {
-    return this.#now(async () => this.#run("pg_dump", ["-Fc", "-n", "fleet"]));
+    return this.atPresent(async () => this.#run("pg_dump", ["-Fc", "-n", "fleet"]));
   }
 
   /**
@@ -87,7 +94,7 @@ export class Office {
   async restore(dump: Buffer | undefined, { asFiles = false } = {}): Promise<void> {
     const killed = this.instances.splice(0);
     for (const instance of killed) instance.stepsLeft = 0;
-    await this.#now(async () => {
+    await this.atPresent(async () => {
       await this.#real.query("drop schema fleet cascade");
       if (dump !== undefined) this.#run("pg_restore", ["--exit-on-error"], dump);
       await migrate(this.#real);
@@ -133,7 +140,8 @@ export class Office {
     });
   }
 
-  #now<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs real work while the time stands still, and is the database's too. */
+  atPresent<T>(work: () => Promise<T>): Promise<T> {
     return this.world.clock.outside(async () => {
       const nowMs = Math.floor(this.world.nowMs);
       if (nowMs !== this.#databaseMs) await this.#real.query(`select setval('simulated_ms', ${nowMs})`);

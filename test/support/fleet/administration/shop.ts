@@ -28,10 +28,14 @@ export interface ShopOptions {
   readonly nodes?: number;
   /** It names no generation, like a site of version 0.4.0. */
   readonly isOld?: boolean;
+  /** It has an alert that never ends. */
+  readonly isWet?: boolean;
 }
 
 export class Shop {
   readonly site: SimulatedSite;
+  /** The names that it has used at the broker. Its gateways keep the first, and the office translates. */
+  readonly names: string[];
   readonly state: Record<string, number> = { target: 0, mode: 0 };
   /** The readings that the site has acknowledged. They count up. */
   readonly acknowledged: number[] = [];
@@ -39,10 +43,15 @@ export class Shop {
   onOrder = (_state: string, _value: number): void => {};
   readonly #freezer: MqttDevice;
 
-  constructor(world: World, name: string, { nodes = 1, isOld }: ShopOptions) {
+  constructor(world: World, name: string, { nodes = 1, isOld, isWet }: ShopOptions) {
+    const rules = [...SETTINGS.alerts.rules, ...(isWet ? [{ name: "Wet", metric: "n", above: 0 }] : [])];
+    this.names = [name];
     this.site = new SimulatedSite(world, {
       nodes,
-      file: { text: JSON.stringify({ site: name, ...SETTINGS }), source: "tardigrade.yaml" },
+      file: {
+        text: JSON.stringify({ site: name, ...SETTINGS, alerts: { rules } }),
+        source: "tardigrade.yaml",
+      },
       onOpen: ({ host }) => isOld && Object.assign(host?.queries ?? {}, { fleetGeneration: () => undefined }),
     });
     this.#freezer = this.site.addMqttDevice("freezer", {
@@ -61,6 +70,10 @@ export class Shop {
         onAcknowledged: () => this.acknowledged.push(n),
       });
     });
+  }
+
+  get name(): string {
+    return this.names.at(-1) ?? "";
   }
 
   /** The limit of the fleet's rule. */
