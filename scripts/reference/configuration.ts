@@ -47,7 +47,7 @@ export function configurationPage(): string {
 export function fleetConfigurationPage(): string {
   return page("host/fleet/config.ts", "fleet.yaml", [
     FLEET_INTRO,
-    keyTable(withDefaults(FleetFile as Schema, DEFAULTS)),
+    keyTable(withDefaults(FleetFile as object, DEFAULTS)),
   ]);
 }
 
@@ -88,7 +88,7 @@ function keysOf(key: Key): readonly Key[] {
 }
 
 function defaultOf({ schema, isRequired }: Key): string {
-  if (isRequired) return "*needed*";
+  if (isRequired && schema.default === undefined) return "*needed*";
   return schema.default === undefined ? "–" : code(JSON.stringify(schema.default).replaceAll('"', ""));
 }
 

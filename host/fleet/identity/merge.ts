@@ -41,6 +41,8 @@ export async function mergeSites(query: Query, ids: Ids, hasOtherStore: boolean)
     ids,
   );
   await forgetSite(query, from);
+  // A renewal that has waited for this transaction must still fail.
+  await query(TAKE_LEASE);
 }
 
 /** Removes a site whose readings have been moved, or that has none. */
@@ -95,8 +97,7 @@ async function moveEvents(query: Query, [from, to]: Ids): Promise<void> {
 
 /** The alert manager must forget the second id's open alerts, or it would report them as resolved. */
 async function moveAlerts(query: Query, ids: Ids): Promise<void> {
-  // Without its lease, the notifying instance cannot write, and reads the records again.
-  await query("delete from fleet.leases where name = 'alerts'");
+  await query(TAKE_LEASE);
   await query(
     `delete from fleet.records where kind = 'alerts' and value->>'group' in (
        select ${GROUP} from fleet.alerts where site = $1 and cleared is null and id not like 'fleet %')`,
@@ -140,6 +141,9 @@ async function* pagesOf<Row>(query: Query, sql: string, values: readonly unknown
   await query("close moved");
 }
 
+/** Without its lease, the notifying instance cannot write, and reads the records again. */
+const TAKE_LEASE =
+  "update fleet.leases set holder = 'merge', until = clock_timestamp() + interval '1 second' where name = 'alerts'";
 const OVERTAKEN = `update fleet.job_sites s set state = 'done', is_idle = true,
     detail = 'Skipped, because the site has begun a later job under its new name.'
   from fleet.jobs j where j.id = s.job and site = $2 and state in ('waiting', 'running') and not request ?| '{wanted,resend}'

@@ -28,9 +28,9 @@ const data = join(scratchFolder(), "data");
 const [mqtt = 0, plain = 0, secure = 0] = await freePorts(3);
 const credentials = new Credentials(data);
 const passwords: Record<string, string | undefined> = {
-  ana: await credentials.addUser("ana", "admin", undefined),
-  operator: (await credentials.addToken("script", "operator", undefined)).token,
-  viewer: (await credentials.addToken("wall", "viewer", undefined)).token,
+  ana: await credentials.accounts.addUser("ana", "admin", undefined),
+  operator: (await credentials.accounts.addToken("script", "operator", undefined)).token,
+  viewer: (await credentials.accounts.addToken("wall", "viewer", undefined)).token,
   pot: await credentials.addDevice("pot", []),
   red: await credentials.addDevice("red", ["meter/red", "spindle", "influx/red/#", "unread"]),
   hub: await credentials.addDevice("hub", ["spindle", "devices/spindle/+"]),

@@ -98,7 +98,7 @@ test("a token counts as a user, whatever name comes with it", async () => {
 });
 
 test("a role means the same on a further port", async () => {
-  const { token: password } = await credentials.addToken("wall", "viewer", undefined);
+  const { token: password } = await credentials.accounts.addToken("wall", "viewer", undefined);
   await expect.poll(() => outcome(forUsers, "any", { password }), PATIENCE).toBe("ok");
   const viewer = await logIn(forUsers, "any", { password });
   await viewer.subscribeAsync("tardi/home/+/telemetry");
