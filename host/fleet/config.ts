@@ -202,7 +202,7 @@ export function loadFleetConfig(
   return loadDocument(FleetFile, yaml, name, complete, { hasDefaults: true });
 }
 
-/** Returns a key of the gateway's schema with another description. TypeBox keeps its marks in hidden fields. */
+/** Returns the schema with another description. TypeBox keeps its marks in hidden fields. */
 function described<T extends object>(schema: T, description: string): T {
   return Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(schema)) as T, {
     description,

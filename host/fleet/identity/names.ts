@@ -45,7 +45,7 @@ export class SiteNames {
     return this.#namings.get(id) ?? { names: [], topic: id };
   }
 
-  /** Returns whether its site has stopped using this name, so that whoever sends under it is somebody else. */
+  /** Returns whether its site has stopped using this name, so that a sender is somebody else. */
   isGivenUp(name: string): boolean {
     const id = this.idOf(name);
     return name !== this.nameOf(id) && name !== this.namingOf(id).topic;

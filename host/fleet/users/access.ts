@@ -1,4 +1,4 @@
-/** Gives the gateway's access control the users of fleet.yaml and of the database, and keeps their sessions. */
+/** Gives the gateway's access control the users of fleet.yaml and of the database. */
 import { setTimeout as wait } from "node:timers/promises";
 import { accountService } from "../../api/admin/account-service.ts";
 import type { AccountService } from "../../api/admin/schemas.ts";

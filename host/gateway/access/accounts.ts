@@ -1,4 +1,4 @@
-/** Adds, changes and revokes users and tokens. A gateway keeps them in a file, and a fleet in its database. */
+/** Adds, changes and revokes users and tokens, in a gateway's file or in a fleet's database. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Secrets } from "../../io/seams.ts";
 import {
