@@ -12,8 +12,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "guesses of different tokens are not limited",
     file: "host/gateway/access/access-control.ts",
-    find: "secrets.hash(text);\n    requireRoom(addressFailures, network);",
-    replace: "secrets.hash(text);",
+    find: "token === undefined || text.length",
+    replace: "token !== undefined && text.length",
     test: "test/host/fleet/security.test.ts",
   },
   {
