@@ -63,7 +63,7 @@ export interface RequestOptions {
 export class BridgeClient {
   readonly client: MqttClient;
   readonly site: string;
-  /** Runs when a site has issued a ticket. It returns further fields for the request, or rejects to end it. */
+  /** Runs when a site has issued a ticket. It adds fields to the request, or rejects to end it. */
   permit: ((offer: { readonly verb: string; readonly generation: unknown }) => Promise<object>) | undefined;
   readonly #clock: Clock;
   readonly #pending = new Map<string, Pending>();

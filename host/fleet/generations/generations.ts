@@ -18,7 +18,8 @@ export async function noticeSitesAhead(query: Query): Promise<void> {
     `select site, health->'generation' as generation from fleet.sites
      where retired is null and jsonb_typeof(health->'generation') = 'object' and not exists (
        select from fleet.records, jsonb_array_elements(value::jsonb) known where kind = 'generation' and key = site
-         and known->'epoch' = health->'generation'->'epoch' and known->'number' >= health->'generation'->'number')`,
+         and known->'epoch' = health->'generation'->'epoch' and known->'number' >= health->'generation'->'number')
+       and not exists (select from fleet.records where kind = 'behind' and key = site and value::jsonb->'generation' = health->'generation')`,
   );
   for (const { site, generation } of unknown)
     if (isGeneration(generation)) await noteBehind(query, site, generation);

@@ -4,7 +4,7 @@ import { BEHIND } from "../generations/hold.ts";
 import type { Difference } from "../types.ts";
 import { NOW_MS } from "./turns.ts";
 
-/** A difference is lasting after the first time if something hinders the server, and else after the second. */
+/** A difference gets an alert after this time, which is shorter if the server cannot correct it. */
 const LASTING_MS = { hindered: 900_000, any: 86_400_000 };
 const NAMED_MAX = 3;
 

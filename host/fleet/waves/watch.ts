@@ -11,14 +11,17 @@ import { countOf, NOW_MS, PHASE, paceOf, paceOfRules, type Turn } from "./turns.
 
 /** A change that works nowhere, or that cuts sites off, must not go through all of them one by one. */
 const SKIPPED_MAX = 3;
+const SUMMARY = "left(coalesce(alert->>'summary', alert->>'message'), 500)";
 
 interface Step extends Pick<JobStep, "site" | "state"> {
   readonly job: number;
   readonly request: JobRequest & Partial<Desired>;
-  readonly review: (Turn & { readonly devices?: number; readonly conforming?: number }) | null;
+  readonly review: (Turn & { readonly conforming?: number }) | null;
   readonly nowMs: number;
   readonly heardMs: number;
   readonly isUnreachable: boolean;
+  /** Any alert of the site has arrived during its turn. */
+  readonly hasAlerts: boolean;
   /** The wave is not the last, and other sites have not begun. */
   readonly protectsOthers: boolean;
 }
@@ -32,15 +35,18 @@ export async function watchTurns(database: Connections): Promise<void> {
        from fleet.jobs j where not is_stopped and not request ? 'resend' and not ${IS_HELD}
          and (request ? 'wanted' or id in (select job from fleet.job_sites where state in ('waiting', 'running'))))
      select job, site, state, request, review, protects as "protectsOthers", ${NOW_MS} as "nowMs",
-       ${msOf("last_seen")} as "heardMs", probe_failures >= 4 as "isUnreachable"
-     from open join fleet.job_sites on job = id join fleet.sites using (site)
+       ${msOf("last_seen")} as "heardMs", probe_failures >= 4 as "isUnreachable",
+       protects and exists (select from fleet.alerts a
+         where a.site = s.site and received >= to_timestamp((review->>'beganMs')::float8 / 1000)) as "hasAlerts"
+     from open join fleet.job_sites s on job = id join fleet.sites using (site)
      where ${PHASE} in ('changing', 'watched') order by job, site`,
   );
   for (const step of steps) {
     const { job, site, request, review, protectsOthers } = step;
     const pace = (job < 0 ? paceOfRules : paceOf)(request.wanted ?? request);
     const turn = nextTurn(step, pace);
-    const harm = protectsOthers && pace.watchMs > 0 ? await findHarm(query, step) : undefined;
+    const harm =
+      protectsOthers && step.hasAlerts && pace.watchMs > 0 ? await findHarm(query, step) : undefined;
     const failure =
       harm ?? (protectsOthers && turn?.phase === "skipped" ? await findFutility(query, job) : undefined);
     if (failure !== undefined) await database.transaction((inside) => failStep(inside, step, failure));
@@ -75,32 +81,34 @@ function nextTurn(step: Step, { watchMs, patienceMs }: Pace): Turn | undefined {
   return isLate ? { ...watched, isLate } : undefined;
 }
 
-/**
- * Settings do harm if one of the devices has broken a rule or failed since. Rules do harm if they fire for
- * most devices. A value that a device does not take is only a difference.
- */
+/** Settings do harm if a device has broken a rule or failed since. A value that it ignores only differs. */
 async function findHarm(query: Query, { job, site, request, review }: Step): Promise<string | undefined> {
+  const target = tagOf(request.wanted?.tag ?? request.settings?.tag ?? request.rollout?.target ?? "");
+  if (job < 0) return findNoise(query, job, target);
   // A site's rollout restarts devices, and judges them by itself.
   const isRollingOut = review?.phase === "changing" && (request.release ?? request.rollout);
-  const sinceMs = review?.sentMs ?? (isRollingOut ? undefined : review?.beganMs);
-  if (sinceMs === undefined) return undefined;
-  const target = request.wanted?.tag ?? request.settings?.tag ?? request.rollout?.target ?? "";
-  const kinds =
-    job < 0
-      ? "strpos(alert->>'rule', ', fleet rule for ' || $2) > 0"
-      : `(alert ? 'rule' or alert->>'severity' in ('error', 'critical')) and alert->>'severity' <> 'info'
-         and alert->>'code' !~ '^(OUTPUT|AUTOMATION)_'`;
-  const [found] = await query<{ devices: number; summary: string }>(
-    `select greatest(count(distinct device), max(case when jsonb_typeof(alert->'deviceCount') = 'number'
-         then (alert->'deviceCount')::float8 end)) as devices,
-       left(min(coalesce(alert->>'summary', alert->>'message')), 500) as summary
-     from fleet.alerts join fleet.devices using (site)
-     where site = $1 and (status->'tags' ? $2 or device = $2) and alert->'devices' ? device
-       and ${msOf("received")} >= $3 and ${kinds}`,
-    [site, tagOf(target), sinceMs],
+  const [found] = await query(
+    `select ${SUMMARY} as summary from fleet.alerts join fleet.devices using (site)
+     where site = $1 and (status->'tags' ? $2 or device = $2) and alert->'devices' ? device and ${msOf("received")} >= $3
+       and (alert->>'severity' in ('error', 'critical') or alert ? 'rule' and alert->>'severity' = 'warning')
+       and alert->>'code' !~ '^(OUTPUT|AUTOMATION)_' order by received limit 1`,
+    [site, target, review?.sentMs ?? (isRollingOut ? null : review?.beganMs)],
   );
-  const tolerated = job < 0 ? (review?.devices ?? 0) / 2 : 0;
-  return found && found.devices > tolerated ? `An alert followed the change: ${found.summary}` : undefined;
+  return found && `An alert followed the change: ${found.summary}`;
+}
+
+/** Rules do harm if they fire for most devices that have them. A single device may really be too warm. */
+async function findNoise(query: Query, job: number, tag: string): Promise<string | undefined> {
+  const [found] = await query(
+    `select min(summary) as summary from fleet.job_sites s, lateral (
+       select min(${SUMMARY}) as summary, greatest(count(distinct device),
+         max(case when jsonb_typeof(alert->'deviceCount') = 'number' then (alert->'deviceCount')::numeric end)) as firing
+       from fleet.alerts a, jsonb_array_elements_text(alert->'devices') device
+       where a.site = s.site and ${msOf("received")} >= (review->>'sentMs')::float8 and right(alert->>'rule', length($2)) = $2) own
+     where job = $1 and review ? 'sentMs' having sum(firing) > greatest(1, sum((review->>'devices')::int) / 2)`,
+    [job, `, fleet rule for ${tag}`],
+  );
+  return found && `The rules fire for most devices that have them, for example: ${found.summary}`;
 }
 
 async function findFutility(query: Query, job: number): Promise<string | undefined> {

@@ -1,5 +1,5 @@
 // @needs postgresql
-/** Seeds of an administrator's actions. TARDIGRADE_SEED chooses the first, and TARDIGRADE_SEEDS their number. */
+/** Seeds of an administrator's actions. TARDIGRADE_SEED is the first, and TARDIGRADE_SEEDS their number. */
 import { afterAll, expect, test } from "vitest";
 import { ACTIONS, administer } from "../../support/fleet/administration/actions.ts";
 import { Office } from "../../support/fleet/administration/office.ts";

@@ -61,12 +61,12 @@ test("a job is watched too", async () => {
   expect([targetsOf(office), await office.alerts()]).toEqual([[0, 999], ["JOB_INCOMPLETE"]]);
 });
 
-test("a rule that fires for most devices stays at the first site", async () => {
-  await using office = await officeWith(2);
+test("a rule that fires for one device goes on, and stops when it fires for most", async () => {
+  await using office = await officeWith(3);
   await office.want({ rules: rules.map((one) => ({ ...one, above: -500 })) });
-  await office.world.pass("90s");
+  await office.world.pass("3m");
   expect([office.shops.flatMap(({ limit }) => limit ?? []), await office.alerts()]).toEqual([
-    [-500],
+    [-500, -500],
     ["DESIRED_STATE_FAILED"],
   ]);
 });

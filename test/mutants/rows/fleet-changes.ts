@@ -3,6 +3,13 @@ import type { Mutant } from "../table.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
+    name: "fleet changes: one warm freezer stops a rule",
+    file: "host/fleet/waves/watch.ts",
+    find: "greatest(1, sum",
+    replace: "greatest(0, sum",
+    test: "test/host/fleet/waves.test.ts",
+  },
+  {
     name: "fleet changes: a dump goes unnoticed",
     file: "host/fleet/generations/hold.ts",
     find: "xmin::text <> value->>'writer'",
@@ -96,7 +103,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "fleet changes: an alert stops no wave",
     file: "host/fleet/waves/watch.ts",
-    find: "found.devices > tolerated",
+    find: "step.hasAlerts",
     replace: "false",
     test: "test/host/fleet/waves.test.ts",
   },

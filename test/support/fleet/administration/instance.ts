@@ -1,4 +1,4 @@
-/** An instance of the fleet server in simulated time: its real ingest and chores, without HTTP or a broker. */
+/** A fleet server's instance in simulated time: its real ingest and chores, without HTTP or a broker. */
 import { EventEmitter } from "node:events";
 import type { MqttClient } from "mqtt";
 import { BridgeClient } from "../../../../host/client/bridge-client.ts";

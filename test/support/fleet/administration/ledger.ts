@@ -1,6 +1,6 @@
 /**
- * Judges by what the freezers are told and what they have sent. Each decision has the next number as its value,
- * so an older decision is a smaller value.
+ * Judges by what the freezers are told and what they have sent. Each decision has the next number as its
+ * value, so an older decision is a smaller value.
  */
 import assert from "node:assert/strict";
 import type { Office } from "./office.ts";

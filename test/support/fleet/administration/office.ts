@@ -81,8 +81,8 @@ export class Office {
   }
 
   /**
-   * Kills the instances, restores a dump or empties the database, and starts as many again. `asFiles` makes the
-   * result look like a recovery from files, in which the rows keep their transactions and unlogged tables are empty.
+   * Kills the instances, restores a dump or empties the database, and starts as many again. `asFiles`
+   * imitates a recovery from files, in which rows keep their transactions and unlogged tables are empty.
    */
   async restore(dump: Buffer | undefined, { asFiles = false } = {}): Promise<void> {
     const killed = this.instances.splice(0);
