@@ -23,7 +23,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "A fleet server for many sites",
-      limits: "Its users have only tokens, and its receivers are set only in its file.",
+      limits: "Its receivers are set only in its file, and no site can take a former name of another.",
       ran: "simulated",
       tests: [
         "peers/fleet.test.ts",
