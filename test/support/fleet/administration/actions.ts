@@ -64,7 +64,9 @@ export const ACTIONS: readonly Action[] = [
       const victim = pick(office.instances);
       await decide(story);
       victim.stepsLeft = random.below(90);
-      await office.world.until(() => victim.stepsLeft <= 0);
+      // An earlier freeze of the same instance may end meanwhile.
+      await office.world.until(() => victim.stepsLeft <= 0 || victim.stepsLeft === Number.POSITIVE_INFINITY);
+      if (victim.stepsLeft > 0) return;
       if (random.chance(0.5))
         return office.world.after(
           pick(["8s", "5m"]),
