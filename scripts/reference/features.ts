@@ -23,12 +23,15 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "A fleet server for many sites",
-      limits: "Its users have only tokens, and its receivers are set only in its file.",
+      limits: "Its receivers are set only in its file, and no site can take a former name of another.",
       ran: "simulated",
       tests: [
         "peers/fleet.test.ts",
         "peers/fleet-office.test.ts",
         "peers/fleet-kills.test.ts",
+        "host/fleet/users.test.ts",
+        "host/fleet/identity.test.ts",
+        "host/fleet/administration.test.ts",
         "page/fleet.test.ts",
       ],
     },

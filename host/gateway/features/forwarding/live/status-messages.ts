@@ -1,5 +1,6 @@
 /** The messages that describe the present: a device's status, an alert, and the site's health. */
 
+import type { Generation } from "../../../../../protocols/uplink.ts";
 import type { GatewayInfo } from "../../../service.ts";
 import { shownDesired } from "../../../state/shown-desired.ts";
 import type { AlertView } from "../../alerts/types.ts";
@@ -71,11 +72,14 @@ export function alertMessage(
 export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {
   /** Set if the site compares its data with the fleet server's by itself. */
   readonly compares?: true;
+  /** The id of the log, by which a fleet server notices that a site's name was edited. */
+  readonly log?: string;
   /** Where the site must begin again if the server's database loses what came after this message. */
   readonly position?: string | undefined;
   /** Only a fleet server gets the time zone, and the digests of the rules that the site has from it. */
   readonly timeZone?: string;
   readonly rules?: Readonly<Record<string, number>> | undefined;
+  readonly generation?: Generation | null;
   readonly delivery: string | undefined;
   /** "failed" means that requests are turned on, but that the broker does not let them through. */
   readonly requests: "off" | "viewer" | "operator" | "failed";
