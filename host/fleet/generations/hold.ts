@@ -8,7 +8,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { HEARTBEAT_MS, isGeneration } from "../../../protocols/uplink.ts";
+import { HEARTBEAT_MS, isGeneration, TICKET_MS } from "../../../protocols/uplink.ts";
 import type { Connections, Query } from "../database.ts";
 import { SITE_TOPIC } from "../identity/names.ts";
 import { SCHEMA_LOCK } from "../migrations.ts";
@@ -72,12 +72,34 @@ export async function permitChange(
     if (job === undefined || (job.is_stopped && verb !== "rollout/steer")) throw new JobStopped();
     if (job.is_held) return undefined;
     // A site that names no generation would refuse the field.
-    if (present !== null && !isGeneration(present)) return {};
+    if (present !== null && !isGeneration(present)) return permitWithoutGeneration(query, site, jobKey);
     const generation = await nextGeneration(query, site, present);
     return generation && { generation };
   });
   if (fields !== undefined) return fields;
   throw new TardigradeError("LINK_DOWN", "Nothing is sent while the database may be behind the sites.");
+}
+
+/** Such a site cannot refuse a late request, so a change waits until a stopped job's ticket has expired. */
+async function permitWithoutGeneration(query: Query, site: string, jobKey: string): Promise<object> {
+  const own = "kind = 'permit' and value->>'site' = $1";
+  await query(
+    `delete from fleet.records where ${own} and abs(${NOW_MS} - (value->>'ms')::float8) > ${TICKET_MS}`,
+    [site],
+  );
+  const late = await query(
+    `select from fleet.records where ${own} and value->>'job' <> $2
+       and not exists (select from fleet.jobs j where j.key = (value->>'job')::uuid and not is_stopped)`,
+    [site, jobKey],
+  );
+  if (late.length > 0)
+    throw new TardigradeError("LINK_DOWN", "An earlier change may still be on its way to the site.");
+  await query(
+    `insert into fleet.records values ('permit', $1 || ' ' || $2, json_build_object('site', $1::text, 'job', $2::text, 'ms', ${NOW_MS}))
+     on conflict (kind, key) do update set value = excluded.value`,
+    [site, jobKey],
+  );
+  return {};
 }
 
 /** Returns whether the seal was broken. */
