@@ -17,6 +17,7 @@ import { addOperations, type OperationParts } from "./operations.ts";
 import { listSites } from "./queries.ts";
 import type { Retention } from "./retention.ts";
 import { previewDesired, previewJob } from "./waves/preview.ts";
+import { withUsualWatch } from "./waves/turns.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -51,15 +52,15 @@ export function addApi(app: FastifyInstance, parts: FleetApiParts): void {
 function addDifferenceRoutes(app: FastifyInstance, { database, callers }: FleetApiParts): void {
   const pages = forRequests(database.pool("pages"));
   const { query } = pages;
-  app.post<{ Body: JobRequest }>("/api/fleet/jobs/preview", { schema: { body: NewJob } }, (request) =>
-    previewJob(query, request.body, callers.sitesOf(request)),
+  app.post<{ Body: JobRequest }>("/api/fleet/jobs/preview", { schema: { body: NewJob } }, async (request) =>
+    previewJob(query, await withUsualWatch(query, request.body), callers.sitesOf(request)),
   );
   app.post<{ Body: Static<typeof NewDesired> }>(
     "/api/fleet/desired/preview",
     { schema: { body: NewDesired } },
-    (request) => {
+    async (request) => {
       requireAllSites(callers.sitesOf(request));
-      return previewDesired(query, request.body);
+      return previewDesired(query, await withUsualWatch(query, request.body));
     },
   );
   app.get("/api/fleet/behind", async (request) => {
@@ -99,14 +100,14 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
     if (body instanceof Buffer) return addRelease(query, body);
     throw new TardigradeError("REQUEST_INVALID", "Send the release file as application/wasm.");
   });
-  app.post<{ Body: JobRequest }>("/api/fleet/jobs", { schema: { body: NewJob } }, (request) => {
+  app.post<{ Body: JobRequest }>("/api/fleet/jobs", { schema: { body: NewJob } }, async (request) => {
     const { resend } = request.body;
     if (resend !== undefined && resend.fromMs < clock.wallMs() - retention.rawDays * DAY_MS)
       throw new TardigradeError(
         "REQUEST_INVALID",
         `Only the last ${retention.rawDays} days can be sent again, because older messages are no longer recognised.`,
       );
-    return createJob(pages, request.body, {
+    return createJob(pages, await withUsualWatch(query, request.body), {
       by: callers.nameOf(request),
       allowed: callers.sitesOf(request),
     });
@@ -117,9 +118,9 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
   app.post<{ Body: Static<typeof NewDesired> }>(
     "/api/fleet/desired",
     { schema: { body: NewDesired } },
-    (request) => {
+    async (request) => {
       requireAllSites(callers.sitesOf(request));
-      return saveDesired(pages, request.body, callers.nameOf(request));
+      return saveDesired(pages, await withUsualWatch(query, request.body), callers.nameOf(request));
     },
   );
   app.delete<{ Params: { id: string } }>("/api/fleet/jobs/:id(^\\d{1,9}$)", (request) =>

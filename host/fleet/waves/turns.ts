@@ -2,8 +2,10 @@
  * A site's turn in the waves of a job. A wave is a number of places, and the next wave opens when that many
  * sites have proven the change. The turn is a part of the column `review` of fleet.job_sites.
  */
+
 import { Type } from "typebox";
 import { DEFAULT_POLICY } from "../../gateway/features/rollouts/types.ts";
+import type { Query } from "../database.ts";
 import type { Pace } from "../types.ts";
 
 /** All instances time the turns by the database's clock. */
@@ -63,6 +65,19 @@ export function paceOf(
   const { settings = {}, rollout, patienceMs = PATIENCE_MS } = request;
   const usualMs = Object.keys(settings).length > 0 ? (rollout?.watchMs ?? DEFAULT_POLICY.watchMs) : 0;
   return { watchMs: request.watchMs ?? usualMs, patienceMs };
+}
+
+/** Programs that were written for an earlier version's database expect settings to go out at once. */
+export async function withUsualWatch<
+  Request extends { readonly settings?: object; readonly watchMs?: number },
+>(query: Query, request: Request): Promise<Request> {
+  if (request.settings === undefined || request.watchMs !== undefined) return request;
+  return (await isFromVersionWithoutWatch(query)) ? { ...request, watchMs: 0 } : request;
+}
+
+/** The migrations of one start have the same time, and version 0.4.0 had nine. */
+async function isFromVersionWithoutWatch(query: Query): Promise<boolean> {
+  return (await query("select distinct applied from fleet.migrations where version in (1, 10)")).length > 1;
 }
 
 export function paceOfRules(

@@ -13,7 +13,7 @@ import type { ReportQuery } from "../../../host/gateway/features/reports/types.t
 import { LongReads } from "../../../host/gateway/long-reads.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { health, status, telemetry } from "../../support/fleet/fleet.ts";
+import { health, startFleet, status, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
 import { until } from "../../support/until.ts";
 
@@ -112,6 +112,19 @@ test.each([
       await fleet.query("select sum, open_sum from fleet.hourly, fleet.latest"),
       await mayRead(),
     ]).toEqual([[{ sum: 7, open_sum: 7 }], [true]]);
+  },
+);
+
+test.each([
+  ["0.4.0", 0],
+  ["present", 600_000],
+] as const)(
+  "in a database of the version %s, settings are watched for %i ms by default",
+  async (version, watchMs) => {
+    await using fleet = await startFleet({ database: (await open(version)).url });
+    expect(
+      await fleet.ask("POST /api/fleet/desired/preview", { tag: "cold", settings: { a: 1 } }),
+    ).toMatchObject({ watchMs });
   },
 );
 
