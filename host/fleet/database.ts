@@ -42,13 +42,17 @@ export async function openPostgres(url: string, connections = CONNECTIONS): Prom
   const { default: pg } = await import("pg").catch(missing);
   const hosts = new HostPool(pg, urlsOfHosts(url, pg), connections);
   const shares = new Map<string, ConnectionShare>();
+  const clock = systemClock();
+  const scaled = (size: number): number => Math.max(1, Math.round((size * connections) / CONNECTIONS));
+  const besideIngest = new ConnectionShare(Math.max(1, connections - scaled(POOLS.ingest.size)), clock);
   const pool = (name: keyof typeof POOLS): Connections => {
     const { size, statementMs } = POOLS[name];
-    const share =
-      shares.get(name) ??
-      new ConnectionShare(Math.max(1, Math.round((size * connections) / CONNECTIONS)), systemClock());
+    const share = shares.get(name) ?? new ConnectionShare(scaled(size), clock);
     shares.set(name, share);
-    const use: Connections["transaction"] = (work) => share.use(() => hosts.use(work, statementMs));
+    const use: Connections["transaction"] = (work) => {
+      const run = () => hosts.use(work, statementMs);
+      return share.use(name === "ingest" ? run : () => besideIngest.use(run));
+    };
     // Behind PgBouncer, a setting lasts only for a transaction. Compiling takes longer than our statements,
     // and an instance that has lost power must not keep its locks.
     const begin = `begin; set local jit = off; set local random_page_cost = 1.1; set local statement_timeout = ${statementMs};

@@ -50,9 +50,7 @@ export class Expiry {
 
   async #readClocks(): Promise<{ readonly databaseMs: number; readonly agreedMs: number }> {
     const { database, clock, logger } = this.#parts;
-    const [row] = await database.query<{ databaseMs: number; newestMs: number | null }>(
-      `select ${msOf("now()")} as "databaseMs", ${msOf("max(time)")} as "newestMs" from fleet.latest where time <= now()`,
-    );
+    const [row] = await database.query<{ databaseMs: number; newestMs: number | null }>(CLOCKS);
     const databaseMs = row?.databaseMs ?? 0;
     const ownMs = clock.wallMs();
     this.#aheadMs = ownMs - databaseMs;
@@ -61,10 +59,19 @@ export class Expiry {
         "the clocks of this instance and of the database differ, so only what is old by both is deleted; set the wrong one",
         { instance: new Date(ownMs).toISOString(), database: new Date(databaseMs).toISOString() },
       );
-    return { databaseMs, agreedMs: Math.min(ownMs, databaseMs, (row?.newestMs ?? ownMs) + QUIET_MS_MAX) };
+    const newestMs = row?.newestMs ?? ownMs;
+    if (newestMs + QUIET_MS_MAX < Math.min(ownMs, databaseMs))
+      logger.info("nothing more expires until the sites send recent readings", {
+        newest: new Date(newestMs).toISOString(),
+      });
+    return { databaseMs, agreedMs: Math.min(ownMs, databaseMs, newestMs + QUIET_MS_MAX) };
   }
 }
 
+/** Some devices have wrong clocks, so the newest tenth of the series does not count, up to this many. */
+const STRAY_SERIES_MAX = 100;
+const CLOCKS = `select ${msOf("now()")} as "databaseMs", (select ${msOf("time")} from fleet.latest where time <= now() order by time desc
+  offset (select least(count(*) / 10, ${STRAY_SERIES_MAX}) from fleet.latest where time <= now()) limit 1) as "newestMs"`;
 /** A turn in the future was taken while the database's clock was wrong. */
 const TAKE_TURN = `insert into fleet.chores as c values ('retention', now()) on conflict (name) do update set done = now()
   where c.done not between now() - interval '6 hours' and now() + interval '1 hour' returning name`;

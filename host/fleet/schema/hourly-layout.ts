@@ -15,7 +15,7 @@ export async function setHourlyLayout(query: Query, layout: HourlyLayout): Promi
   if ((await isHourlyTable(query)) === (layout === "table")) return;
   const users =
     layout === "table"
-      ? await publicationsOf(query, "closed_hours")
+      ? await usersOfOpenHours(query)
       : [
           ...(await publicationsOf(query, "hourly")),
           ...(await viewsOn(query, "hourly")),
@@ -46,15 +46,20 @@ export async function repairViews(query: Query): Promise<readonly string[]> {
   const views = (await isHourlyTable(query)) ? [] : await viewsOn(query, "closed_hours", LACKS_OPEN_HOURS);
   if (views.length === 0) return [];
   const lack = `The current hour is missing from ${views.join(", ")}`;
-  const publications = await publicationsOf(query, "closed_hours");
-  if (publications.length > 0)
+  const users = await usersOfOpenHours(query);
+  if (users.length > 0)
     return [
-      `${lack}. Create those on fleet.hourly, because fleet.closed_hours must stay as it is for ${publications.join(", ")}.`,
+      `${lack}. Create those on fleet.hourly, because the layout must stay as it is for ${users.join(", ")}.`,
     ];
   await switchLayout(query, "table");
   return [
     `${lack}. To bring it back, fleet.hourly becomes a table again, and fleet.closed_hours a view of it.`,
   ];
+}
+
+async function usersOfOpenHours(query: Query): Promise<string[]> {
+  const onlyOpen = `not ${LACKS_OPEN_HOURS} and not exists (select from pg_depend d where d.objid = r.oid and d.refobjid = 'fleet.closed_hours'::regclass)`;
+  return [...(await publicationsOf(query, "closed_hours")), ...(await viewsOn(query, "latest", onlyOpen))];
 }
 
 async function viewsOn(query: Query, name: string, condition = "true"): Promise<string[]> {
@@ -76,7 +81,7 @@ async function publicationsOf(query: Query, table: string): Promise<string[]> {
 
 const BOTH = "('fleet.hourly'::regclass, 'fleet.closed_hours'::regclass)";
 const LACKS_OPEN_HOURS = `not exists (select from pg_depend d join pg_attribute on (attrelid, attnum) = (d.refobjid, d.refobjsubid)
-  where d.objid = r.oid and attname = 'open_hour')`;
+  where d.objid = r.oid and attname ~ '^open_')`;
 /** Rights follow a renamed relation, so each name gets its readers again. */
 const GRANTS = `select format('grant select on fleet.%I to %s', relname, coalesce(nullif(grantee, 0)::regrole::text, 'public')) as statement
   from pg_class, aclexplode(relacl) where oid in ${BOTH} and privilege_type = 'SELECT'`;

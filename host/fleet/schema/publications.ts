@@ -11,6 +11,7 @@ interface Published {
   readonly columns: Readonly<Record<string, string>>;
   /** Without a key, PostgreSQL refuses to change a table of which only some columns are published. */
   readonly mayListColumns: boolean;
+  readonly key: string | null;
   readonly rowFilter: string | null;
 }
 
@@ -26,7 +27,7 @@ export async function protectPublications(query: Query, change: () => Promise<vo
   const after = await query<Published>(PUBLISHED);
   await query("rollback to trial");
   const effects: string[] = [];
-  for (const { publication, table, columns } of after) {
+  for (const { publication, table, columns, key } of after) {
     const old = before.find((one) => one.publication === publication && one.table === table);
     const added = Object.entries(columns)
       .filter(([name]) => old?.columns[name] === undefined)
@@ -40,7 +41,7 @@ export async function protectPublications(query: Query, change: () => Promise<vo
     }
     const remedy = old
       ? `alter table ${table} ${added.map((column) => `add column if not exists ${column}`).join(", ")};`
-      : `create table if not exists ${table} (${added.join(", ")});`;
+      : `create table if not exists ${table} (${added.concat(key ?? []).join(", ")});`;
     effects.push(
       `The publication ${publication} gains ${old ? "columns of" : "the table"} ${table}. Its subscribers stop, and PostgreSQL keeps their WAL, until you run this at each of them: ${remedy}`,
     );
@@ -70,6 +71,7 @@ const PUBLISHED = `select distinct on (1, 2) quote_ident(t.pubname) as publicati
     (select json_object_agg(quote_ident(attname), format_type(atttypid, atttypmod) order by attnum) from pg_attribute
       where attrelid = c.oid and attnum > 0 and not attisdropped and coalesce(to_jsonb(t)->'attnames' ? attname::text, true)) as columns,
     c.relreplident = 'd' and exists (select from pg_index where indrelid = c.oid and indisprimary) as "mayListColumns",
+    (select pg_get_constraintdef(oid) from pg_constraint where conrelid = c.oid and contype = 'p') as key,
     to_jsonb(t)->>'rowfilter' as "rowFilter"
   from pg_publication_tables t
   join pg_class own on own.relname = tablename and own.relnamespace = 'fleet'::regnamespace

@@ -49,7 +49,7 @@ test.each([
     "table fleet.sites, fleet.latest where (series <> 0), fleet.hourly, fleet.readings",
     /^alter table fleet.readings [^;]*;$/,
   ],
-  ["whole", "all tables", /create table if not exists fleet.records/],
+  ["whole", "all tables", /create table if not exists fleet.records [^;]*PRIMARY KEY \(kind, key\)/],
 ])(
   "the publication %s of version 0.3.0 goes on after what the dry run advises",
   async (name, tables, advice) => {
@@ -127,6 +127,29 @@ test.each([
     ).toMatchObject({ watchMs });
   },
 );
+
+test("a view on the open hours keeps the layout", async () => {
+  const fleet = await open("0.4.0");
+  await fleet.query(
+    "create view past as table fleet.closed_hours; create view present as select open_sum from fleet.latest",
+  );
+  expect(await fleet.upgrade()).toEqual([expect.stringMatching(/the view past.*the view present/)]);
+  await fleet.write([telemetry("a", 1)]);
+  expect(await fleet.column("table present")).toEqual([1]);
+});
+
+test("one device with a wrong clock does not make the others' readings expire", async () => {
+  const database = await open();
+  for (let at = 0; at < 10; at += 1)
+    await database.write([telemetry("a", 1, Date.now() - (at === 0 ? 1 : 40) * DAY_MS)], `site-${at}`);
+  await new Expiry({
+    database,
+    retention: { rawDays: 30, hourDays: 99 },
+    logger: silentLogger,
+    clock: systemClock(),
+  }).deleteRows();
+  expect(await database.column("table fleet.readings")).toHaveLength(10);
+});
 
 test("two instances share a role's few connections, and no query fails", async () => {
   const url = await postgres.create();
