@@ -93,9 +93,11 @@ export function parseArguments(
   text: string,
 ): { readonly args: Record<string, boolean | number | string> } | { readonly wrong: string } {
   const args: Record<string, boolean | number | string> = {};
-  for (const part of text.match(/[^\s=]+="[^"]*"(?!\S)|\S+/g) ?? []) {
+  for (const part of text.match(/[^\s=]+="(?:[^"\\]|\\.)*"(?!\S)|\S+/g) ?? []) {
     const at = part.indexOf("=");
-    const value = at > 0 ? parseValue(part.slice(at + 1)) : undefined;
+    // In quotes, a backslash escapes only a quote and itself.
+    const quoted = /^"(.*)"$/.exec(part.slice(at + 1))?.[1]?.replace(/\\(["\\])/g, "$1");
+    const value = at > 0 ? (quoted ?? parseValue(part.slice(at + 1))) : undefined;
     if (value === undefined) return { wrong: part };
     args[part.slice(0, at)] = value;
   }

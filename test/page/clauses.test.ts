@@ -1,6 +1,8 @@
 /** A condition that the rule editor takes apart and puts together again keeps its meaning. */
+
 import { expect, test } from "vitest";
 import { compile } from "../../host/gateway/features/expressions/expression.ts";
+import { parseArguments } from "../../host/ui/format.ts";
 import { clausesOf, expressionOf } from "../../host/ui/rules/clauses.ts";
 import { seededRandom } from "../../host/world/random.ts";
 
@@ -63,4 +65,16 @@ test("a comment stays text, and an unfinished comparison cannot be saved", () =>
     { device: "", name: "u", op: "==", limit: "true" },
   ];
   expect(meaningOf(expressionOf({ joiner: "and", list }))).toBeUndefined();
+});
+
+test.each(["18 // cold", "18 or t > 30"])("the limit %s cannot be saved", (limit) => {
+  expect(
+    meaningOf(expressionOf({ joiner: "and", list: [{ device: "", name: "t", op: "<", limit }] })),
+  ).toBeUndefined();
+});
+
+test("the values of a step come back as they were shown", () => {
+  const args = { a: '{{ device("a").t }}', b: "C:\\new", c: "18,5", d: 2 };
+  const shown = Object.entries(args).map(([key, value]) => `${key}=${JSON.stringify(value)}`);
+  expect(parseArguments(shown.join(" "))).toEqual({ args });
 });

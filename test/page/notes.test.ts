@@ -36,6 +36,15 @@ test("a batch gets a note and a reading by hand, which its chart and its report 
   };
   const start = daysAgo(3);
   await page.goto(`${site.url}#/device/fv-4?from=7d`);
+  // Neither a held key nor half a date saves anything.
+  await notes.getByRole("button", { name: "Add a note" }).focus();
+  await page.keyboard.down("Enter");
+  await notes.getByLabel("Text").fill("Unfinished");
+  await page.keyboard.down("Enter");
+  await page.keyboard.up("Enter");
+  await notes.getByLabel("Time").pressSequentially("1201");
+  await notes.getByRole("button", { name: "Save" }).tap();
+  await notes.getByRole("button", { name: "Cancel" }).tap();
   await add("Start a period", { Name: "B104 IPA", Start: start });
   await add("Add a note", { Text: "Hops", Time: daysAgo(2) });
   await add("Edit Hops", { Text: "Dry hops <b>added</b>" });

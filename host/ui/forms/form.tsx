@@ -51,7 +51,8 @@ export function Form(props: FormProps) {
     free.includes(name),
   );
   const run = async (action: Action | undefined): Promise<void> => {
-    if (isBusy) return;
+    // A date without its time has no value, and must not pass for an empty field.
+    if (isBusy || form.current?.reportValidity() === false) return;
     setProblems(read.problems);
     if (Object.keys(read.problems).length > 0) return;
     setBusy(true);
@@ -82,6 +83,8 @@ export function Form(props: FormProps) {
       aria-label={label}
       aria-busy={isBusy}
       noValidate
+      // The key that has opened the form may still be held.
+      onKeyDown={(event) => event.repeat && event.key === "Enter" && event.preventDefault()}
       onInput={() => corrected.add("")}
       onSubmit={(event) => {
         event.preventDefault();

@@ -149,6 +149,8 @@ function NoteForm({
   device,
   onDone,
 }: Edit & { readonly device: DeviceSummary; readonly onDone: () => void }) {
+  // If an answer is lost, saving again must not add a second note.
+  const [note] = useState(() => of?.note ?? crypto.getRandomValues(new Uint32Array(2)).join("-"));
   const localOf = (ms: number | undefined): string | undefined =>
     ms === undefined ? undefined : minuteText(ms).replace(" ", "T");
   const initial = { ...of, fromMs: localOf(of?.fromMs), toMs: localOf(of?.toMs) };
@@ -157,7 +159,7 @@ function NoteForm({
     const msOf = (key: "fromMs" | "toMs") =>
       values[key] === initial[key] ? of?.[key] : values[key] && new Date(String(values[key])).getTime();
     const times = { fromMs: msOf("fromMs"), toMs: msOf("toMs"), isPeriod: kind === "Start a period" };
-    await changeNotes(device.id, "notes", { ...values, ...times, note: of?.note, version: of?.version });
+    await changeNotes(device.id, "notes", { ...values, ...times, note, version: of?.version });
     onDone();
   };
   return (

@@ -51,9 +51,18 @@ export function expressionOf({ joiner, list }: Clauses): string {
     .map(({ op, limit, ...value }) => {
       const reference = referenceOf(value);
       if (op === "==" && /^(true|false)$/.test(limit)) return `${limit === "true" ? "" : "!"}${reference}`;
-      return `${reference} ${op} ${limit.trim() || "?"}`;
+      return `${reference} ${op} ${isLimit(limit) ? limit.trim() : "?"}`;
     })
     .join(` ${joiner} `);
+}
+
+/** A comment or an `or` in a limit would change what the other clauses mean. */
+export function isLimit(text: string): boolean {
+  try {
+    return !/\/\//.test(text.replace(/"[^"]*"/g, "")) && LIMIT_OPS.includes(parse(text).root.op);
+  } catch {
+    return false;
+  }
 }
 
 export function referenceOf({ device, name }: Pick<Clause, "device" | "name">): string {

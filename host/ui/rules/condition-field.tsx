@@ -5,7 +5,15 @@ import { messageOf } from "../action.ts";
 import { Choice } from "../components/fields.tsx";
 import { Field, type FieldProps } from "../forms/field.tsx";
 import { labelOf, type Values } from "../forms/values.ts";
-import { CLOCK, type Clause, type Clauses, COMPARISONS, clausesOf, expressionOf } from "./clauses.ts";
+import {
+  CLOCK,
+  type Clause,
+  type Clauses,
+  COMPARISONS,
+  clausesOf,
+  expressionOf,
+  isLimit,
+} from "./clauses.ts";
 import {
   deviceOptions,
   devicesOf,
@@ -46,7 +54,9 @@ export function ConditionField(props: FieldProps) {
   const isUnfinished = list.some(({ limit }) => limit.trim() === "");
   const problem = isUnfinished
     ? props.problem && "Complete each comparison, or remove it."
-    : (mistakeIn(text, scope) ?? props.problem);
+    : list.every(({ limit }) => isLimit(limit))
+      ? (mistakeIn(text, scope) ?? props.problem)
+      : "Compare with one number, time or value, or else type the whole expression.";
   return (
     <fieldset class="condition">
       <legend>{labelOf(name, schema)}</legend>

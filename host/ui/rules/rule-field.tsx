@@ -22,6 +22,10 @@ export function RuleField(props: FieldProps) {
   const now = presentValueOf(props);
   const shown = {
     ...props,
+    problem:
+      name === "tag" && text && values.device
+        ? "With both, the rule applies only to that device, and only if it has this tag."
+        : props.problem,
     schema: now === undefined ? schema : { ...schema, description: `It is ${now} now.` },
   };
   const isOffered = text === "" || options.some(([one]) => one === text);

@@ -13,7 +13,7 @@ import { draftOf, readStep, StepFields, TRIGGER_KEYS } from "./step-fields.tsx";
 const WORDING: Readonly<Record<string, Schema>> = {
   name: { description: "If you leave it empty, the rule gets a name." },
   device: { description: "The rule applies to this device." },
-  tag: { description: "Or it applies to each device with this tag." },
+  tag: { description: "It applies to each device with this tag. Leave the device empty then." },
   metric: { description: "" },
   state: { description: "" },
   above: { description: "" },

@@ -121,10 +121,11 @@ function sentence(rule: Values, parts: readonly unknown[]): string {
 }
 
 function scopeText({ device, tag, place, app }: Values): string {
-  if (device) return `for ${labelOfDevice(device)}: `;
   const marks = [tag && `with the tag ${tag}`, app && `with the app ${app}`, place && `at ${place}`].filter(
     Boolean,
   );
+  if (device)
+    return `for ${labelOfDevice(device)}${marks.length > 0 ? `, but only ${marks.join(" ")}` : ""}: `;
   return marks.length > 0 ? `for each device ${marks.join(" ")}: ` : "";
 }
 

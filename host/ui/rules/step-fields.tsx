@@ -67,7 +67,9 @@ export function readStep({ kind, initial, typed }: Draft, schema: Schema): Retur
   for (const key of PAIRS) {
     if (typeof values[key] !== "string") continue;
     const parsed = parseArguments(values[key]);
-    if ("args" in parsed) values[key] = parsed.args;
+    if (/(^|\s)[\w.-]+=-?\d+,\d+(\s|$)/.test(values[key]))
+      problems[key] = "Write a number with a point, such as 18.5, and a text in quotes.";
+    else if ("args" in parsed) values[key] = parsed.args;
     else problems[key] = `Write ${parsed.wrong} as name=value, and quote a value that has spaces.`;
   }
   return { values, problems };

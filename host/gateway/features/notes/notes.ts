@@ -21,6 +21,8 @@ import {
 
 const UPKEEP_MS = 60_000;
 const ALERT_CHARS_MAX = 500;
+/** A period keeps this many alerts. */
+const ALERTS_MAX = 200;
 const INSIDE_MAX = 8;
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -75,6 +77,7 @@ class Notes implements NoteService {
     const row = this.#rowOf(device);
     const all = await this.#current(device);
     const before = all.get(id)?.content;
+    if (before !== undefined && version === 0) throw invalid("This note is saved already.");
     if (before === undefined && contentsOf(all).length >= NOTES_MAX)
       throw invalid(`${device} has ${NOTES_MAX} notes already. Remove old ones first.`);
     const givenMs = input.fromMs ?? before?.fromMs;
@@ -92,6 +95,8 @@ class Notes implements NoteService {
     const entry = (await this.#current(which.device)).get(which.note);
     if (entry?.content === undefined) throw missing(which, "note");
     await this.#write(which, { version: entry.version + 1 });
+    for (const [key, { version }] of await this.#book.read(alertsOf(which)))
+      await this.#book.write(`${alertsOf(which)}/${key}`, { version: version + 1 });
   }
 
   async report(which: OfNote, signal?: AbortSignal): Promise<PeriodReport> {
@@ -100,12 +105,14 @@ class Notes implements NoteService {
     const period = (await this.list({ device })).find(({ note }) => note === which.note);
     if (!period?.isPeriod) throw missing(which, "period");
     const { fromMs, toMs = Math.max(fromMs + 1, Math.ceil(clock.wallMs())), text: name = "" } = period;
-    const alerts = await this.#book.read<PeriodAlert>(`alert/${device}`);
+    const alerts = await this.#book.read<PeriodAlert>(alertsOf(period));
+    const mayLackAlerts = alerts.size >= ALERTS_MAX;
     for (const alert of queries.alerts())
-      if (alert.devices?.includes(device)) alerts.set(keyOf(alert), entryOf(alert));
+      if (isOfPeriod(alert, period)) alerts.set(keyOf(alert), entryOf(alert));
     const rows = [device, ...(period.inside ?? [])].flatMap((id) => this.#host.row(id) ?? []);
     return {
       period,
+      mayLackAlerts,
       notes: (await this.list({ device, fromMs, toMs })).filter(({ note }) => note !== period.note).reverse(),
       series: await longReads.run(periodFigures(this.#host, rows, { name, fromMs, toMs }), {
         signal,
@@ -121,17 +128,14 @@ class Notes implements NoteService {
     const periods = contentsOf(await this.#book.read<Note>("note")).filter(({ isPeriod }) => isPeriod);
     if (periods.length === 0) return;
     const ended = this.#host.queries.alerts().filter(({ clearedMs }) => clearedMs !== undefined);
-    for (const [device, own] of Map.groupBy(periods, (one) => one.device)) {
-      const wanted = ended.filter(
-        (alert) =>
-          alert.devices?.includes(device) && own.some((one) => overlaps(one, entryOf(alert).content)),
-      );
+    for (const period of periods) {
+      const wanted = ended.filter((alert) => isOfPeriod(alert, period));
       if (wanted.length === 0) continue;
-      const kept = await this.#book.read(`alert/${device}`);
+      const kept = await this.#book.read(alertsOf(period));
       for (const alert of wanted
         .filter((one) => !kept.has(keyOf(one)))
-        .slice(0, Math.max(0, NOTES_MAX - kept.size)))
-        await this.#book.write(`alert/${device}/${keyOf(alert)}`, entryOf(alert));
+        .slice(0, Math.max(0, ALERTS_MAX - kept.size)))
+        await this.#book.write(`${alertsOf(period)}/${keyOf(alert)}`, entryOf(alert));
     }
   }
 
@@ -182,6 +186,18 @@ function checked(note: Note, { values }: DeviceRow): Note {
   return { ...note, unit: ucumOf(note.unit ?? values[metric]?.unit ?? "") };
 }
 
+function isOfPeriod(alert: AlertView, period: Note): boolean {
+  const { device, inside = [] } = period;
+  return (
+    [device, ...inside].some((id) => alert.devices?.includes(id)) && overlaps(period, entryOf(alert).content)
+  );
+}
+
+/** Returns the group under which a period's alerts are kept. */
+function alertsOf({ device, note }: OfNote): string {
+  return `alert/${device}/${note}`;
+}
+
 function overlaps(a: Omit<NoteQuery, "device">, b: Omit<NoteQuery, "device">): boolean {
   return (a.fromMs ?? 0) <= (b.toMs ?? NEVER) && (b.fromMs ?? 0) <= (a.toMs ?? NEVER);
 }
@@ -191,7 +207,7 @@ function contentsOf<Content>(entries: ReadonlyMap<string, Entry<Content>>): Cont
 }
 
 function keyOf({ id, raisedMs }: AlertView): string {
-  return `${raisedMs} ${encodeURIComponent(id.toWellFormed()).slice(0, 150)}`;
+  return `${raisedMs} ${encodeURIComponent(id.toWellFormed()).slice(0, 120)}`;
 }
 
 function entryOf({ severity, summary, message, sinceMs, raisedMs, clearedMs }: AlertView): {

@@ -6,7 +6,7 @@ import { Count, DeviceId, fields, Severity, TimeMs, Word } from "../../operation
 import { Series } from "../reports/index.ts";
 import type { ReportSeries } from "../reports/types.ts";
 
-/** A device has at most this many notes, and keeps as many alerts for its periods. */
+/** A device has at most this many notes. */
 export const NOTES_MAX = 2000;
 
 const time = (description: string) =>
@@ -59,6 +59,7 @@ export const PeriodReport = Type.Object({
   notes: Type.Array(Note),
   series: Type.Array(Series),
   alerts: Type.Array(PeriodAlert),
+  mayLackAlerts: Type.Boolean({ description: "The period has had as many alerts as it can keep" }),
 });
 
 export type Note = Static<typeof Note>;

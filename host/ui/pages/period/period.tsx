@@ -73,6 +73,9 @@ export function Period() {
       </section>
       <section class="panel" aria-label="Alerts">
         <h2>Alerts</h2>
+        {answer.mayLackAlerts && (
+          <p class="warned">There were too many alerts to keep, so some may be missing.</p>
+        )}
         <Lines
           lines={alerts.map(({ fromMs, toMs, severity, text }) => [
             fromMs,
