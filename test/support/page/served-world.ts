@@ -1,6 +1,7 @@
 /** The real gateway and API on a simulated clock, for a browser to look at. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { startApi } from "../../../host/api/server.ts";
+import { openDashboards } from "../../../host/gateway/features/dashboards/dashboards.ts";
 import type { GatewayOptions } from "../../../host/gateway/gateway.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
@@ -27,6 +28,10 @@ export async function serveWorld(
     meter: metrics.meter,
     log: { segmentBytes: 1024 * 1024 },
     ...options.gateway,
+    features: [
+      async (host) => ({ ...(await openDashboards(undefined)(host)), declaredAs: "dashboards" }),
+      ...(options.gateway?.features ?? []),
+    ],
   });
   observeService(metrics, gateway);
   await populate(world);
@@ -35,6 +40,7 @@ export async function serveWorld(
       ...testAccess(clock, options.people),
       port,
       service: gateway,
+      operations: gateway.operations,
       meter: metrics.meter,
       metrics: metrics.metricsText,
       clock,
