@@ -13,16 +13,15 @@ import type { AlertSettings } from "../gateway/features/alerts/settings.ts";
 import { testReceiver } from "../gateway/features/alerts/test-receiver.ts";
 import type { SilenceRequest } from "../gateway/features/alerts/types.ts";
 import { Dashboards } from "../gateway/features/dashboards/dashboards.ts";
-import { Dashboard, Tile } from "../gateway/features/dashboards/schemas.ts";
 import type { ReportPage, ReportQuery } from "../gateway/features/reports/types.ts";
 import { LongReads } from "../gateway/long-reads.ts";
 import type { ListedOperation } from "../gateway/operations/operation.ts";
 import { fields } from "../gateway/operations/schema-parts.ts";
 import { type InputOf, OPERATIONS, type Verb } from "../gateway/operations/table.ts";
-import { isGroup } from "../gateway/tags.ts";
 import type { Clock } from "../io/seams.ts";
 import { acknowledge, FleetSilences, listAlerts, readUndelivered } from "./alerts/answers.ts";
-import { FLEET, splitId } from "./alerts/notifications.ts";
+import { FLEET } from "./alerts/notifications.ts";
+import { FleetDashboardEdit, hasSiteInEveryId, limitToSites } from "./dashboards.ts";
 import { type Connections, type Database, forRequests, type Query } from "./database.ts";
 import { type Callers, requireAllSites } from "./http-server.ts";
 import { readHistory, type Sites } from "./queries.ts";
@@ -33,19 +32,12 @@ import type { FleetAlert } from "./types.ts";
 
 const ANSWER_MS = { viewer: 8000, operator: 20_000, admin: 20_000 };
 const ENDED_MAX = { site: 1000, fleet: 200 };
-const device = Type.String({
-  pattern: "^(tag:|[a-z0-9-]{1,31}/)?[a-z0-9-]{1,31}$",
-  description: "SITE/DEVICE, or tag:NAME for a ranking by the value",
-});
 const WIDER_INPUTS: Readonly<Record<string, TObject>> = {
   "silence/add": fields({
     ...NewSilence.properties,
     match: fields({ ...SilenceMatch.properties, site: Type.Optional(Id) }),
   }),
-  "dashboard/save": fields({
-    ...Dashboard.properties,
-    tiles: Type.Array(fields({ ...Tile.properties, device }), { maxItems: 40 }),
-  }),
+  "dashboard/save": FleetDashboardEdit,
 };
 
 export interface OperationParts {
@@ -102,23 +94,15 @@ const ACROSS_SITES: Handlers = {
     requireAllSites(sites);
     return Promise.all(settings.receivers.map((one) => testReceiver(one, { site: FLEET, clock })));
   },
-  dashboards: async (_input, { dashboards, sites }) => {
-    const maySee = (tile: Tile): boolean =>
-      isGroup(tile.device) || (sites?.includes(splitId(tile.device)[0]) ?? true);
-    const all = (await dashboards.list()).map((one) => ({ ...one, tiles: one.tiles.filter(maySee) }));
-    return { dashboards: all.filter(({ tiles }) => sites === null || tiles.length > 0) };
-  },
+  dashboards: async (_input, { dashboards, sites }) => ({
+    dashboards: limitToSites(await dashboards.list(), sites),
+  }),
   "dashboard/save": (input, { dashboards, sites }) => {
     requireAllSites(sites);
-    if (
-      input.tiles.every(
-        (tile) => tile.device.includes("/") || (isGroup(tile.device) && tile.kind === "value"),
-      )
-    )
-      return dashboards.save(input as Dashboard);
+    if (hasSiteInEveryId(input)) return dashboards.save(input);
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "A tile needs SITE/DEVICE, or tag:NAME with the kind value.",
+      "Write each device as SITE/DEVICE. A tile of the kind value can also have tag:NAME.",
     );
   },
   "dashboard/remove": ({ id }, { dashboards, sites }) => {

@@ -15,6 +15,14 @@ export function counted(count: number, one: string, many = `${one}s`): string {
   return `${countText(count)} ${count === 1 ? one : many}`;
 }
 
+/** Turns start-batch and startBatch into "Start batch". */
+export function wordsOf(name: string): string {
+  const words = name
+    .replace(/[-_]/g, " ")
+    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
 /** By digits after the point; to make one takes far longer than to use it. */
 const NUMBER_FORMATS: Intl.NumberFormat[] = [];
 

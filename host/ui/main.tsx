@@ -29,6 +29,7 @@ const Reports = lazy(async () => (await import("./pages/reports/reports.tsx")).R
 const Settings = lazy(async () => (await import("./pages/settings/settings.tsx")).Settings);
 const Setup = lazy(async () => (await import("./pages/setup/setup.tsx")).Setup);
 const Traces = lazy(async () => (await import("./pages/traces/traces.tsx")).Traces);
+const Wall = lazy(async () => (await import("./pages/wall/wall.tsx")).Wall);
 
 const VIEWS = [
   { path: "/", name: "Devices", icon: "fleet", Content: DeviceList },
@@ -77,6 +78,7 @@ function App() {
     TAB_COLORS[verdict.mood],
   );
   useScrollMemory(path);
+  if (path === "/wall") return <Wall open={() => store.open()} />;
   return (
     <>
       <header>

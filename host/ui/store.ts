@@ -94,6 +94,8 @@ class Store {
   readonly model = newModel();
   session: Session | undefined;
   connection: Connection = "connecting";
+  /** When the server last answered the regular requests, by the monotonic clock. */
+  answeredMs: number | undefined;
   /** False until all devices and alerts were read once. */
   isLoaded = false;
   /** Set on a fleet server's page, which has no event stream. */
@@ -220,6 +222,7 @@ class Store {
       this.#alerts(),
     ]);
     Object.assign(model, { info, health, errors });
+    this.answeredMs = monotonicMs();
     this.changed();
     // Boxes that do not answer take a while: nothing waits for them.
     if (info?.shared !== undefined) this.#site().catch(() => undefined);

@@ -3,6 +3,8 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { StateModel } from "../gateway/device-model.ts";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
 import type { DeviceSummary, MetricSummary } from "../gateway/features/devices/types.ts";
+import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
+import { DETECTED_CLASSES } from "../gateway/value-classes.ts";
 import { wordOfValue } from "../gateway/value-words.ts";
 import { dateTimeText, valueText } from "./format.ts";
 import { openAlerts } from "./triage.ts";
@@ -13,6 +15,16 @@ const MAIN_SWITCH = /^(power|state|switch|relay|output|light)(-?l?\d+)?(-output)
 
 export function stateOf({ states }: DeviceSummary, name: string): StateModel | undefined {
   return states?.find((one) => one.name === name);
+}
+
+export function isControl(state: StateModel | undefined, value: Value | undefined): boolean {
+  if (state?.isReadOnly !== undefined) return !state.isReadOnly;
+  return typeof value === "boolean" && !DETECTED_CLASSES.includes(state?.class ?? "");
+}
+
+/** A third-party device's command `set` only does what its controls do. */
+export function isGenericCommand({ boot }: DeviceSummary, command: string): boolean {
+  return command === "set" && isAdapterBoot(boot);
 }
 
 /** Returns a state's value in words, such as "wet", "open" or "21 °C". */

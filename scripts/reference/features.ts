@@ -211,6 +211,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["page/first-run.test.ts", "host/gateway/dashboards.test.ts", "host/gateway/accepted.test.ts"],
     },
     {
+      name: "Cards that repeat for each device of a tag, and wall screens",
+      limits: "A related device's line includes its readings from before it was moved.",
+      tests: ["page/cards.test.ts", "page/card-devices.test.ts", "page/wall.test.ts"],
+    },
+    {
       name: "Alerts that are grouped by cause and sent to receivers",
       limits: "Forecasts raise alerts for disks and batteries. Other metrics are forecast on request.",
       tests: [

@@ -239,7 +239,15 @@ test("a saved dashboard shows values, and its controls are pending until the dev
     async () => (await page.getByRole("combobox", { name: "Step" }).inputValue()) === "21",
   );
   await sees("in all");
+  await press("Wall screen");
+  await fill({ Name: "barn-wall" });
+  await press("Create a link");
+  const link = await page.getByLabel("Open this link on the screen").inputValue();
   await look("dashboard");
+  await using screen = await browser.newPage();
+  await screen.goto(link);
+  await screen.locator(".tile", { hasText: "Heater" }).getByText("on", { exact: true }).waitFor();
+  expect(await screen.getByRole("switch").count()).toBe(0);
 });
 
 test("only admins reach the new routes, and the audit log has their changes without secrets", async () => {

@@ -104,8 +104,20 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await press("Add a tile");
   await fill({ device: "tag:freezer", name: "temperature" });
   await press("Save");
+  await sees(/highest first/);
+  await press("Add a section");
+  await fill({ Title: "Freezers" });
+  await press("Save");
+  await press("Add a card");
+  await page.getByLabel("Show a card for").selectOption("each freezer");
+  await press("Save");
+  await sees(/3 cards/);
   await press("Done");
+  await sees(/chest \(west\).*old.*Ice cream \(north\).*Ice cream \(south\).*Alert.*Air\s+-4 °C/s);
+  await page.locator('.card[data-device="south/f-chest"] canvas').waitFor();
   await sees(/wet.*-4 °C.*highest first.*south.*west.*north/s, "dashboard");
+  await page.getByRole("link", { name: "Wall screen" }).click();
+  await sees(/live at.*Ice cream \(south\).*highest first/s);
   await open(`http://127.0.0.1:${httpPort}/#/reports`);
   await fill({
     Device: "tag:freezer",

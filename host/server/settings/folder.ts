@@ -10,7 +10,8 @@ import { valueAt } from "../../config/overrides.ts";
 import { type Author, effective, latest, refused, withVersion } from "../../config/versions.ts";
 import { changeVersions, readVersions } from "../../config/versions-file.ts";
 import { isSame } from "../../core/three-way.ts";
-import type { Dashboard } from "../../gateway/features/dashboards/schemas.ts";
+import { declaredForm } from "../../gateway/features/dashboards/layout.ts";
+import type { Layout } from "../../gateway/features/dashboards/schemas.ts";
 import { type Field, noteOf, storedNote } from "../../gateway/features/declared/items.ts";
 import { gatewayOfFolder } from "../access/folder-gateway.ts";
 import type { Edited } from "./edit.ts";
@@ -50,7 +51,9 @@ export async function recordDifferences(file: ConfigFile, bridge: Bridge): Promi
   return differences.flatMap(({ key, id, field, gateway, ...loaded }) => {
     const place = { path: [field ? "devices" : "dashboards"], name: id };
     const entry = items.get(keyOfItem(place))?.value;
-    const value = field ? storedNote(valueAt(entry, [field]) as string | undefined) : entry;
+    const value = field
+      ? storedNote(valueAt(entry, [field]) as string | undefined)
+      : entry && declaredForm(entry as Layout);
     if (isSame(value, gateway)) return [];
     // The gateway has compared with the settings that it has loaded, and the file may have been edited since.
     const isEdited =
@@ -67,7 +70,7 @@ export async function overwriteRecord({ record, file }: FolderDifference, bridge
   if (field) return bridge.request("device/note", { device: id, ...noteOf(field, file) });
   if (file === undefined) return bridge.request("dashboard/remove", { id });
   const version = (await bridge.request("dashboards")).dashboards.find((one) => one.id === id)?.version ?? 0;
-  return bridge.request("dashboard/save", { ...(file as Dashboard), version });
+  return bridge.request("dashboard/save", { ...(file as Layout), version });
 }
 
 /** Returns the settings as they will be with the file's side of these differences. Throws CONFIG_INVALID. */

@@ -5,7 +5,7 @@ import type { CommandView } from "../../gateway/features/commands/types.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";
-import { agoText, numberText, parseArguments } from "../format.ts";
+import { agoText, numberText, parseArguments, wordsOf } from "../format.ts";
 import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
 import { useRefusal } from "../refusal.ts";
@@ -33,9 +33,11 @@ function schemaOf(takes: readonly DeclaredArgument[]): Schema {
 export function Commands({
   device,
   names = device.commands,
+  labels = names.map(wordsOf),
 }: {
   readonly device: DeviceSummary;
   readonly names?: readonly string[];
+  readonly labels?: readonly string[];
 }) {
   const { model } = useStore();
   const refusal = useRefusal();
@@ -67,7 +69,7 @@ export function Commands({
   return (
     <fieldset class="commands" aria-label="Commands">
       <div class="actions">
-        {names.map((one) => (
+        {names.map((one, at) => (
           <button
             key={one}
             type="button"
@@ -75,7 +77,7 @@ export function Commands({
             onClick={() => setName(one === name ? undefined : one)}
           >
             <Icon name="run" />
-            {wordsOf(one)}
+            {labels[at]}
           </button>
         ))}
       </div>
@@ -103,14 +105,6 @@ export function Commands({
       ))}
     </fieldset>
   );
-}
-
-/** Turns start-batch and startBatch into "Start batch". */
-function wordsOf(name: string): string {
-  const words = name
-    .replace(/[-_]/g, " ")
-    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
-  return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
 export function PastCommands({ id }: { readonly id: string }) {

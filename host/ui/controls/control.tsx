@@ -10,13 +10,12 @@ import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
-import { DETECTED_CLASSES } from "../../gateway/value-classes.ts";
 import { messageOf } from "../action.ts";
 import { unitText } from "../format.ts";
 import { useShadow } from "../pages/device/shadow.tsx";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask } from "../store.ts";
-import { stateOf, stateText } from "../values.ts";
+import { isControl, stateOf, stateText } from "../values.ts";
 import type { Range } from "./range.ts";
 import { ValueInput } from "./value-input.tsx";
 import { useOutput, Why } from "./why.tsx";
@@ -57,11 +56,6 @@ export function Controls({ device }: { readonly device: DeviceSummary }) {
       </div>
     </section>
   );
-}
-
-function isControl(state: StateModel | undefined, value: Value): boolean {
-  if (state?.isReadOnly !== undefined) return !state.isReadOnly;
-  return typeof value === "boolean" && !DETECTED_CLASSES.includes(state?.class ?? "");
 }
 
 interface ControlProps {
@@ -146,10 +140,13 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
   );
 }
 
-/** What a tile gives comes before what the device declares. */
-function rangeOf(state: StateModel | undefined, { choices = [], ...tile }: Range): Range {
+/** What a dashboard gives comes before what the device declares. */
+function rangeOf(state: StateModel | undefined, { choices = [], min, max }: Range): Range {
   if (choices.length > 0) return { choices };
-  return { ...(state?.accepts ?? (state?.unit === "%" && PERCENT)), ...tile };
+  return {
+    ...(state?.accepts ?? (state?.unit === "%" && PERCENT)),
+    ...(min !== undefined && max !== undefined && { min, max }),
+  };
 }
 
 /**

@@ -134,7 +134,7 @@ function axesOf(box: HTMLElement, units: readonly string[]): uPlot.Axis[] {
         ...axis(at === 0),
         scale: `y ${unit}`,
         side: at % 2 === 0 ? 3 : 1,
-        space: 44,
+        space: box.clientHeight < 200 ? 22 : 44,
         size: (_, texts) => 8 + Math.max(16, ...(texts ?? []).map(widthOf)),
         values: (_, values) =>
           values.map((value) =>

@@ -11,7 +11,7 @@ import { counted, dateTimeText, unitText, valueText } from "../format.ts";
 import { entryText } from "../log-data.ts";
 import { useRoute, withQuery } from "../route.ts";
 import { store, useStore } from "../store.ts";
-import { fixed, rangeOf, recentRangeFor, type Span, spanOf } from "../time-range.ts";
+import { fixed, rangeOf, recentRangeFor, type Span, spanOf, type TimeRange } from "../time-range.ts";
 import { moodOf, titleOf } from "../triage.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
@@ -86,10 +86,9 @@ export function Graph({ names, onRemove }: GraphProps) {
   );
 }
 
-/** The last day of one metric, for a tile. Dragging over it opens that span under Charts. */
-export function SmallGraph({ name }: { readonly name: SeriesName }) {
-  const range = { from: "24h", to: "" };
-  const data = useGraphData([name], range);
+/** A chart for a card or a tile. Dragging over it opens that span under Charts. */
+export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { readonly range: TimeRange }) {
+  const data = useGraphData(names, range);
   const { lines } = data;
   const span = spanOf(range, nowMs());
   const columns = useMemo(
@@ -97,14 +96,16 @@ export function SmallGraph({ name }: { readonly name: SeriesName }) {
     [lines],
   );
   const onZoom = (zoomed: Span): void =>
-    location.assign(withQuery("#/charts", { s: seriesKey(name), ...fixed(zoomed) }));
+    location.assign(withQuery("#/charts", { s: names.map(seriesKey), ...fixed(zoomed) }));
   return (
     <>
       <Failure text={data.failure} />
+      {data.failure === "" && columns.every(([times]) => times.length === 0) && (
+        <small class="no-lines">
+          {data.isLoading ? "Waiting for the readings …" : "No reading in this range."}
+        </small>
+      )}
       <Canvas lines={lines} picture={{ span, lines: columns, marks: marksOf(data, span) }} onZoom={onZoom} />
-      <a href={withQuery("#/charts", { s: seriesKey(name), ...range })}>
-        Open these 24 hours of {labelOf(name)}
-      </a>
     </>
   );
 }
@@ -209,7 +210,7 @@ function isAngle(name: SeriesName): boolean {
   return metricOf(name)?.kind === "angle";
 }
 
-function Swatch({ index }: { readonly index: number }) {
+export function Swatch({ index }: { readonly index: number }) {
   return <span class="swatch" style={{ background: `var(--series-${index})` }} />;
 }
 

@@ -6,14 +6,16 @@
 import { render } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { Session } from "../../api/schemas.ts";
-import { every } from "../clock.ts";
+import { every, monotonicMs } from "../clock.ts";
 import { Navigation } from "../components/navigation.tsx";
 import { Audit } from "../pages/audit/audit.tsx";
 import { Charts } from "../pages/charts/charts.tsx";
 import { Dashboards } from "../pages/dashboards/dashboards.tsx";
+import { Surroundings } from "../pages/dashboards/surroundings.ts";
 import { Login, Who } from "../pages/login/login.tsx";
 import { Logs } from "../pages/logs/logs.tsx";
 import { Reports } from "../pages/reports/reports.tsx";
+import { Wall } from "../pages/wall/wall.tsx";
 import { useRoute, useScrollMemory } from "../route.ts";
 import { ask, store, useStore } from "../store.ts";
 import { isUnanswered } from "../triage.ts";
@@ -33,7 +35,7 @@ const FLEET_VIEWS = [
   { path: "/", name: "Sites", icon: "gateway", Content: Overview },
   ALERTS,
   { path: "/devices", name: "Devices", icon: "fleet", Content: Devices },
-  { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: () => <Dashboards View={FleetTile} /> },
+  { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards },
   REPORTS,
   { ...CHARTS, group: "Diagnose" },
   { path: "/desired", name: "Desired state", icon: "setup", Content: DesiredStates, group: "Manage" },
@@ -49,6 +51,7 @@ const SITE_VIEWS = [
 ] as const;
 const VIEWS = SITE === undefined ? FLEET_VIEWS : SITE_VIEWS;
 const devices = new KnownDevices();
+const surroundings = { TileView: FleetTile, readTag: (tag: string) => devices.readTag(tag) };
 let problem = "";
 
 const read = async (path: string): Promise<void> => void Object.assign(store.model, await ask(path));
@@ -68,6 +71,7 @@ async function refresh(): Promise<void> {
     store.session = session;
     await ask("readyz");
     [store.connection, problem] = ["live", ""];
+    store.answeredMs = monotonicMs();
   } catch (error) {
     if (store.connection !== "login" || store.session !== undefined) store.connection = "lost";
     problem =
@@ -90,6 +94,7 @@ function App() {
     const [, site, id] = /^\/device\/([a-z0-9-]+)\/([a-z0-9-]+)$/.exec(path) ?? [];
     if (site !== undefined) location.replace(`${ROOT}sites/${site}/#/device/${id}`);
   }, [path]);
+  if (path === "/wall" && SITE === undefined) return <Wall open={refresh} />;
   const device = SITE && /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
   const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
   return (
@@ -120,6 +125,12 @@ function App() {
 store.fleet = { isAllSites: SITE === undefined, pathOf, readAlerts };
 Object.assign(store.model, { devices });
 const root = document.getElementById("app");
-if (root !== null) render(<App />, root);
+if (root !== null)
+  render(
+    <Surroundings.Provider value={surroundings}>
+      <App />
+    </Surroundings.Provider>,
+    root,
+  );
 every(REFRESH_MS, () => void (store.connection !== "login" && refresh()));
 void refresh();

@@ -15,6 +15,8 @@ export type ShownDevice = FleetDevice & DeviceSummary;
 
 const WANTED_MAX = 100;
 const SUGGESTED = 200;
+/** The server returns no more devices than this, so a card repeats for no more. */
+const TAGGED_MAX = 1000;
 
 /** On the page of all sites, a device's id is SITE/DEVICE. */
 export function idOf({ site, id }: FleetDevice): string {
@@ -60,6 +62,14 @@ export class KnownDevices extends Map<string, DeviceSummary> {
       limit: WANTED_MAX,
     });
     for (const id of ids) if (!found.includes(id)) this.delete(id);
+    store.changed();
+  }
+
+  /** Reads the devices of a tag, and forgets those that have lost it. */
+  async readTag(tag: string): Promise<void> {
+    const found = new Set(await this.#read({ tag, limit: TAGGED_MAX }));
+    if (found.size < TAGGED_MAX)
+      for (const [id, { tags }] of this) if (tags?.includes(tag) && !found.has(id)) this.delete(id);
     store.changed();
   }
 

@@ -168,7 +168,11 @@ test("a user of one site sees and answers nothing of another", async () => {
     );
   }
   const tiles = ["north/a", "south/a"].map((device) => ({ kind: "value", device, name: "t" }));
-  await fleet.ask("POST /api/dashboards", { id: "d", title: "All", version: 0, tiles });
+  const sections = [{ title: "All", cards: [{ device: "south/a" }, { tag: "x", items: tiles }] }];
+  const dashboard = { id: "d", title: "All", version: 0, tiles, sections };
+  const siteless = { ...dashboard, sections: [{ title: "All", cards: [{ device: "a" }] }] };
+  expect(await fleet.ask("POST /api/dashboards", siteless)).toMatchObject({ status: 400 });
+  await fleet.ask("POST /api/dashboards", dashboard);
   await fleet.ask("POST /api/fleet/desired", { tag: "x", settings: { on: true } });
   for (const path of [
     "alerts",

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import type { Store } from "../../../host/cluster/records/store.ts";
 import { Dashboards } from "../../../host/gateway/features/dashboards/dashboards.ts";
+import type { Card } from "../../../host/gateway/features/dashboards/schemas.ts";
 import { SiteRecord } from "../../../host/gateway/site-record.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 
@@ -53,4 +54,25 @@ test("dashboards follow a gateway into a site, can be read without a majority, a
   store.isDown = false;
   await other.settle(second.remove("barn"));
   expect(await one.settle(first.list())).toEqual([]);
+});
+
+const line = { kind: "chart", name: "t" } as const;
+const section = (card: Card) => ({ title: "Tanks", cards: [card] });
+
+test.each([
+  ["cards[0] needs either a tag or a device", [section({})]],
+  ["cards[0] needs either a tag or a device", [section({ tag: "a", device: "a" })]],
+  ["at most 8 items of the kind chart", [section({ tag: "a", items: Array(9).fill(line) })]],
+  ["items[0] can have only one of", [section({ tag: "a", items: [{ ...line, inside: "a", device: "a" }] })]],
+  ["items[0] needs a max", [section({ tag: "a", items: [{ ...line, min: 1 }] })]],
+  ["sections[1] needs another title", [section({ tag: "a" }), section({ tag: "b" })]],
+])("a wrong dashboard is refused with: %s", async (message, sections) => {
+  const world = new GatewayWorld();
+  await expect(world.settle(open(world, undefined).save({ ...barn, sections }))).rejects.toThrow(message);
+});
+
+test("a dashboard of sections is stored with the list of tiles that older nodes expect", async () => {
+  const world = new GatewayWorld();
+  const { tiles, ...edit } = { ...barn, sections: [section({ tag: "a" })] };
+  expect(await world.settle(open(world, undefined).save(edit))).toEqual({ ...edit, tiles, version: 1 });
 });

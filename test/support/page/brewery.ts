@@ -3,6 +3,7 @@
  * The place of each of spindle-1 to spindle-6, which have the tag `hydrometer`, is its tank. There is also a
  * `chiller`. All report once a minute, and have four days of history.
  */
+import type { Card } from "../../../host/gateway/features/dashboards/schemas.ts";
 import { History, RETENTION_MS } from "../../../host/store/history/history.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModelOptions } from "../gateway/device-model.ts";
@@ -38,6 +39,22 @@ interface Plan {
   readonly metrics: Record<string, readonly [unit: string, at: (days: number) => number]>;
   readonly states?: Record<string, State>;
 }
+
+export const TANK_CARD: Card = {
+  tag: "tank",
+  hours: 96,
+  items: [
+    { kind: "value", name: "temperature" },
+    { kind: "value", name: "target" },
+    { kind: "value", name: "gravity", inside: "hydrometer" },
+    { kind: "value", name: "batch" },
+    { kind: "control", name: "mode" },
+    { kind: "command", name: "start" },
+    { kind: "chart", name: "temperature" },
+    { kind: "chart", name: "target" },
+    { kind: "chart", name: "gravity", inside: "hydrometer" },
+  ],
+};
 
 export type Brewery = Awaited<ReturnType<typeof brewery>>;
 

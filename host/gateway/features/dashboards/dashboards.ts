@@ -4,7 +4,8 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import type { Serving } from "../../declaration.ts";
 import { SiteRecord } from "../../site-record.ts";
-import { type Dashboard, type DashboardService, isSliderWrong } from "./schemas.ts";
+import { problemsOf } from "./layout.ts";
+import type { Dashboard, DashboardEdit, DashboardService } from "./schemas.ts";
 
 /** The name of the folder, and the key of the one record that has all dashboards. */
 const NAME = "dashboards";
@@ -40,10 +41,10 @@ export class Dashboards implements DashboardService {
     return JSON.parse((await this.#record.read()) ?? "[]");
   }
 
-  async save(dashboard: Dashboard): Promise<Dashboard> {
-    if (dashboard.tiles.some(isSliderWrong))
-      throw new TardigradeError("REQUEST_INVALID", "A slider needs a max that is above its min.");
-    const saved = { ...dashboard, version: dashboard.version + 1 };
+  async save(dashboard: DashboardEdit): Promise<Dashboard> {
+    const [problem] = problemsOf(dashboard);
+    if (problem) throw new TardigradeError("REQUEST_INVALID", `The dashboard's ${problem.message}.`);
+    const saved = { ...dashboard, tiles: dashboard.tiles ?? [], version: dashboard.version + 1 };
     await this.#change((all) => {
       const at = all.findIndex(({ id }) => id === saved.id);
       if ((all[at]?.version ?? 0) !== dashboard.version)

@@ -1,9 +1,9 @@
-/** Saved dashboards: pages of tiles that all users of a site share. */
+/** Saved dashboards: pages of cards and tiles that all users of a site share. */
 import { Type } from "typebox";
 import { declareFeature } from "../../declaration.ts";
 import { operationsOn } from "../../operations/operation.ts";
 import { fields, NoFields, Nothing } from "../../operations/schema-parts.ts";
-import { Dashboard, DashboardId, type DashboardService } from "./schemas.ts";
+import { Dashboard, DashboardEdit, DashboardId, type DashboardService } from "./schemas.ts";
 
 const operation = operationsOn<DashboardService>();
 
@@ -21,7 +21,7 @@ export const dashboards = declareFeature({
     operation({
       summary: "Creates or replaces a dashboard, unless somebody else has changed it since it was read",
       role: "operator",
-      input: Dashboard,
+      input: DashboardEdit,
       output: Dashboard,
       mqtt: { verb: "dashboard/save" },
       http: { method: "POST", path: "/api/dashboards", id: "saveDashboard" },

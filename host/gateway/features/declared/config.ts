@@ -4,7 +4,8 @@ import { LIMITS } from "../../../../protocols/table.ts";
 import type { Path } from "../../../io/yaml/path.ts";
 import { closed, text } from "../../../io/yaml/schema-parts.ts";
 import { TAGS_MAX } from "../../tags.ts";
-import { Dashboard, isSliderWrong, Tile } from "../dashboards/schemas.ts";
+import { problemsOf } from "../dashboards/layout.ts";
+import { Layout } from "../dashboards/schemas.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
 
@@ -26,20 +27,7 @@ export const DeviceList = Type.Array(
   { maxItems: 10_000, description: "Names, tags and places of devices" },
 );
 
-export const DashboardList = Type.Array(
-  Type.Object(
-    {
-      id: Dashboard.properties.id,
-      title: Dashboard.properties.title,
-      tiles: Type.Array(Tile, {
-        ...Dashboard.properties.tiles,
-        description: "Tiles, in the order of the page",
-      }),
-    },
-    closed,
-  ),
-  { maxItems: 1000, description: "Saved dashboards" },
-);
+export const DashboardList = Type.Array(Layout, { maxItems: 1000, description: "Saved dashboards" });
 
 export interface Declarations {
   readonly devices?: Static<typeof DeviceList>;
@@ -61,14 +49,9 @@ export function checkDevices(devices: Static<typeof DeviceList>, add: Add): void
 
 export function checkDashboards(dashboards: Static<typeof DashboardList>, add: Add): void {
   checkIds("dashboards", dashboards, add);
-  for (const [at, { tiles }] of dashboards.entries()) {
-    const tile = tiles.findIndex(isSliderWrong);
-    if (tile >= 0)
-      add(
-        ["dashboards", at, "tiles", tile],
-        `dashboards[${at}].tiles[${tile}] needs a max that is above its min`,
-      );
-  }
+  for (const [at, dashboard] of dashboards.entries())
+    for (const { path, message } of problemsOf(dashboard))
+      add(["dashboards", at, ...path], `dashboards[${at}].${message}`);
 }
 
 function checkIds(section: string, entries: readonly { readonly id: string }[], add: Add): void {

@@ -8,6 +8,7 @@ import { changedSide, isSame } from "../../../core/three-way.ts";
 import type { Serving } from "../../declaration.ts";
 import { SiteRecord } from "../../site-record.ts";
 import type { Applied } from "../../state/apply-message.ts";
+import { declaredForm } from "../dashboards/layout.ts";
 import type { DashboardService } from "../dashboards/schemas.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { Declarations } from "./config.ts";
@@ -212,8 +213,8 @@ class Declared implements DeclaredService {
       return {
         key: `dashboards "${id}"`,
         id,
-        file,
-        gateway: found && { id, title: found.title, tiles: found.tiles },
+        file: file && declaredForm(file),
+        gateway: found && declaredForm(found),
         wasRemoved: found === undefined && created.includes(id),
         write: () => (file ? service.save({ ...file, version: found?.version ?? 0 }) : service.remove(id)),
       };

@@ -10,6 +10,7 @@ import { ReadingAge } from "../../components/reading-age.tsx";
 import { Control } from "../../controls/control.tsx";
 import { valueText } from "../../format.ts";
 import { SmallGraph } from "../../graph/graph.tsx";
+import { seriesKey } from "../../graph/series.ts";
 import { withQuery } from "../../route.ts";
 import { store, useStore } from "../../store.ts";
 import { moodOf, titleOf as titleOfAlert } from "../../triage.ts";
@@ -18,10 +19,19 @@ import { Periods } from "../device/consumption.tsx";
 import { useShadow } from "../device/shadow.tsx";
 import { Timeline } from "../device/timeline.tsx";
 
+const DAY = { from: "24h", to: "" };
+
 export const titleOf = ({ title, device, name }: Tile): string =>
   title || labelOfValue(store.model.devices.get(device), name);
 
-export function TileView({ tile, children }: { readonly tile: Tile; readonly children: ComponentChildren }) {
+interface TileProps {
+  readonly tile: Tile;
+  /** A control appears as a value. */
+  readonly isReadOnly?: boolean;
+  readonly children?: ComponentChildren;
+}
+
+export function TileView({ tile, isReadOnly = false, children }: TileProps) {
   const device = useStore().model.devices.get(tile.device);
   const alert = device && alertOfValue(store.model.alerts, device, tile.name);
   const mood = alert && moodOf(alert.severity);
@@ -39,7 +49,11 @@ export function TileView({ tile, children }: { readonly tile: Tile; readonly chi
             <a href={`#/device/${device.id}`}>{device.label ?? device.id}</a>{" "}
             {device.state !== "online" && <StateMark state={device.state} servedBy={device.servedBy} />}
           </small>
-          <Content tile={tile} device={device} />
+          {isReadOnly && tile.kind === "control" ? (
+            <State tile={{ ...tile, kind: "value" }} device={device} />
+          ) : (
+            <Content tile={tile} device={device} />
+          )}
           {alert && <p class={`said ${mood}`}>Alert: {titleOfAlert(alert)}</p>}
         </>
       )}
@@ -67,13 +81,21 @@ function Content({ tile, device }: ContentProps) {
     ) : (
       <p class="warned">{name} is not a meter.</p>
     );
+  const series = { device: device.id, metric: name };
   return (
     <>
       <p class="reading">
         <strong>{valueText(metric.value, metric.unit)}</strong>{" "}
         <ReadingAge device={device.id} metric={metric} />
       </p>
-      {kind === "chart" && <SmallGraph name={{ device: device.id, metric: name }} />}
+      {kind === "chart" && (
+        <>
+          <SmallGraph names={[series]} range={DAY} />
+          <a href={withQuery("#/charts", { s: seriesKey(series), ...DAY })}>
+            Open these 24 hours of {labelOfValue(device, name)}
+          </a>
+        </>
+      )}
     </>
   );
 }
@@ -92,7 +114,7 @@ function State({ tile, device }: ContentProps) {
       <p class="reading">
         <strong>{stateText(device, name, reported[name])}</strong>
       </p>
-      {kind === "chart" && <Timeline device={device} name={name} range={{ from: "24h", to: "" }} />}
+      {kind === "chart" && <Timeline device={device} name={name} range={DAY} />}
     </>
   );
 }

@@ -6,8 +6,12 @@ import { ApiError, ask, store } from "../../store.ts";
 const HINT =
   "Enter your name and password, or leave the name empty and enter a token. An admin creates them under Setup, or with `tardi user add`.";
 
+/** The key under which a wall screen's browser stores its token. */
+export const SCREEN_TOKEN_KEY = "tardigrade-screen-token";
+
 export function Who({ name, role }: { readonly name: string; readonly role: string }) {
   const logOut = (): void => {
+    localStorage.removeItem(SCREEN_TOKEN_KEY);
     ask("api/session", { method: "DELETE" }).finally(() => store.lostLogin());
   };
   return (

@@ -283,6 +283,35 @@ test("a device gets its tags when it connects, and a node without a baseline bri
   expect(conflicts()).toContain('devices "zigbee2mqtt-a" tags, dashboards "cellar"');
 });
 
+test("a dashboard's sections go from the file to the gateway and back", async () => {
+  await restart();
+  const text = read();
+  const declare = (card: string) =>
+    write(
+      `${text}dashboards:\n  - { id: a, title: A, tiles: [], sections: [{ title: T, cards: [${card}] }] }\n`,
+    );
+  declare("{ hours: 2 }");
+  await expect(configApply(place)).rejects.toThrow("dashboards[0].sections[0].cards[0] needs either a tag");
+  declare("{ tag: tank }");
+  const diff = async (): Promise<string> => {
+    output = "";
+    await configDiff(place);
+    return output;
+  };
+  expect(await configApply(place)).toBe(0);
+  expect(await diff()).not.toContain('dashboards "a"');
+  const [saved] = (await ask("dashboards")).dashboards;
+  expect(saved.sections).toEqual([{ title: "T", cards: [{ tag: "tank" }] }]);
+  saved.sections[0].cards[0].items = [{ kind: "value", name: "gravity", inside: "hydrometer" }];
+  await ask("dashboards", "POST", saved);
+  expect(await diff()).toMatch(/dashboards "a".*hydrometer/s);
+  expect(await configPull(place)).toBe(0);
+  expect(await diff()).not.toContain('dashboards "a"');
+  expect(read()).toContain("inside: hydrometer");
+  await restart();
+  expect(await ask("differences")).toEqual({ differences: [] });
+});
+
 test("apply refuses a wrong file, and restarts the gateway for an edit that needs it", async () => {
   await restart();
   const [first, text] = [running, read()];

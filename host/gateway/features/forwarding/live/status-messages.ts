@@ -43,6 +43,7 @@ function detailsForFleet({ queries }: GatewayHost, device: DeviceSummary): objec
     meanings: meanings.filter((one) => Object.keys(one).length > 1),
     boot: device.boot,
     states: device.states,
+    arguments: device.arguments,
     firmware: device.firmware ?? null,
     ...(corrections.length > 0 && {
       corrections: corrections.map(({ id, by, madeMs, comment, ...facts }) => facts),
