@@ -13,6 +13,7 @@ import type { AlertSettings } from "../gateway/features/alerts/settings.ts";
 import { testReceiver } from "../gateway/features/alerts/test-receiver.ts";
 import type { SilenceRequest } from "../gateway/features/alerts/types.ts";
 import { Dashboards } from "../gateway/features/dashboards/dashboards.ts";
+import type { DashboardEdit } from "../gateway/features/dashboards/schemas.ts";
 import type { ReportPage, ReportQuery } from "../gateway/features/reports/types.ts";
 import { LongReads } from "../gateway/long-reads.ts";
 import type { ListedOperation } from "../gateway/operations/operation.ts";
@@ -99,7 +100,8 @@ const ACROSS_SITES: Handlers = {
   }),
   "dashboard/save": (input, { dashboards, sites }) => {
     requireAllSites(sites);
-    if (hasSiteInEveryId(input)) return dashboards.save(input);
+    const edit = input as DashboardEdit;
+    if (hasSiteInEveryId(edit)) return dashboards.save(edit);
     throw new TardigradeError(
       "REQUEST_INVALID",
       "Write each device as SITE/DEVICE. A tile of the kind value can also have tag:NAME.",

@@ -11,7 +11,7 @@ import { Navigation } from "../components/navigation.tsx";
 import { Audit } from "../pages/audit/audit.tsx";
 import { Charts } from "../pages/charts/charts.tsx";
 import { Dashboards } from "../pages/dashboards/dashboards.tsx";
-import { Surroundings } from "../pages/dashboards/surroundings.ts";
+import { Surroundings } from "../pages/dashboards/surroundings.tsx";
 import { Login, Who } from "../pages/login/login.tsx";
 import { Logs } from "../pages/logs/logs.tsx";
 import { Reports } from "../pages/reports/reports.tsx";

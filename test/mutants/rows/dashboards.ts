@@ -60,14 +60,14 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a wall screen accepts an operator's token",
-    file: "host/ui/pages/wall/screen-login.ts",
+    file: "host/ui/pages/wall/screen-login.tsx",
     find: 'if (role !== "viewer") return TOO_STRONG;',
     replace: "",
     test: "test/page/wall.test.ts",
   },
   {
     name: "a wall screen logs in only once",
-    file: "host/ui/pages/wall/screen-login.ts",
+    file: "host/ui/pages/wall/screen-login.tsx",
     find: "!isLoggedIn || store.session === undefined",
     replace: "!isLoggedIn",
     test: "test/page/wall.test.ts",
@@ -81,7 +81,7 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "a wall screen keeps its data after its token is revoked",
-    file: "host/ui/pages/wall/screen-login.ts",
+    file: "host/ui/pages/wall/screen-login.tsx",
     find: "return REVOKED;",
     replace: "throw error;",
     test: "test/page/wall.test.ts",

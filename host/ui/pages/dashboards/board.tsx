@@ -9,7 +9,7 @@ import { useStore } from "../../store.ts";
 import { automaticDashboard } from "./automatic.ts";
 import { CardView } from "./card.tsx";
 import { Directory } from "./directory.ts";
-import { Surroundings, useTagsOf } from "./surroundings.ts";
+import { Surroundings, useTagsOf } from "./surroundings.tsx";
 
 export const PATH = "api/dashboards";
 /** A card repeats this often, and a button adds as many again. Nobody can press one on a wall. */

@@ -16,7 +16,7 @@ import { absenceText } from "./board.tsx";
 import { CardView, hoursText, labelOfItem } from "./card.tsx";
 import type { Directory } from "./directory.ts";
 import { offersFor, sourceText } from "./offers.ts";
-import { useTagsOf } from "./surroundings.ts";
+import { useTagsOf } from "./surroundings.tsx";
 
 const HOURS = [1, 6, 24, 96, 168, 336, 720];
 const ONE_DEVICE = "one device";

@@ -151,7 +151,7 @@ function Reading({ item, part }: { readonly item: Item; readonly part: Part | un
   );
 }
 
-function CardControl({ part: { item, label, device } }: { readonly part: Part }) {
+function CardControl({ part: { item, device } }: { readonly part: Part }) {
   const shadow = useShadow(device.id);
   const { name } = item;
   if (shadow?.reported[name] === undefined || shadow.readOnly?.includes(name))

@@ -12,7 +12,7 @@ import { withKeys } from "./board.tsx";
 import { CardForm, movedUp } from "./card-form.tsx";
 import type { Directory } from "./directory.ts";
 import { sourceText } from "./offers.ts";
-import { Surroundings } from "./surroundings.ts";
+import { Surroundings } from "./surroundings.tsx";
 import { titleOf } from "./tile.tsx";
 import { TileForm } from "./tile-form.tsx";
 

@@ -9,7 +9,7 @@ import { useStore } from "../../store.ts";
 import { openAlerts } from "../../triage.ts";
 import { Board, useDashboards } from "../dashboards/board.tsx";
 import { Login } from "../login/login.tsx";
-import { useScreenLogin } from "./screen-login.ts";
+import { useScreenLogin } from "./screen-login.tsx";
 
 /** The page asks every few seconds. A cut cable causes no error, so this much silence counts as one. */
 const SILENCE_MS = 30_000;

@@ -1,6 +1,6 @@
 /**
- * Keeps a wall screen logged in. The browser stores a viewer's token, and logs in with it whenever its session
- * has ended. The token arrives in the link's fragment, which reaches neither a proxy nor a server's log.
+ * Keeps a wall screen logged in. The browser stores a viewer's token, and logs in with it whenever its
+ * session has ended. The token arrives in the link's fragment, so no log of addresses has it.
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Session } from "../../../api/schemas.ts";
