@@ -14,6 +14,7 @@ import { Dashboards } from "../pages/dashboards/dashboards.tsx";
 import { Surroundings } from "../pages/dashboards/surroundings.tsx";
 import { Login, Who } from "../pages/login/login.tsx";
 import { Logs } from "../pages/logs/logs.tsx";
+import { Period } from "../pages/period/period.tsx";
 import { Reports } from "../pages/reports/reports.tsx";
 import { Wall } from "../pages/wall/wall.tsx";
 import { useRoute, useScrollMemory } from "../route.ts";
@@ -96,7 +97,8 @@ function App() {
   }, [path]);
   if (path === "/wall" && SITE === undefined) return <Wall open={refresh} />;
   const device = SITE && /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
-  const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
+  const Content =
+    path === "/period" ? Period : (VIEWS.find((view) => view.path === path) ?? VIEWS[0]).Content;
   return (
     <>
       <header>
