@@ -8,7 +8,6 @@ import { lazy } from "./components/lazy.tsx";
 import { Navigation } from "./components/navigation.tsx";
 import { dateTimeText } from "./format.ts";
 import { Alerts } from "./pages/alerts/alerts.tsx";
-import { Charts } from "./pages/charts/charts.tsx";
 import { DeviceList } from "./pages/devices/device-list.tsx";
 import { Errors, Gateway } from "./pages/gateway/gateway.tsx";
 import { Login, Who } from "./pages/login/login.tsx";
@@ -21,6 +20,7 @@ const THEME_KEY = "tardigrade-theme";
 
 const Audit = lazy(async () => (await import("./pages/audit/audit.tsx")).Audit);
 const Automations = lazy(async () => (await import("./pages/automations/automations.tsx")).Automations);
+const Charts = lazy(async () => (await import("./pages/charts/charts.tsx")).Charts);
 const Dashboards = lazy(async () => (await import("./pages/dashboards/dashboards.tsx")).Dashboards);
 const Device = lazy(async () => (await import("./pages/device/device.tsx")).Device);
 const Firmware = lazy(async () => (await import("./pages/firmware/firmware.tsx")).Firmware);

@@ -98,7 +98,7 @@ test("six tanks with their values, mode and chart fit a screen of 1440 by 900", 
 test("gravity follows a hydrometer into another tank", async () => {
   await site.gateway.note("spindle-1", { place: "Shelf" });
   await site.gateway.note("spindle-2", { place: "FV 1" });
-  await shows(card(desk, "fv-1"), /Gravity\s+1.026.*Gravity \(Spindle 2\)/s);
+  await shows(card(desk, "fv-1"), /Gravity\s+1.026.*Gravity of Spindle 2/s);
   await shows(card(desk, "fv-2"), /Gravity\s+–.*No hydrometer is here/s);
   await desk.goto("about:blank");
 });

@@ -49,7 +49,7 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
       if (source !== device && source.state === "offline") notices.add(`${nameOf(source)} is offline.`);
       // A hydrometer's temperature must not pass for the tank's, nor a chiller's switch for the tank's own.
       const needsOwner = source !== device && !item.title && (item.kind !== "value" || hasItem(device, item));
-      const label = labelOfItem(source, item) + (needsOwner ? ` (${nameOf(source)})` : "");
+      const label = labelOfItem(source, item) + (needsOwner ? ` of ${nameOf(source)}` : "");
       return { key: source.id + itemKey(item), item, label, device: source };
     }
     return [];
