@@ -9,12 +9,15 @@ import { listAlerts } from "./alerts/answers.ts";
 import { forRequests } from "./database.ts";
 import { listDesired, NewDesired, saveDesired } from "./desired/wanted.ts";
 import { DeviceSearch, findDevices } from "./devices.ts";
+import { Choice, choose, showBehind } from "./generations/choice.ts";
 import { requireAllSites } from "./http-server.ts";
 import { addRelease, createJob, type JobRequest, listJobs, NewJob, stopJob } from "./jobs.ts";
 import { isWritable } from "./open-database.ts";
 import { addOperations, type OperationParts } from "./operations.ts";
 import { listSites } from "./queries.ts";
 import type { Retention } from "./retention.ts";
+import { previewDesired, previewJob } from "./waves/preview.ts";
+import { withUsualWatch } from "./waves/turns.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -31,6 +34,7 @@ export function addApi(app: FastifyInstance, parts: FleetApiParts): void {
   );
   addOperations(app, parts);
   addFleetRoutes(app, parts);
+  addDifferenceRoutes(app, parts);
   // Anybody may ask, so the requests share their answers.
   const canStore = seldom(() => isWritable(database.pool("control").query), { clock, everyMs: 200 });
   app.get("/healthz", { config: { role: "none" } }, () => ({ state: "live" }));
@@ -41,6 +45,37 @@ export function addApi(app: FastifyInstance, parts: FleetApiParts): void {
       ...(parts.store && { readings: !parts.store.isFailing }),
     };
     return reply.code(Object.values(state).every(Boolean) ? 200 : 503).send(state);
+  });
+}
+
+/** These show what the server would change, and take a person's choice if it is behind. */
+function addDifferenceRoutes(app: FastifyInstance, { database, callers }: FleetApiParts): void {
+  const pages = forRequests(database.pool("pages"));
+  const { query } = pages;
+  app.post<{ Body: JobRequest }>("/api/fleet/jobs/preview", { schema: { body: NewJob } }, async (request) =>
+    previewJob(query, await withUsualWatch(query, request.body), callers.sitesOf(request)),
+  );
+  app.post<{ Body: Static<typeof NewDesired> }>(
+    "/api/fleet/desired/preview",
+    { schema: { body: NewDesired } },
+    async (request) => {
+      requireAllSites(callers.sitesOf(request));
+      return previewDesired(query, await withUsualWatch(query, request.body));
+    },
+  );
+  app.get("/api/fleet/behind", async (request) => {
+    const allowed = callers.sitesOf(request);
+    const behind = await showBehind(query);
+    return {
+      behind: behind && {
+        ...behind,
+        sites: behind.sites.filter(({ site }) => allowed?.includes(site) ?? true),
+      },
+    };
+  });
+  app.post<{ Body: Static<typeof Choice> }>("/api/fleet/behind", { schema: { body: Choice } }, (request) => {
+    requireAllSites(callers.sitesOf(request));
+    return choose(pages, request.body).then(() => ({}));
   });
 }
 
@@ -65,14 +100,14 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
     if (body instanceof Buffer) return addRelease(query, body);
     throw new TardigradeError("REQUEST_INVALID", "Send the release file as application/wasm.");
   });
-  app.post<{ Body: JobRequest }>("/api/fleet/jobs", { schema: { body: NewJob } }, (request) => {
+  app.post<{ Body: JobRequest }>("/api/fleet/jobs", { schema: { body: NewJob } }, async (request) => {
     const { resend } = request.body;
     if (resend !== undefined && resend.fromMs < clock.wallMs() - retention.rawDays * DAY_MS)
       throw new TardigradeError(
         "REQUEST_INVALID",
         `Only the last ${retention.rawDays} days can be sent again, because older messages are no longer recognised.`,
       );
-    return createJob(pages, request.body, {
+    return createJob(pages, await withUsualWatch(query, request.body), {
       by: callers.nameOf(request),
       allowed: callers.sitesOf(request),
     });
@@ -83,9 +118,9 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
   app.post<{ Body: Static<typeof NewDesired> }>(
     "/api/fleet/desired",
     { schema: { body: NewDesired } },
-    (request) => {
+    async (request) => {
       requireAllSites(callers.sitesOf(request));
-      return saveDesired(pages, request.body, callers.nameOf(request));
+      return saveDesired(pages, await withUsualWatch(query, request.body), callers.nameOf(request));
     },
   );
   app.delete<{ Params: { id: string } }>("/api/fleet/jobs/:id(^\\d{1,9}$)", (request) =>
