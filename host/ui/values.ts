@@ -1,12 +1,14 @@
 /** How a device's values are shown: their words, which of them matter most, and their alerts. */
+
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { StateModel } from "../gateway/device-model.ts";
 import type { AlertView } from "../gateway/features/alerts/types.ts";
+import { labelOfValue } from "../gateway/features/devices/labels.ts";
 import type { DeviceSummary, MetricSummary } from "../gateway/features/devices/types.ts";
 import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
 import { DETECTED_CLASSES } from "../gateway/value-classes.ts";
 import { wordOfValue } from "../gateway/value-words.ts";
-import { dateTimeText, valueText } from "./format.ts";
+import { dateTimeText, valueText, wordsOf } from "./format.ts";
 import { openAlerts } from "./triage.ts";
 
 /** These values are about the device itself, and not about what it watches. */
@@ -25,6 +27,18 @@ export function isControl(state: StateModel | undefined, value: Value | undefine
 /** A third-party device's command `set` only does what its controls do. */
 export function isGenericCommand({ boot }: DeviceSummary, command: string): boolean {
   return command === "set" && isAdapterBoot(boot);
+}
+
+/** Returns a value's label, or else its name as a heading: "Water leak". Names such as pH and co2 stay. */
+export function titleOfValue(device: DeviceSummary | undefined, name: string): string {
+  const label = labelOfValue(device, name);
+  return label === name && /^[a-z]{3}/.test(name) ? wordsOf(name) : label;
+}
+
+/** Returns the same for the middle of a line: "water leak". */
+export function nameOfValue(device: DeviceSummary | undefined, name: string): string {
+  const label = labelOfValue(device, name);
+  return label === name ? name.replace(/[-_]/g, " ") : label;
 }
 
 /** Returns a state's value in words, such as "wet", "open" or "21 °C". */

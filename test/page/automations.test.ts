@@ -109,7 +109,7 @@ test("a leak switches the plug off once, and the page shows why", async () => {
   await expectUsable(page, "automation-triggers");
   await press("Save");
   await sees(
-    /when water-leak is wet, or when site.holiday changes to true, if holiday is on, set power to off on/,
+    /when water leak is wet, or when site.holiday changes to true, if holiday is on, set power to off on/,
   );
   await press("Edit leak");
   await trigger.getByText("More options").click();

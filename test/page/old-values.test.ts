@@ -25,7 +25,7 @@ test("the list and the device's page mark the readings of a dead sensor as old",
       .first()
       .waitFor();
     const old = await page.locator(":has(> .old)").allTextContents();
-    expect(old).toEqual([expect.stringMatching(/humidity.* old/), expect.stringMatching(/pressure.* old/)]);
+    expect(old).toEqual([expect.stringMatching(/humidity.* old/i), expect.stringMatching(/pressure.* old/i)]);
     await expectUsable(page, `old-values-${name}`);
   }
 });

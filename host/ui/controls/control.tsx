@@ -6,7 +6,6 @@
 import { useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { StateModel } from "../../gateway/device-model.ts";
-import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
@@ -15,7 +14,7 @@ import { unitText } from "../format.ts";
 import { useShadow } from "../pages/device/shadow.tsx";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask } from "../store.ts";
-import { isControl, stateOf, stateText } from "../values.ts";
+import { isControl, stateOf, stateText, titleOfValue } from "../values.ts";
 import type { Range } from "./range.ts";
 import { ValueInput } from "./value-input.tsx";
 import { useOutput, Why } from "./why.tsx";
@@ -43,12 +42,12 @@ export function Controls({ device }: { readonly device: DeviceSummary }) {
       <div class="fields">
         {names.sort().map((name) => (
           <div key={name}>
-            <h3>{labelOfValue(device, name)}</h3>
+            <h3>{titleOfValue(device, name)}</h3>
             <Control
               device={device}
               shadow={shadow}
               name={name}
-              label={labelOfValue(device, name)}
+              label={titleOfValue(device, name)}
               range={{}}
             />
           </div>

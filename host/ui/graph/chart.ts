@@ -152,13 +152,20 @@ function axesOf(box: HTMLElement, units: readonly string[]): uPlot.Axis[] {
         side: at % 2 === 0 ? 3 : 1,
         space: box.clientHeight < 200 ? 22 : 44,
         size: (_, texts) => 8 + Math.max(16, ...(texts ?? []).map(widthOf)),
-        values: (_, values) =>
-          values.map((value) =>
-            `${value.toLocaleString(undefined, { maximumFractionDigits: 6 })} ${unit}`.trim(),
-          ),
+        values: (_, values) => valueTicks(values, unit),
       }),
     ),
   ];
+}
+
+/** All ticks of an axis have the same number of decimals. */
+function valueTicks(values: readonly number[], unit: string): string[] {
+  const decimals = Math.max(
+    0,
+    ...values.map((value) => String(Number(value.toFixed(6))).split(".")[1]?.length ?? 0),
+  );
+  const digits = { minimumFractionDigits: Math.min(decimals, 6), maximumFractionDigits: 6 };
+  return values.map((value) => `${value.toLocaleString(undefined, digits)} ${unit}`.trim());
 }
 
 /** As finely as the axis needs; midnight says the day. */

@@ -2,7 +2,6 @@
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isMeter } from "../../gateway/features/consumption/types.ts";
-import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import { nowMs } from "../clock.ts";
 import { DeviceLink, nameOfDevice } from "../components/device-link.tsx";
 import { CsvButton, Failure } from "../components/fields.tsx";
@@ -14,6 +13,7 @@ import { useRoute, withQuery } from "../route.ts";
 import { store, useStore } from "../store.ts";
 import { fixed, rangeOf, recentRangeFor, type Span, spanOf, type TimeRange } from "../time-range.ts";
 import { moodOf, titleOf } from "../triage.ts";
+import { nameOfValue } from "../values.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
 import { type Columns, columnsOf, merged, type SeriesName, seriesKey } from "./series.ts";
@@ -114,7 +114,7 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
 }
 
 const labelOf = ({ device, metric }: SeriesName): string =>
-  labelOfValue(store.model.devices.get(device), metric);
+  nameOfValue(store.model.devices.get(device), metric);
 const unitOf = (name: SeriesName): string => metricOf(name)?.unit ?? "";
 
 function metricOf({ device, metric }: SeriesName) {

@@ -1,12 +1,11 @@
 /** The devices and values that a rule can name, with their labels and their present values. */
 import type { Value } from "../../../protocols/messages.generated.ts";
-import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { keyOfName } from "../../gateway/features/expressions/translation.ts";
 import { unitText, valueText } from "../format.ts";
 import type { Values } from "../forms/values.ts";
 import { store } from "../store.ts";
-import { stateOf, stateText } from "../values.ts";
+import { nameOfValue, stateOf, stateText } from "../values.ts";
 
 /** A fleet's devices are much alike, so the values of this many stand for all. */
 const SAMPLED_MAX = 200;
@@ -81,7 +80,7 @@ function valuesOfDevice(device: DeviceSummary): KnownValue[] {
         : (accepts?.choices ?? (typeof value === "string" ? [value] : []));
     return {
       name,
-      label: labelOfValue(device, name),
+      label: nameOfValue(device, name),
       isState: true,
       isSettable: !isReadOnly,
       unit: unitText(unit),
@@ -92,7 +91,7 @@ function valuesOfDevice(device: DeviceSummary): KnownValue[] {
   return [
     ...metrics.map(({ name, unit, value }) => ({
       name,
-      label: labelOfValue(device, name),
+      label: nameOfValue(device, name),
       isState: false,
       isSettable: false,
       unit: unitText(unit),

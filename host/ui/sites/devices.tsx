@@ -1,6 +1,5 @@
 /** Devices with their values, which can be sorted by one: as a list, and as a tile of a dashboard. */
 
-import { labelOfValue } from "../../gateway/features/devices/labels.ts";
 import { Choice, SearchField } from "../components/fields.tsx";
 import { Severity, StateMark } from "../components/parts.tsx";
 import { ReadingAge } from "../components/reading-age.tsx";
@@ -11,7 +10,7 @@ import { usePolled } from "../polled.ts";
 import { type Params, setParams, useRoute, withQuery } from "../route.ts";
 import { siteName, store } from "../store.ts";
 import { alertsByDevice } from "../triage.ts";
-import { mainValues, stateText } from "../values.ts";
+import { mainValues, nameOfValue, stateText } from "../values.ts";
 import { idOf, type ShownDevice } from "./known-devices.ts";
 import { REFRESH_MS, SiteLink, Table } from "./lists.tsx";
 import { ROOT } from "./scope.ts";
@@ -150,7 +149,7 @@ function Values({ device, first }: { readonly device: ShownDevice; readonly firs
     typeof one === "string" ? (
       <span key={`state ${one}`}>
         {stateText(device, one, device.reported?.[one]).slice(0, 40)}{" "}
-        <small>{labelOfValue(device, one)}</small>
+        <small>{nameOfValue(device, one)}</small>
       </span>
     ) : (
       <span key={one.name}>
@@ -159,7 +158,7 @@ function Values({ device, first }: { readonly device: ShownDevice; readonly firs
         ) : (
           valueText(one.value, one.unit)
         )}{" "}
-        <small>{labelOfValue(device, one.name)}</small>{" "}
+        <small>{nameOfValue(device, one.name)}</small>{" "}
         <ReadingAge device={idOf(device)} metric={one} isBrief />
       </span>
     ),

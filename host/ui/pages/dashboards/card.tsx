@@ -2,7 +2,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { DEFAULT_HOURS } from "../../../gateway/features/dashboards/limits.ts";
 import type { Card, Item } from "../../../gateway/features/dashboards/schemas.ts";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
 import { StateMark } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";
@@ -14,7 +13,7 @@ import { seriesKey } from "../../graph/series.ts";
 import { withQuery } from "../../route.ts";
 import { store } from "../../store.ts";
 import { moodOf, openAlerts, titleOf } from "../../triage.ts";
-import { stateOf, stateText } from "../../values.ts";
+import { stateOf, stateText, titleOfValue } from "../../values.ts";
 import { Periods } from "../device/consumption.tsx";
 import { useShadow } from "../device/shadow.tsx";
 import { Timeline } from "../device/timeline.tsx";
@@ -118,8 +117,7 @@ export function CardView({ card, device, directory, isReadOnly }: CardProps) {
 /** Short names such as pH and co2 keep their spelling. */
 export function labelOfItem(device: DeviceSummary | undefined, { kind, name, title }: Item): string {
   if (title || kind === "command") return title || wordsOf(name);
-  const label = labelOfValue(device, name);
-  return label === name && /^[a-z]{3}/.test(name) ? wordsOf(name) : label;
+  return titleOfValue(device, name);
 }
 
 export function hoursText(hours: number): string {

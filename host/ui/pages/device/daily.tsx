@@ -1,7 +1,6 @@
 /** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
 
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
-import { isAdapterBoot } from "../../../gateway/ingest/adapter-boots.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { Commands } from "../../controls/commands.tsx";
@@ -9,6 +8,7 @@ import { Controls } from "../../controls/control.tsx";
 import { DeviceNotes } from "../../notes/device-notes.tsx";
 import { useStore } from "../../store.ts";
 import { keyOf, openAlerts } from "../../triage.ts";
+import { isGenericCommand } from "../../values.ts";
 import { ReadingCards, Readings } from "./readings.tsx";
 import { StateCards, States } from "./states.tsx";
 
@@ -31,7 +31,7 @@ export function Daily({
         )}
       </h1>
       {mayOperate && (
-        <Commands device={device} names={device.commands.filter((name) => !isGeneric(device, name))} />
+        <Commands device={device} names={device.commands.filter((name) => !isGenericCommand(device, name))} />
       )}
       <ReadingCards device={device} />
       <StateCards device={device} />
@@ -48,9 +48,7 @@ export function Daily({
 
 /** A third-party device's command `set` does what its controls do, so it stands further down. */
 export function GenericCommands({ device }: { readonly device: DeviceSummary }) {
-  return <Commands device={device} names={device.commands.filter((name) => isGeneric(device, name))} />;
-}
-
-function isGeneric({ boot }: DeviceSummary, command: string): boolean {
-  return command === "set" && isAdapterBoot(boot);
+  return (
+    <Commands device={device} names={device.commands.filter((name) => isGenericCommand(device, name))} />
+  );
 }

@@ -1,5 +1,5 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
 import { Empty } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";
@@ -7,6 +7,7 @@ import { valueText } from "../../format.ts";
 import { Graph } from "../../graph/graph.tsx";
 import { SERIES_MAX, seriesKey } from "../../graph/series.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
+import { titleOfValue } from "../../values.ts";
 
 export function Readings({ device }: { readonly device: DeviceSummary }) {
   const { id, metrics } = device;
@@ -45,7 +46,7 @@ export function ReadingCards({ device }: { readonly device: DeviceSummary }) {
           aria-pressed={chosen.includes(name)}
           onClick={() => toggle(name)}
         >
-          <small>{labelOfValue(device, name)}</small>
+          <small>{titleOfValue(device, name)}</small>
           <span class="value">{valueText(value, unit)}</span>
           <ReadingAge device={id} metric={{ name, timeMs }} />
         </button>

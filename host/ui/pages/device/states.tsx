@@ -1,11 +1,11 @@
 /** A device's states: a card for each, and a timeline for the chosen ones. */
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
 import { RangePicker } from "../../components/range-picker.tsx";
 import { SERIES_MAX } from "../../graph/series.ts";
 import { setParams, useRoute } from "../../route.ts";
 import { rangeOf } from "../../time-range.ts";
-import { rankedStates, stateText } from "../../values.ts";
+import { rankedStates, stateText, titleOfValue } from "../../values.ts";
 import { Timeline } from "./timeline.tsx";
 
 export function States({ device }: { readonly device: DeviceSummary }) {
@@ -23,7 +23,7 @@ export function States({ device }: { readonly device: DeviceSummary }) {
         {device.metrics.length === 0 && <RangePicker range={range}>{null}</RangePicker>}
         {chosen.map((name) => (
           <div key={`${name} ${range.from} ${range.to}`}>
-            <h3>{labelOfValue(device, name)}</h3>
+            <h3>{titleOfValue(device, name)}</h3>
             <Timeline device={device} name={name} range={range} />
           </div>
         ))}
@@ -48,7 +48,7 @@ export function StateCards({ device }: { readonly device: DeviceSummary }) {
           aria-pressed={chosen.includes(name)}
           onClick={() => toggle(name)}
         >
-          <small>{labelOfValue(device, name)}</small>
+          <small>{titleOfValue(device, name)}</small>
           <span class={device.state === "offline" ? "value quiet" : "value"}>
             {stateText(device, name, device.reported?.[name])}
           </span>

@@ -5,7 +5,6 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
 import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
 import type { AlertView } from "../../../gateway/service.ts";
 import { nowMs } from "../../clock.ts";
@@ -16,7 +15,7 @@ import { agoText, numberText, valueText } from "../../format.ts";
 import { setParams } from "../../route.ts";
 import { store } from "../../store.ts";
 import { alertsByDevice, moodOf } from "../../triage.ts";
-import { mainValues, stateText } from "../../values.ts";
+import { mainValues, nameOfValue, stateText } from "../../values.ts";
 
 const BLOCK_ROWS = 20;
 const ROW_GUESS_PX = 52;
@@ -158,14 +157,14 @@ function Row({
           .map((name) => (
             <span key={`state ${name}`}>
               {stateText(device, name, device.reported?.[name]).slice(0, TEXT_CHARS_MAX)}{" "}
-              <small>{labelOfValue(device, name)}</small>
+              <small>{nameOfValue(device, name)}</small>
             </span>
           ))}
         {values
           .filter((one) => typeof one !== "string")
           .map(({ name, value, unit, timeMs }) => (
             <span key={name}>
-              {valueText(value, unit)} <small>{labelOfValue(device, name)}</small>{" "}
+              {valueText(value, unit)} <small>{nameOfValue(device, name)}</small>{" "}
               <ReadingAge device={id} metric={{ name, timeMs }} isBrief />
             </span>
           ))}

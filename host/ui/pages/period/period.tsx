@@ -1,6 +1,5 @@
 /** The printable report of one period of a device, such as a batch. */
 
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
 import type { PeriodReport } from "../../../gateway/features/notes/schemas.ts";
 import type { ReportSeries } from "../../../gateway/features/reports/types.ts";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
@@ -16,7 +15,7 @@ import { usePolled } from "../../polled.ts";
 import { useRoute, withQuery } from "../../route.ts";
 import { useStore } from "../../store.ts";
 import type { TimeRange } from "../../time-range.ts";
-import { rankedStates } from "../../values.ts";
+import { rankedStates, titleOfValue } from "../../values.ts";
 import { Timeline } from "../device/timeline.tsx";
 
 const AGAIN_MS = 60_000;
@@ -88,7 +87,7 @@ export function Period() {
         {device &&
           rankedStates(device).map((name) => (
             <div key={name}>
-              <h3>{labelOfValue(device, name)}</h3>
+              <h3>{titleOfValue(device, name)}</h3>
               <Timeline device={device} name={name} range={range} />
             </div>
           ))}
