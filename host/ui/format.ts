@@ -19,7 +19,8 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 export function wordsOf(name: string): string {
   const words = name
     .replace(/[-_]/g, " ")
-    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`);
+    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`)
+    .replace(/(?<=[a-z]{2})[A-Z]$/, " $&");
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 

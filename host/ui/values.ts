@@ -12,7 +12,7 @@ import { dateTimeText, valueText, wordsOf } from "./format.ts";
 import { openAlerts } from "./triage.ts";
 
 /** These values are about the device itself, and not about what it watches. */
-const DIAGNOSTIC = /battery|link-?quality|rssi|signal|uptime|heap|tamper|update/i;
+export const DIAGNOSTIC = /battery|link-?quality|rssi|signal|uptime|heap|tamper|update/i;
 const MAIN_SWITCH = /^(power|state|switch|relay|output|light)(-?l?\d+)?(-output)?$/i;
 
 export function stateOf({ states }: DeviceSummary, name: string): StateModel | undefined {

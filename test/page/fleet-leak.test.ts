@@ -84,7 +84,8 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await press("Save");
   await press("Start the change");
   await press("Add a rule");
-  await fill({ name: "Too warm", metric: "temperature", above: "-15", for: "0" });
+  await page.getByLabel("Metric", { exact: true }).and(page.locator("select")).selectOption("temperature");
+  await fill({ name: "Too warm", above: "-15", for: "0" });
   await press("Save");
   await sees(/What will change.*Too warm is added/s, "preview");
   await press("Start the change");

@@ -43,6 +43,8 @@ export function labelOfDevice(id: unknown): string {
 }
 
 export function deviceOptions(): [id: string, label: string][] {
+  // A fleet's rule goes to many sites, which have different devices.
+  if (store.fleet?.isAllSites) return [];
   return [...store.model.devices.values()]
     .map(({ id, label }): [string, string] => [id, label ? `${label} (${id})` : id])
     .sort(([, a], [, b]) => a.localeCompare(b));

@@ -1,10 +1,13 @@
 /** The forms for alert rules, automations, and outputs that follow a condition: when, only if, and then. */
-import { useState } from "preact/hooks";
+
+import { useCallback, useState } from "preact/hooks";
 import type { RulePreview } from "../../gateway/features/rule-preview/types.ts";
 import { messageOf } from "../action.ts";
 import { counted, dateTimeText } from "../format.ts";
+import type { FieldProps } from "../forms/field.tsx";
 import { Form, type FormProps } from "../forms/form.tsx";
 import type { Problems, Schema, Values } from "../forms/values.ts";
+import { useTagsOf } from "../pages/dashboards/surroundings.tsx";
 import { ask } from "../store.ts";
 import { RuleField } from "./rule-field.tsx";
 import { draftOf, readStep, StepFields, TRIGGER_KEYS } from "./step-fields.tsx";
@@ -35,7 +38,7 @@ function PartedForm(props: FormProps) {
     ),
     required: required.filter((name) => name !== "name"),
   };
-  return <Form {...props} schema={schema} Input={RuleField} main={() => ["device", "tag", "name"]} />;
+  return <Form Input={RuleField} main={() => ["device", "tag", "name"]} {...props} schema={schema} />;
 }
 
 export function RuleForm(props: FormProps) {
@@ -44,19 +47,30 @@ export function RuleForm(props: FormProps) {
     setPreview(undefined);
     setPreview(await ask<RulePreview>("api/rules/preview", { method: "POST", body }));
   };
-  const groups = (values: Values) => [
-    { legend: "When", names: [...subjectKeysOf(values), "forSeconds"] },
-    { legend: "Only if", names: ["unless"] },
-    { legend: "Then", names: ["severity", "advice"] },
-  ];
   return (
     <div onInput={() => setPreview(undefined)}>
-      <PartedForm {...props} groups={groups} actions={{ ...props.actions, Preview }}>
+      <PartedForm {...props} groups={groupsOfRule} actions={{ ...props.actions, Preview }}>
         <div role="status">{preview && <Firings {...preview} />}</div>
       </PartedForm>
     </div>
   );
 }
+
+/** A fleet's rule applies to the tag of its desired state, and is previewed with that state. */
+export function TagRuleForm({ tag, ...props }: FormProps & { readonly tag: string }) {
+  useTagsOf({ tag });
+  const Input = useCallback(
+    (field: FieldProps) => <RuleField {...field} values={{ ...field.values, tag }} />,
+    [tag],
+  );
+  return <PartedForm {...props} Input={Input} main={() => ["name"]} groups={groupsOfRule} />;
+}
+
+const groupsOfRule = (values: Values) => [
+  { legend: "When", names: [...subjectKeysOf(values), "forSeconds"] },
+  { legend: "Only if", names: ["unless"] },
+  { legend: "Then", names: ["severity", "advice"] },
+];
 
 /** A rule has one subject, so choosing it puts the others away. */
 function subjectKeysOf({ metric, state, event, when }: Values): readonly string[] {

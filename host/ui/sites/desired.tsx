@@ -1,4 +1,5 @@
 /** What each tag should have, and what differs at each site and why. */
+
 import { useState } from "preact/hooks";
 import type { DesiredView } from "../../fleet/types.ts";
 import { useAction } from "../action.ts";
@@ -6,11 +7,11 @@ import { nowMs } from "../clock.ts";
 import { Choice, Failure } from "../components/fields.tsx";
 import { Empty, Figure, Prose } from "../components/parts.tsx";
 import { counted, timeText } from "../format.ts";
-import { Form } from "../forms/form.tsx";
 import { Remove, useAnswer, useBodySchema } from "../forms/parts.tsx";
-import { textOf } from "../forms/values.ts";
 import { WATCHES } from "../pages/firmware/firmware.tsx";
 import { useRefusal } from "../refusal.ts";
+import { TagRuleForm } from "../rules/rule-forms.tsx";
+import { nameFor, ruleSentence } from "../rules/sentences.ts";
 import { ask } from "../store.ts";
 import { Behind } from "./behind.tsx";
 import { settingsIn, uploadRelease } from "./jobs.tsx";
@@ -18,7 +19,6 @@ import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
 import { usePreview, watchText } from "./preview.tsx";
 
 const PATH = "api/fleet/desired";
-const RULE_FIELDS = ["name", "metric", "above", "below", "forSeconds", "severity"];
 
 type Save = (body: object) => Promise<unknown>;
 type Site = DesiredView["sites"][number];
@@ -97,12 +97,7 @@ function Desired({ desired, save }: { readonly desired: DesiredView; readonly sa
         {rules.map(({ name, ...rule }, at) => (
           <li key={name}>
             <span class="grow">
-              Rule <strong>{name}</strong>{" "}
-              <small>
-                {Object.entries(rule)
-                  .map(([key, value]) => `${key} ${textOf(value)}`)
-                  .join(", ")}
-              </small>
+              Rule <strong>{name}</strong> <small>{ruleSentence(rule)}</small>
             </span>
             {mayEdit && (
               <Remove what={`the rule ${name}`} remove={() => change({ rules: rules.toSpliced(at, 1) })} />
@@ -143,13 +138,25 @@ function Desired({ desired, save }: { readonly desired: DesiredView; readonly sa
       )}
       {open === "state" && <Editor wanted={wanted} save={change} />}
       {open === "rule" && schema && (
-        <Form
+        <TagRuleForm
+          tag={tag}
           label="rule"
           schema={schema}
-          main={() => RULE_FIELDS}
           onCancel={() => setOpen(undefined)}
           actions={{
-            Save: (rule) => change({ rules: [...rules.filter(({ name }) => name !== rule.name), rule] }),
+            Save: (rule) =>
+              change({
+                rules: [
+                  ...rules.filter(({ name }) => name !== rule.name),
+                  {
+                    name: nameFor(
+                      rule,
+                      rules.map(({ name }) => name),
+                    ),
+                    ...rule,
+                  },
+                ],
+              }),
           }}
         />
       )}

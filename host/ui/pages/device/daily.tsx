@@ -33,8 +33,10 @@ export function Daily({
       {mayOperate && (
         <Commands device={device} names={device.commands.filter((name) => !isGenericCommand(device, name))} />
       )}
-      <ReadingCards device={device} />
-      <StateCards device={device} />
+      <div class="tiles">
+        <ReadingCards device={device} />
+        <StateCards device={device} />
+      </div>
       {alerts.map((alert) => (
         <AlertCard key={keyOf(alert)} alert={alert} />
       ))}

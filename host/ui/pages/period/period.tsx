@@ -15,7 +15,7 @@ import { usePolled } from "../../polled.ts";
 import { useRoute, withQuery } from "../../route.ts";
 import { useStore } from "../../store.ts";
 import type { TimeRange } from "../../time-range.ts";
-import { rankedStates, titleOfValue } from "../../values.ts";
+import { DIAGNOSTIC, rankedStates, titleOfValue } from "../../values.ts";
 import { Timeline } from "../device/timeline.tsx";
 
 const AGAIN_MS = 60_000;
@@ -31,6 +31,7 @@ export function Period() {
   const { period, notes, series, alerts } = answer;
   const device = model.devices.get(id);
   const range = { from: String(period.fromMs), to: String(period.toMs ?? "") };
+  const drawn = series.filter(({ metric }, at) => at === 0 || !DIAGNOSTIC.test(metric)).slice(0, SERIES_MAX);
   const rows = () => [
     ["time", "text", "metric", "value", "unit", "by"],
     ...notes.map(({ fromMs, text = "", metric = "", value = "", unit = "", by }) => [
@@ -56,7 +57,7 @@ export function Period() {
         </button>
       </div>
       <Failure text={failure} />
-      {series.length > 0 && <Graph names={series.slice(0, SERIES_MAX)} fixedRange={range} />}
+      {series.length > 0 && <Graph names={drawn} fixedRange={range} />}
       <section class="panel" aria-label="Figures">
         <h2>Figures</h2>
         {series.map((one) => (
