@@ -1,11 +1,11 @@
 /** Asks what to keep while the server's database may be older than what the sites have. */
-import type { BehindView } from "../../fleet/types.ts";
-import { useAction } from "../action.ts";
-import { Failure } from "../components/fields.tsx";
-import { useAnswer } from "../forms/parts.tsx";
-import { useRefusal } from "../refusal.ts";
-import { ask } from "../store.ts";
-import { REFRESH_MS } from "./lists.tsx";
+import type { BehindView } from "../../../fleet/types.ts";
+import { useAction } from "../../action.ts";
+import { Failure } from "../../components/fields.tsx";
+import { useAnswer } from "../../forms/parts.tsx";
+import { useRefusal } from "../../refusal.ts";
+import { ask } from "../../store.ts";
+import { REFRESH_MS } from "../lists.tsx";
 import { DifferenceTable } from "./preview.tsx";
 
 const PATH = "api/fleet/behind";

@@ -1,19 +1,19 @@
 /** The first view: what is wrong, and then the sites, or the devices of one site. */
 
-import type { FleetSite } from "../../fleet/types.ts";
-import { nowMs } from "../clock.ts";
-import { AlertCard } from "../components/alert-card.tsx";
-import { Icon } from "../components/icons.tsx";
-import { Empty, Prose } from "../components/parts.tsx";
-import { agoText, bytesText, counted, countText } from "../format.ts";
-import { Alerts } from "../pages/alerts/alerts.tsx";
-import type { Words } from "../site-words.ts";
-import { store, useStore } from "../store.ts";
-import { isUnanswered, keyOf, moodOf, mostUrgent, openAlerts } from "../triage.ts";
-import { DeviceList } from "./devices.tsx";
-import { Pill, SiteLink, Table } from "./lists.tsx";
+import type { FleetSite } from "../../../fleet/types.ts";
+import { nowMs } from "../../clock.ts";
+import { AlertCard } from "../../components/alert-card.tsx";
+import { Icon } from "../../components/icons.tsx";
+import { Empty, Prose } from "../../components/parts.tsx";
+import { agoText, bytesText, counted, countText } from "../../format.ts";
+import { Alerts } from "../../pages/alerts/alerts.tsx";
+import type { Words } from "../../site-words.ts";
+import { store, useStore } from "../../store.ts";
+import { isUnanswered, keyOf, moodOf, mostUrgent, openAlerts } from "../../triage.ts";
+import { DeviceList } from "../devices/devices.tsx";
+import { Pill, SiteLink, Table } from "../lists.tsx";
+import { SITE } from "../scope.ts";
 import { Rename } from "./rename.tsx";
-import { SITE } from "./scope.ts";
 
 const ALERTS_SHOWN = 3;
 

@@ -1,13 +1,13 @@
 /** Shows what a desired state or a job will change, before it begins. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Preview, SiteDifferences } from "../../fleet/types.ts";
-import { useAction } from "../action.ts";
-import { nowMs } from "../clock.ts";
-import { Failure } from "../components/fields.tsx";
-import { Prose } from "../components/parts.tsx";
-import { counted, timeText } from "../format.ts";
-import { ask } from "../store.ts";
-import { SiteLink, Table } from "./lists.tsx";
+import type { Preview, SiteDifferences } from "../../../fleet/types.ts";
+import { useAction } from "../../action.ts";
+import { nowMs } from "../../clock.ts";
+import { Failure } from "../../components/fields.tsx";
+import { Prose } from "../../components/parts.tsx";
+import { counted, timeText } from "../../format.ts";
+import { ask } from "../../store.ts";
+import { SiteLink, Table } from "../lists.tsx";
 
 /** `propose` shows the preview of a request to `path`, which is posted when the person agrees. */
 export function usePreview(path: string, onStarted: () => void) {

@@ -1,11 +1,11 @@
 /** Shows how far a site's rename has come, and lets an admin begin one. */
 import { useState } from "preact/hooks";
-import type { FleetSite } from "../../fleet/types.ts";
-import { Prose } from "../components/parts.tsx";
-import { Form } from "../forms/form.tsx";
-import { useBodySchema } from "../forms/parts.tsx";
-import type { Values } from "../forms/values.ts";
-import { ask, store } from "../store.ts";
+import type { FleetSite } from "../../../fleet/types.ts";
+import { Prose } from "../../components/parts.tsx";
+import { Form } from "../../forms/form.tsx";
+import { useBodySchema } from "../../forms/parts.tsx";
+import type { Values } from "../../forms/values.ts";
+import { ask, store } from "../../store.ts";
 
 export function Rename({ of: { site, name, sendsAs } }: { readonly of: FleetSite }) {
   const schema = useBodySchema("patch", "api/fleet/sites/{id}");

@@ -1,17 +1,17 @@
 /** Jobs site by site, and the forms that start a rollout or change settings. */
 import { useState } from "preact/hooks";
-import type { FleetJob } from "../../fleet/types.ts";
-import { useAction } from "../action.ts";
-import { nowMs } from "../clock.ts";
-import { Choice, Failure } from "../components/fields.tsx";
-import { Prose } from "../components/parts.tsx";
-import { parseArguments, timeText } from "../format.ts";
-import { WATCHES } from "../pages/firmware/firmware.tsx";
-import { usePolled } from "../polled.ts";
-import { useRefusal } from "../refusal.ts";
-import { ask } from "../store.ts";
+import type { FleetJob } from "../../../fleet/types.ts";
+import { useAction } from "../../action.ts";
+import { nowMs } from "../../clock.ts";
+import { Choice, Failure } from "../../components/fields.tsx";
+import { Prose } from "../../components/parts.tsx";
+import { parseArguments, timeText } from "../../format.ts";
+import { WATCHES } from "../../pages/firmware/firmware.tsx";
+import { usePolled } from "../../polled.ts";
+import { useRefusal } from "../../refusal.ts";
+import { ask } from "../../store.ts";
+import { Pill, REFRESH_MS, SiteLink, Table } from "../lists.tsx";
 import { Behind } from "./behind.tsx";
-import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
 import { usePreview, watchText } from "./preview.tsx";
 
 const JOBS = "api/fleet/jobs";

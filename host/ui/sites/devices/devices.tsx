@@ -1,19 +1,19 @@
 /** Devices with their values, which can be sorted by one: as a list, and as a tile of a dashboard. */
 
-import { Choice, SearchField } from "../components/fields.tsx";
-import { Severity, StateMark } from "../components/parts.tsx";
-import { ReadingAge } from "../components/reading-age.tsx";
-import { valueText } from "../format.ts";
-import { SERIES_MAX, seriesKey } from "../graph/series.ts";
-import { TileView, titleOf } from "../pages/dashboards/tile.tsx";
-import { usePolled } from "../polled.ts";
-import { type Params, setParams, useRoute, withQuery } from "../route.ts";
-import { siteName, store } from "../store.ts";
-import { alertsByDevice } from "../triage.ts";
-import { mainValues, nameOfValue, stateText } from "../values.ts";
-import { idOf, type ShownDevice } from "./known-devices.ts";
-import { REFRESH_MS, SiteLink, Table } from "./lists.tsx";
-import { ROOT } from "./scope.ts";
+import { Choice, SearchField } from "../../components/fields.tsx";
+import { Severity, StateMark } from "../../components/parts.tsx";
+import { ReadingAge } from "../../components/reading-age.tsx";
+import { valueText } from "../../format.ts";
+import { SERIES_MAX, seriesKey } from "../../graph/series.ts";
+import { TileView, titleOf } from "../../pages/dashboards/tile.tsx";
+import { usePolled } from "../../polled.ts";
+import { type Params, setParams, useRoute, withQuery } from "../../route.ts";
+import { siteName, store } from "../../store.ts";
+import { alertsByDevice } from "../../triage.ts";
+import { mainValues, nameOfValue, stateText } from "../../values.ts";
+import { idOf, type ShownDevice } from "../known-devices.ts";
+import { REFRESH_MS, SiteLink, Table } from "../lists.tsx";
+import { ROOT } from "../scope.ts";
 
 const LIMITS = { first: 50, most: 1000, ranked: 10 };
 const ORDERS = [

@@ -1,21 +1,21 @@
 /** What each tag should have, and what differs at each site and why. */
 
 import { useState } from "preact/hooks";
-import type { DesiredView } from "../../fleet/types.ts";
-import { useAction } from "../action.ts";
-import { nowMs } from "../clock.ts";
-import { Choice, Failure } from "../components/fields.tsx";
-import { Empty, Figure, Prose } from "../components/parts.tsx";
-import { counted, timeText } from "../format.ts";
-import { Remove, useAnswer, useBodySchema } from "../forms/parts.tsx";
-import { WATCHES } from "../pages/firmware/firmware.tsx";
-import { useRefusal } from "../refusal.ts";
-import { TagRuleForm } from "../rules/rule-forms.tsx";
-import { nameFor, ruleSentence } from "../rules/sentences.ts";
-import { ask } from "../store.ts";
+import type { DesiredView } from "../../../fleet/types.ts";
+import { useAction } from "../../action.ts";
+import { nowMs } from "../../clock.ts";
+import { Choice, Failure } from "../../components/fields.tsx";
+import { Empty, Figure, Prose } from "../../components/parts.tsx";
+import { counted, timeText } from "../../format.ts";
+import { Remove, useAnswer, useBodySchema } from "../../forms/parts.tsx";
+import { WATCHES } from "../../pages/firmware/firmware.tsx";
+import { useRefusal } from "../../refusal.ts";
+import { TagRuleForm } from "../../rules/rule-forms.tsx";
+import { nameFor, ruleSentence } from "../../rules/sentences.ts";
+import { ask } from "../../store.ts";
+import { Pill, REFRESH_MS, SiteLink, Table } from "../lists.tsx";
 import { Behind } from "./behind.tsx";
 import { settingsIn, uploadRelease } from "./jobs.tsx";
-import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
 import { usePreview, watchText } from "./preview.tsx";
 
 const PATH = "api/fleet/desired";
