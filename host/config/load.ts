@@ -53,7 +53,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** Has every variable, for commands that run without the service's. Its value passes as a token and a URL. */
 export const ANY_ENVIRONMENT: Environment = new Proxy(
   {},
-  { get: () => `http://${"x".repeat(SITE_TOKEN_CHARS_MIN)}.invalid` },
+  { get: () => `http://${"x".repeat(SITE_TOKEN_CHARS_MIN)}.invalid/path` },
 );
 
 export interface LoadOptions {

@@ -1,6 +1,6 @@
 /** Receivers and rules as people write them. */
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../host/config/load.ts";
+import { ANY_ENVIRONMENT, loadConfig } from "../../../host/config/load.ts";
 
 const load = (line: string) => loadConfig(`alerts:\n  ${line}\n`, "t.yaml", { TOKEN: "tk_1" }).alerts;
 
@@ -43,6 +43,13 @@ test("a rule's name is any line of text", () => {
   expect(load("rules: [{ name: Kühlhaus zu warm, metric: t, above: 8 }]").rules[0]?.name).toBe(
     "Kühlhaus zu warm",
   );
+});
+
+test("an ntfy topic comes from the environment, and a check needs no real one", () => {
+  const text = "alerts: { receivers: [{ name: a, type: ntfy, urlEnv: PHONE }] }";
+  const url = "https://ntfy.example.com/secret";
+  expect(loadConfig(text, "t.yaml", { PHONE: url }).alerts.receivers).toMatchObject([{ url }]);
+  expect(() => loadConfig(text, "t.yaml", ANY_ENVIRONMENT)).not.toThrow();
 });
 
 test("a token comes from the environment", () => {

@@ -159,7 +159,7 @@ const Receiver = Type.Object(
         { secret: "path" },
       ),
     ),
-    urlEnv: variable("URL of a webhook, which is often a secret"),
+    urlEnv: variable("URL of a webhook or an ntfy topic, which is often a secret"),
     tls: Type.Optional(
       Type.Object(
         { ca: CLIENT_TLS_KEYS.ca, serverName: CLIENT_TLS_KEYS.serverName },

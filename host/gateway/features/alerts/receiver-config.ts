@@ -25,7 +25,7 @@ export function receiverProblem(receiver: Keys): string | undefined {
   if (stray !== undefined) return `is of type ${type}, which does not take ${stray}`;
   if ((username === undefined) !== ((password ?? passwordEnv) === undefined))
     return "needs username and password, or neither";
-  if ("urlEnv" in receiver && !["webhook", "discord", "teams"].includes(type))
+  if ("urlEnv" in receiver && !["webhook", "discord", "teams", "ntfy"].includes(type))
     return `is of type ${type}, which does not take urlEnv`;
   if (type === "mqtt") return undefined;
   const [parsed, scheme] = [URL.parse(url), type === "email" ? "smtp" : "http"];
