@@ -1,4 +1,4 @@
-/** Writes a new firmware project. It overwrites nothing, and adds to a package.json that is there. */
+/** Writes a new project. It overwrites nothing, and adds to a package.json that is there. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { packageRoot, requireCompiler } from "../../boards/toolchain/compile.ts";
@@ -6,8 +6,10 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { DRIVER_PACKAGE, driverFiles } from "./driver-template.ts";
+import type { ExampleName } from "./example-names.ts";
+import { exampleTemplate } from "./example-template.ts";
 import { isInstalledFor, packUnlessLinkable } from "./own-package.ts";
-import { appFiles, SCRIPTS, surroundings } from "./project-template.ts";
+import { appFiles, type Files, SCRIPTS, surroundings, type Template } from "./project-template.ts";
 
 type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
 
@@ -18,18 +20,24 @@ export interface CreatedProject {
   readonly isDeclared: boolean;
   /** Whether the project has installed this package already. */
   readonly isInstalled: boolean;
-  /** Whether package.json has another test script than the template's. */
-  readonly hasOwnTests: boolean;
+  /** The command that runs the template's tests, also if package.json has another test script. */
+  readonly testCommand: string;
 }
 
-export function createProject(folder: string, { isDriver = false, board = "pico" } = {}): CreatedProject {
+interface ProjectOptions {
+  readonly isDriver?: boolean;
+  readonly board?: string;
+  readonly example?: ExampleName | undefined;
+}
+
+export function createProject(folder: string, options: ProjectOptions = {}): CreatedProject {
   requireCompiler();
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new TardigradeError("ARGUMENT", `${folder} is a file. Name a folder for the project.`);
   const name = nameOf(folder);
   const isThere = (file: string) => existsSync(join(folder, file));
-  const own = isDriver ? driverFiles(name) : appFiles(name, board);
-  const taken = Object.keys(own).filter(isThere);
+  const template = chooseTemplate(name, options);
+  const taken = Object.keys(template.own).filter(isThere);
   if (taken.length > 0)
     throw new TardigradeError(
       "ARGUMENT",
@@ -38,15 +46,17 @@ export function createProject(folder: string, { isDriver = false, board = "pico"
   const path = join(folder, "package.json");
   const found = isThere("package.json") ? readPackage(path) : undefined;
   const manifest: Package = Object(
-    isDriver ? { name, ...DRIVER_PACKAGE, ...found } : (found ?? { name, private: true, type: "module" }),
+    options.isDriver
+      ? { name, ...DRIVER_PACKAGE, ...found }
+      : (found ?? { name, private: true, type: "module" }),
   );
   // What `npm init` writes as a test only fails.
   const scripts = Object.entries(manifest.scripts ?? {}).filter(
     ([, text]) => !/no test specified/.test(text),
   );
-  manifest.scripts = { ...SCRIPTS, ...Object.fromEntries(scripts) };
+  manifest.scripts = { ...template.scripts, ...Object.fromEntries(scripts) };
   const isDeclared = "tardigrade" in { ...manifest.dependencies, ...manifest.devDependencies };
-  const files = writeMissingFiles(folder, { ...own, ...surroundings(board) });
+  const files = writeMissingFiles(folder, { ...template.own, ...template.surroundings });
   if (!isDeclared) {
     const tarball = packUnlessLinkable(folder);
     if (tarball !== undefined) files.push(tarball);
@@ -60,12 +70,21 @@ export function createProject(folder: string, { isDriver = false, board = "pico"
     files,
     isDeclared,
     isInstalled: isInstalledFor(folder),
-    hasOwnTests: manifest.scripts.test !== SCRIPTS.test,
+    testCommand:
+      manifest.scripts.test === template.scripts.test
+        ? "npm test"
+        : template.scripts.test.replace(/^tardi/, "npx tardi"),
   };
 }
 
+function chooseTemplate(name: string, { isDriver, board = "pico", example }: ProjectOptions): Template {
+  if (example !== undefined) return exampleTemplate(example);
+  const own = isDriver ? driverFiles(name) : appFiles(name, board);
+  return { own, surroundings: surroundings(board), scripts: SCRIPTS };
+}
+
 /** Writes those of the files that do not exist yet, and returns their paths. */
-export function writeMissingFiles(folder: string, files: Readonly<Record<string, string>>): string[] {
+export function writeMissingFiles(folder: string, files: Files): string[] {
   const missing = Object.entries(files).filter(([file]) => !existsSync(join(folder, file)));
   for (const [file, text] of missing) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });

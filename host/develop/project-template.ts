@@ -2,6 +2,16 @@
 import { wifiBoard } from "../../boards/definitions/targets.ts";
 import { vendorFiles } from "./vendor/project-files.ts";
 
+export type Files = Readonly<Record<string, string | Uint8Array>>;
+
+export interface Template {
+  /** A folder that has one of these files is refused. */
+  readonly own: Files;
+  /** These files are written only where they are missing. */
+  readonly surroundings: Files;
+  readonly scripts: Readonly<Record<string, string> & { test: string }>;
+}
+
 export const SCRIPTS = { dev: "tardi dev", test: 'tardi test && node --test "test/*.test.mts"' };
 
 const PICO_PINS = { lamp: 25, about: "the Pico's own LED", button: 15 };
@@ -55,7 +65,7 @@ steps:
   - wait-serial: lamp on
 `;
 
-const WORKFLOW = `name: firmware
+export const WORKFLOW = `name: firmware
 on: [push, pull_request]
 permissions:
   contents: read
@@ -78,18 +88,21 @@ const picoSteps = (board: string): string => `      - run: npm test
 
 export const json = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
 
+export const IGNORED = "node_modules\n/image\n*.key\n*.cpuprofile\n";
+export const APP_TSCONFIG = json({ extends: "tardigrade/firmware/typescript/editor.json" });
+export const TEST_COMPILER_OPTIONS = {
+  target: "es2024",
+  module: "nodenext",
+  types: ["node"],
+  strict: true,
+  skipLibCheck: true,
+  noEmit: true,
+};
+
 /** Firmware and tests have different globals, so each has its folder and its tsconfig.json. */
 export function appFiles(name: string, board = "pico"): Readonly<Record<string, string>> {
   const radio = wifiBoard(board);
   const pins = radio ? WIFI_PINS : PICO_PINS;
-  const compilerOptions = {
-    target: "es2024",
-    module: "nodenext",
-    types: ["node"],
-    strict: true,
-    skipLibCheck: true,
-    noEmit: true,
-  };
   return {
     "app.ts": app(pins),
     "app.json": json({
@@ -101,9 +114,9 @@ export function appFiles(name: string, board = "pico"): Readonly<Record<string, 
     }),
     "wiring.yaml": `parts:\n  button: { type: button, pin: ${pins.button} }\n`,
     "click.test.yaml": SCENARIO,
-    "tsconfig.json": json({ extends: "tardigrade/firmware/typescript/editor.json" }),
+    "tsconfig.json": APP_TSCONFIG,
     "test/app.test.mts": TEST,
-    "test/tsconfig.json": json({ compilerOptions }),
+    "test/tsconfig.json": json({ compilerOptions: TEST_COMPILER_OPTIONS }),
     ...(radio && vendorFiles(radio)),
   };
 }
@@ -112,6 +125,6 @@ export function appFiles(name: string, board = "pico"): Readonly<Record<string, 
 export function surroundings(board: string): Readonly<Record<string, string>> {
   return {
     ".github/workflows/firmware.yml": WORKFLOW + (wifiBoard(board) ? "" : picoSteps(board)),
-    ".gitignore": "node_modules\n/image\n*.key\n*.cpuprofile\n",
+    ".gitignore": IGNORED,
   };
 }

@@ -10,6 +10,7 @@ import { scratchFolder } from "../support/command-line.ts";
 import { packedTarball } from "../support/environments/tarball.ts";
 import { installTarball } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
+import { byTier, IS_DEEP } from "../support/tier.ts";
 
 const folder = scratchFolder();
 const installed = join(folder, "node_modules/tardigrade");
@@ -31,6 +32,19 @@ test("the garden passes its own tests", LONG, async () => {
   const { code, stdout, stderr } = await node("irrigation/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toMatch(/pass 2/);
+});
+
+test("a project from the brewery passes its own tests", LONG, async () => {
+  await node(join(installed, "dist/cli.js"), "init", "cellar", "--example", "brewery");
+  const flags = byTier({ short: ["--test-skip-pattern=two days|after an update"], deep: [] });
+  const { code, stdout, stderr } = await node(...flags, "cellar/simulation.test.mts");
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toContain(`pass ${byTier({ short: 14, deep: 16 })}`);
+});
+
+test.runIf(IS_DEEP)("the brewery gets through a fortnight", { timeout: 3_600_000 }, async () => {
+  const { code, stdout, stderr } = await node("brewery/simulation-fortnight.mts");
+  expect(code, stdout + stderr).toBe(0);
 });
 
 test("the guide's test fails as the guide shows", LONG, async () => {

@@ -3,16 +3,30 @@
 import { resolve } from "node:path";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
 import { createProject } from "../../develop/create-project.ts";
-import { SCRIPTS } from "../../develop/project-template.ts";
+import type { ExampleName } from "../../develop/example-names.ts";
 import { print } from "../../terminal/output.ts";
 
-export function initCommand(folder: string, { driver = false, board = "pico" } = {}): void {
-  const { files, isDeclared, isInstalled, hasOwnTests } = createProject(folder, { isDriver: driver, board });
+interface InitOptions {
+  readonly driver?: boolean;
+  readonly board?: string;
+  readonly example?: ExampleName;
+}
+
+export function initCommand(
+  folder: string,
+  { driver = false, board = "pico", example }: InitOptions = {},
+): void {
+  const { files, isDeclared, isInstalled, testCommand } = createProject(folder, {
+    isDriver: driver,
+    board,
+    example,
+  });
   print(`Wrote ${files.join(", ")} and package.json. Next, in ${resolve(folder)}:\n`);
   if (!isDeclared)
     print("  npm install      # installs tardigrade from this machine; for CI, install it from Git instead");
   else if (!isInstalled) print("  npm install");
-  print(`  ${hasOwnTests ? `npx ${SCRIPTS.test}` : "npm test"}\n  npx tardi dev`);
+  print(`  ${testCommand}`);
+  print(example ? "  npx tardi simulate" : "  npx tardi dev");
   const radio = wifiBoard(board);
   if (radio) {
     const [port, sdk] = radio.sdk === "esp-idf" ? [" --port PORT", "ESP-IDF"] : ["", "the Pico SDK"];

@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets.ts";
+import { EXAMPLE_NAMES } from "../../develop/example-names.ts";
 import { LEVELS } from "../../gateway/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { trustOption } from "../release/options.ts";
@@ -19,6 +20,11 @@ export function addDevelop(program: Command): void {
       )
         .choices(["pico", "pico2", ...WIFI_BOARD_NAMES])
         .conflicts("driver"),
+    )
+    .addOption(
+      new Option("--example <name>", "copy a complete installation, with its apps, rules and simulation")
+        .choices(EXAMPLE_NAMES)
+        .conflicts(["driver", "board"]),
     )
     .action(async (folder = ".", options) =>
       (await import("./init-command.ts")).initCommand(folder, options),

@@ -28,7 +28,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi help flash     # show the options and examples of one command",
   ],
   start: ["tardi start", "tardi start --gateways 3 --kill-gateway 20 --for 120"],
-  init: ["tardi init lamp", "tardi init freezer --board esp32-c3", "tardi init my-sensor --driver"],
+  init: [
+    "tardi init lamp",
+    "tardi init freezer --board esp32-c3",
+    "tardi init my-sensor --driver",
+    "tardi init cellar --example brewery",
+  ],
   dev: ["tardi dev app.ts", "tardi dev app.ts --inspect"],
   run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
   build: [

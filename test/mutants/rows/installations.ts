@@ -371,6 +371,27 @@ export const ROWS: readonly Mutant[] = [
     test: "test/host/server/backup-priority.test.ts",
   },
   {
+    name: "examples: an ntfy topic cannot come from the environment",
+    file: "host/gateway/features/alerts/receiver-config.ts",
+    find: '"teams", "ntfy"]',
+    replace: '"teams"]',
+    test: "test/host/config/alerts.test.ts",
+  },
+  {
+    name: "examples: a new project lacks the modules of its apps",
+    file: "host/develop/example-template.ts",
+    find: "{*.ts,",
+    replace: "{app.ts,",
+    test: "test/installations/new-project.test.ts",
+  },
+  {
+    name: "examples: the brewery does not read an iSpindel's request",
+    file: "docs/examples/brewery/tardigrade.yaml",
+    find: "path: gravity",
+    replace: "path: angle",
+    test: "test/installations/brewery-gateway.test.ts",
+  },
+  {
     name: "simulation: a broker never misses a patient board",
     file: "host/simulation/faults.ts",
     find: "DEVICE_MISSED_MS = 50_000",

@@ -1,0 +1,4 @@
+parts:
+  sensor: { type: scd4x, sda: 8, scl: 9 }
+  fan: { type: relay, pin: 7 }
+  horn: { type: relay, pin: 6 }

@@ -1,0 +1,42 @@
+/** The files of a project that starts as a copy of an example installation. */
+import { globSync, readFileSync } from "node:fs";
+import { join, sep } from "node:path";
+import { packageRoot } from "../../boards/toolchain/compile.ts";
+import type { ExampleName } from "./example-names.ts";
+import {
+  APP_TSCONFIG,
+  IGNORED,
+  json,
+  TEST_COMPILER_OPTIONS,
+  type Template,
+  WORKFLOW,
+} from "./project-template.ts";
+
+/** These leave out the data and the keys of a gateway that somebody has run in the example's folder. */
+const SOURCES = ["*.{md,webp,yaml,mts,mjs}", "office.json", "*/{*.ts,app.json,wiring.yaml,*.test.yaml}"];
+
+export function exampleTemplate(name: ExampleName): Template {
+  const cwd = join(packageRoot(), "docs/examples", name);
+  const paths = globSync(SOURCES, { cwd }).map((path) => path.replaceAll(sep, "/"));
+  const own: Record<string, string | Uint8Array> = {};
+  for (const path of paths.sort()) {
+    own[path] = readFileSync(join(cwd, path));
+    if (path.endsWith("/app.ts")) own[path.replace(/app\.ts$/, "tsconfig.json")] = APP_TSCONFIG;
+  }
+  own["README.md"] = String(own["README.md"]).replaceAll("](../../", "](node_modules/tardigrade/docs/");
+  const tests = [];
+  if (paths.some((path) => path.endsWith(".test.yaml"))) tests.push("tardi test");
+  if (paths.includes("simulation.test.mts")) tests.push("node simulation.test.mts");
+  return {
+    own,
+    surroundings: {
+      "tsconfig.json": json({
+        compilerOptions: { ...TEST_COMPILER_OPTIONS, allowImportingTsExtensions: true },
+        include: ["*.mts"],
+      }),
+      ".github/workflows/firmware.yml": WORKFLOW,
+      ".gitignore": `${IGNORED}/data\n*.env\n*.pem\n*.tar\n*.tar.gz\n`,
+    },
+    scripts: { start: "tardi simulate", test: tests.join(" && ") },
+  };
+}
