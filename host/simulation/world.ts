@@ -29,6 +29,8 @@ export class World {
   readonly timeline: string[] = [];
   /** The settings that were left out. */
   readonly leftOut = new Set<string>();
+  /** The sequence number of the last signed release. A gateway refuses two releases with the same one. */
+  releaseSequence = 0;
   readonly closers: (() => unknown)[] = [];
   faults = 0;
   repeatBy = (seed: number): string =>

@@ -52,7 +52,6 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
   #watches: Dispose[] = [];
   /** The app that was installed last, which explains a trap. */
   #built!: BuiltApp;
-  #releases = 0;
 
   constructor(
     site: Surroundings & Pick<Site, "gateway" | "request">,
@@ -91,8 +90,8 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
       const { built } = app === undefined ? this.#app : await loadApp(app);
       const { makeRelease } = await import("../../../boards/toolchain/release/make.ts");
       this.#built = built;
-      this.#releases += 1;
-      const options = { key: this.#key, sequence: this.#releases, boards: ["virtual"] } as const;
+      const sequence = ++this.site.world.releaseSequence;
+      const options = { key: this.#key, sequence, boards: ["virtual"] } as const;
       return makeRelease({ ...built, manifest: { ...built.manifest, version } }, options);
     });
     const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");

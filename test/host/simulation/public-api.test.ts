@@ -145,6 +145,15 @@ test("a board at a serial port obeys when its cable is back, and takes an update
   expect(site.gateway.device("valve")?.version).toBe("2.0.0");
 });
 
+test("two boards with the same app both take an update", async () => {
+  const { simulation, site } = await open("site: garden");
+  const boards = [await site.addBoard("valve-1", VALVE), await site.addBoard("valve-2", VALVE)];
+  await simulation.pass("1m");
+  for (const board of boards) await board.update("2.0.0");
+  await simulation.pass("30m");
+  expect(boards.map(({ id }) => site.gateway.device(id)?.version)).toEqual(["2.0.0", "2.0.0"]);
+});
+
 test("a model of a Modbus device is read and written", async () => {
   writeFileSync(
     join(file, "../drive.yaml"),
