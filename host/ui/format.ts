@@ -37,6 +37,8 @@ export function numberText(value: number): string {
 }
 
 const THOUSANDTHS = new Intl.NumberFormat(undefined, { minimumFractionDigits: 3 });
+/** A hydrometer gives a fourth decimal. */
+const GRAVITY = new Intl.NumberFormat(undefined, { minimumFractionDigits: 3, maximumFractionDigits: 4 });
 
 /** A ratio near 1, such as a specific gravity, is read in thousandths: 1.050. A bare 1 may be a count. */
 function isRatio(value: number, unit: string): boolean {
@@ -46,7 +48,8 @@ function isRatio(value: number, unit: string): boolean {
 export function valueText(value: number | undefined, unit: string): string {
   if (value === undefined) return "–";
   const shown = unitText(unit);
-  const number = isRatio(value, shown) ? THOUSANDTHS.format(value) : numberText(value);
+  const ratio = shown === "" ? THOUSANDTHS : GRAVITY;
+  const number = isRatio(value, shown) ? ratio.format(value) : numberText(value);
   return shown === "" ? number : `${number} ${shown}`;
 }
 

@@ -16,13 +16,13 @@ plain:
   rules:
     - family: ispindel # An iSpindel posts all its values at once by HTTP.
       topic: ispindel/{device}
-      fields: [{ path: gravity, metric: sg }, { path: battery, metric: voltage, unit: V }]
+      fields: [{ path: gravity, metric: sg, unit: SG }, { path: battery, metric: voltage, unit: V }]
     - family: ispindel # By MQTT, it has a topic for each value.
       topic: ispindel/{device}/gravity
-      fields: [{ metric: sg }]
+      fields: [{ metric: sg, unit: SG }]
     - family: tilt
       topic: tiltbridge/{tilt}
-      fields: [{ path: Color, as: device }, { path: SG, metric: sg }]
+      fields: [{ path: Color, as: device }, { path: SG, metric: sg, unit: SG }]
 
 modbus:
   tcp:
@@ -48,6 +48,7 @@ computed:
   # A tank keeps its own history of gravity when a hydrometer moves on. Add a line for each one that you own.
   - name: gravity
     tag: tank
+    unit: SG
     formula: >-
       mode == "empty" ? null :
       hydrometer == "red" ? device("ispindel-red").sg :

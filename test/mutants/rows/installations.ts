@@ -392,6 +392,20 @@ export const ROWS: readonly Mutant[] = [
     test: "test/installations/brewery-gateway.test.ts",
   },
   {
+    name: "examples: two simulated boards get releases with the same sequence number",
+    file: "host/simulation/devices/board.ts",
+    find: "++this.site.world.releaseSequence",
+    replace: "1",
+    test: "test/host/simulation/public-api.test.ts",
+  },
+  {
+    name: "examples: a gravity loses its fourth decimal",
+    file: "host/ui/format.ts",
+    find: "maximumFractionDigits: 4",
+    replace: "maximumFractionDigits: 3",
+    test: "test/page/model.test.ts",
+  },
+  {
     name: "simulation: a broker never misses a patient board",
     file: "host/simulation/faults.ts",
     find: "DEVICE_MISSED_MS = 50_000",
