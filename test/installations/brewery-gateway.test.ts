@@ -1,5 +1,5 @@
 // @module-tag slow
-/** The brewery's settings run on a real gateway, because the simulator has no HTTP listener and no log-ins. */
+/** The brewery's settings run on a real gateway, because the simulator has no HTTP listener or users. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
