@@ -141,6 +141,7 @@ async function followInit(user: User, { text, steps }: Printed, { isNewApp = fal
   for (const step of steps.filter((line) => !isNotRun(line))) {
     if (/ (test|dev)$/.test(step) && user.followed.has(step) && !isNewApp && !IS_DEEP) continue;
     if (step.endsWith(" dev")) await (await user.start(step, "Running on")).stop();
+    else if (step.endsWith(" simulate")) await user.run(step, { add: "--port 0 --for 1s" });
     else await user.run(step);
   }
   expect(existsSync(join(user.cwd, "node_modules/.bin/tardi"))).toBe(true);
@@ -153,6 +154,7 @@ journey(
   ["host/cli/develop/init-command.ts"],
   async (user) => {
     await followInit(user, await user.run("tardi init lamp"));
+    await followInit(user, await user.run("tardi init house --example energy"), { isNewApp: true });
     await followInit(user, await initFromNpx(user), { isNewApp: true });
     for (const board of byTier({ short: ["esp32-c3"], deep: ["pico2", ...WIFI_BOARD_NAMES] }))
       await followInit(user, await user.run(`tardi init ${board} --board ${board}`));
