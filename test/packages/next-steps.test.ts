@@ -3,6 +3,7 @@
  * Takes the next steps from what the installed package prints, and runs them in a shell. A new step in the
  * sources fails this file until a journey follows it, or NOT_RUN says why none can. Every path has a space.
  */
+
 import {
   cpSync,
   existsSync,
@@ -18,6 +19,7 @@ import { connectAsync } from "mqtt";
 import { Agent, request } from "undici";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { WIFI_BOARD_NAMES } from "../../boards/definitions/targets.ts";
+import { readVersions } from "../../host/config/versions-file.ts";
 import { freePort, freePorts } from "../../host/io/free-ports.ts";
 import { readMembership } from "../../host/server/site/membership-file.ts";
 import { scratchFolder } from "../support/command-line.ts";
@@ -49,6 +51,11 @@ const NOT_RUN: readonly { readonly step: string; readonly why: string; readonly 
   { step: "… --state FOLDER", why: "The program for Linux needs gcc." },
   { step: "systemctl reload mosquitto", why: "It needs systemd and mosquitto." },
   { step: "tardi world run --seed … … --trace", value: "1", why: "It is printed only after a failure." },
+  {
+    step: "tardi fleet rename … … --merge",
+    value: "north south",
+    why: "It is printed only after a site has reported under two names.",
+  },
   { step: "tardi config history", why: "It is the advice of an alert." },
   { step: "tardi build APP --out FOLDER", why: "It is part of an error message." },
   { step: "tardi boards run --image FOLDER", why: "It is part of an error message." },
@@ -183,6 +190,7 @@ journey(
     user.enter(join(installed, "local"));
     user.env.PATH = user.env.PATH?.replace(globalBin + delimiter, "");
     await add("npx tardi token list");
+    await add("npx tardi fleet user list");
   },
 );
 
@@ -358,3 +366,30 @@ journey("a site reaches its fleet with the printed settings", [], async (user) =
   const state = expect.not.stringMatching("expected");
   await expect.poll(sites, PATIENCE).toMatchObject({ sites: [{ site: "north", state }] });
 });
+
+journey(
+  "the file and the gateway are made to agree",
+  ["host/cli/config/folder-commands.ts", "host/server/settings/keeper.ts"],
+  async (user) => {
+    await configure(user);
+    const path = join(user.cwd, "tardigrade.yaml");
+    const text = readFileSync(path, "utf8");
+    const edit = (level: string) => writeFileSync(path, `${text}\nlog: { level: ${level} }\n`);
+    await user.run("tardi config set log.level warn");
+    const [diff] = (await user.start("tardi gateway run", "to see how.")).steps;
+    const follow = async (at = 0) => user.run((await user.run(diff)).steps[at]);
+    await until(
+      "the change is confirmed",
+      () => readVersions(join(user.cwd, "data")).versions[0]?.state === "confirmed",
+    );
+    await follow();
+    for (const [at, level] of ["silent", "warn"].entries()) {
+      await user.run("tardi config set log.level error");
+      edit(level);
+      await follow(at);
+    }
+    edit("silent");
+    await follow();
+    expect((await user.run("tardi config get log.level")).text).toContain("silent");
+  },
+);

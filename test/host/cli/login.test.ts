@@ -33,7 +33,7 @@ test("commands need no options, and a saved password goes only to its own gatewa
   const { password, authority } = JSON.parse(
     await tardi(`gateway init --site farm --admin ana --json --data ${join(root, "data")}`),
   );
-  const ports = [...(await freePorts(3))];
+  const ports = [...(await freePorts(4))];
   const text = readFileSync("tardigrade.yaml", "utf8")
     .replaceAll("0.0.0.0", "127.0.0.1")
     .replace(/port: \d+/g, () => `port: ${ports.pop()}`);
