@@ -138,4 +138,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "known",
     test: "test/host/gateway/replaced-board.test.ts",
   },
+  {
+    name: "readings: a prompt reading loses its stated time",
+    file: "host/gateway/links/plain/plain-device.ts",
+    find: " || timeMs === statedMs",
+    replace: "",
+    test: "test/host/gateway/automations/late-input.test.ts",
+  },
 ];

@@ -234,20 +234,23 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       else if (isLate && own.timeMs === undefined) counts.late += 1;
       return own.isTooOld ? "old" : (own.timeMs ?? defaultMs);
     };
-    const isDeviceTime = ({ timeMs = arrivedMs }: MessageTime): boolean => timeMs !== arrivedMs;
+    // A value can arrive within the millisecond that it states.
+    const isDeviceTime = ({ timeMs }: MessageTime, statedMs: number | undefined): boolean =>
+      timeMs !== undefined && (timeMs !== arrivedMs || timeMs === statedMs);
     for (const reading of readings) {
       const placed = values.place(reading);
       const own = reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs);
       const timeMs = timeOf(own);
       if (placed === undefined) leftOut.push(reading.metric);
-      else if (timeMs !== "old") port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own));
+      else if (timeMs !== "old")
+        port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own, reading.timeMs));
     }
     for (const event of events) {
       const name = values.event(event)?.name;
       const own = event.timeMs === undefined ? time : timeOfReading(event.timeMs, arrivedMs);
       const timeMs = timeOf(own);
       if (name === undefined) leftOut.push(event.name);
-      else if (timeMs !== "old") port.event(name, event.value, timeMs, isDeviceTime(own));
+      else if (timeMs !== "old") port.event(name, event.value, timeMs, isDeviceTime(own, event.timeMs));
     }
     if (time.isDoubtful && !this.#hasDoubted) {
       this.#hasDoubted = true;

@@ -1,6 +1,8 @@
 // @module-tag slow
 /** Computed history depends on the readings and on the settings of their time, and not on their arrival. */
-import { expect, test } from "vitest";
+
+import { expect, test, vi } from "vitest";
+import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../host/store/history/streams.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { evenly, openLoggers, type Sent } from "../../../support/automations/loggers.ts";
@@ -153,4 +155,18 @@ test("while a node has version 0.4.0, gaps are filled, the total is right, and n
   expect(stored("s-a", "energy").map(([, value]) => value)).toEqual([0, 10]);
   const request = { device: "s-a", metric: "v", fromMs: 0, toMs: nowMs };
   await expect(site.request("history/delete", request)).rejects.toThrow("Upgrade all nodes");
+});
+
+test("a reading that arrives in the millisecond that it states keeps that time", async () => {
+  const { site, send, stored, nowMs } = await openLoggers();
+  await send("a", [[nowMs, 0]]);
+  const { clock } = site.node.host as GatewayHost;
+  const statedMs = Math.floor(clock.wallMs());
+  // The monotonic clock goes on within that millisecond.
+  using still = vi.spyOn(clock, "wallMs").mockReturnValue(statedMs);
+  await site.pass(0.002);
+  await send("a", [[statedMs, 1]], 0);
+  still.mockRestore();
+  await site.pass(5);
+  expect(stored("s-a").at(-1)).toEqual([statedMs, 1]);
 });
