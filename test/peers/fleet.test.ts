@@ -110,10 +110,12 @@ test("a user sees and changes only what the role and the sites allow", async () 
       JSON.stringify(await fleet.ask(`/api/fleet/${path}`, undefined, token))
         .match(/north|south/g)
         ?.sort();
+    // The list of sites has each one's key, its name, and the name that it sends under.
+    const once = (site: string) => Array(path === "sites" ? 3 : 1).fill(site);
     expect([path, await seen(vera), await seen(nora), await seen("wrong")]).toEqual([
       path,
-      ["north", "south"],
-      ["north"],
+      [...once("north"), ...once("south")],
+      once("north"),
       undefined,
     ]);
   }
