@@ -56,6 +56,9 @@ export function createProject(folder: string, options: ProjectOptions = {}): Cre
   );
   manifest.scripts = { ...template.scripts, ...Object.fromEntries(scripts) };
   const isDeclared = "tardigrade" in { ...manifest.dependencies, ...manifest.devDependencies };
+  for (const [needed, version] of Object.entries(template.devDependencies ?? {}))
+    if (manifest.dependencies?.[needed] === undefined)
+      manifest.devDependencies = { [needed]: version, ...manifest.devDependencies };
   const files = writeMissingFiles(folder, { ...template.own, ...template.surroundings });
   if (!isDeclared) {
     const tarball = packUnlessLinkable(folder);

@@ -38,5 +38,18 @@ export function exampleTemplate(name: ExampleName): Template {
       ".gitignore": `${IGNORED}/data\n*.env\n*.pem\n*.tar\n*.tar.gz\n`,
     },
     scripts: { start: "tardi simulate", test: tests.join(" && ") },
+    devDependencies: importedPackages(
+      paths.filter((path) => /\.m[jt]s$/.test(path)).map((path) => String(own[path])),
+    ),
   };
+}
+
+/**
+ * Finds our dependencies that the scripts import. A project that links this package cannot reach them through
+ * it.
+ */
+function importedPackages(scripts: readonly string[]): Record<string, string> {
+  const { dependencies } = JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8"));
+  const isImported = (name: string): boolean => scripts.some((text) => text.includes(` from "${name}";`));
+  return Object.fromEntries(Object.entries<string>(dependencies).filter(([name]) => isImported(name)));
 }

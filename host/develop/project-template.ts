@@ -10,6 +10,7 @@ export interface Template {
   /** These files are written only where they are missing. */
   readonly surroundings: Files;
   readonly scripts: Readonly<Record<string, string> & { test: string }>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
 export const SCRIPTS = { dev: "tardi dev", test: 'tardi test && node --test "test/*.test.mts"' };

@@ -24,7 +24,11 @@ test.each([
   for (const file of globSync("**/*.*", { cwd: join(EXAMPLES, name), exclude: ["README.md"] }))
     expect(read(file).equals(readFileSync(join(EXAMPLES, name, file))), file).toBe(true);
   expect(String(read("README.md"))).toContain("](node_modules/tardigrade/docs/guides/");
-  expect(JSON.parse(String(read("package.json"))).scripts.test).toBe(script);
+  const { scripts, devDependencies } = JSON.parse(String(read("package.json")));
+  expect(scripts.test).toBe(script);
+  expect(Object.keys(devDependencies)).toEqual(
+    name === "cold-chain" ? ["mqtt", "tardigrade"] : ["tardigrade"],
+  );
 });
 
 test("a folder with a site's settings is refused, and stays as it is", async () => {
