@@ -214,6 +214,16 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["page/first-run.test.ts", "host/gateway/dashboards.test.ts", "host/gateway/accepted.test.ts"],
     },
     {
+      name: "Notes, readings by hand, and a report of each period",
+      limits:
+        "A period's report has states only while single readings are kept. The fleet server stores no notes.",
+      tests: ["page/notes.test.ts", "host/gateway/notes.test.ts"],
+    },
+    {
+      name: "An editor for rules, with devices and values to pick",
+      tests: ["page/automations.test.ts"],
+    },
+    {
       name: "Cards that repeat for each device of a tag, and wall screens",
       limits: "A related device's line includes its readings from before it was moved.",
       tests: ["page/cards.test.ts", "page/card-devices.test.ts", "page/wall.test.ts"],
