@@ -19,6 +19,7 @@ const ENTRY_POINTS = new Set([
   ...Object.values(PROGRAMS),
   "host/core/embedded-bytes.ts",
   "scripts/apt.ts",
+  "scripts/manual/config.mjs",
 ]);
 /** The one table: data, a row after the other. */
 const TABLES = new Set(["protocols/table.ts", "test/support/gateway/plain-payloads.ts"]);
