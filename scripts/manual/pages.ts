@@ -52,7 +52,7 @@ function sourcePage(path: string, text: string): string {
 
 /** Each heading or bold line of the index begins a section, which lists the linked pages by their titles. */
 export function navigation(files: ReadonlyMap<string, string | Buffer>): Section[] {
-  const parts = String(files.get("docs/index.md")).split(/^(?=#+ |\*\*)/m);
+  const parts = String(files.get(pathInSite("docs/README.md"))).split(/^(?=#+ |\*\*)/m);
   const sections = parts.map((part, index) => ({
     text: part.slice(0, part.indexOf("\n")).replaceAll(/^#+ |\*/g, ""),
     collapsed: index > 0,
