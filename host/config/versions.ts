@@ -6,7 +6,7 @@
  *        |          `-----> taken back     (it did not come up well, or the process died meanwhile)
  *        `----------------> replaced       (a later one came before any gateway tried it)
  *
- * They stand over the file, which the gateway never rewrites; merge.ts brings its edits into them. A
+ * They override the file, which the gateway never rewrites; merge.ts brings its edits into them. A
  * wrong port or broker cuts off the way by which it would be corrected, so the gateway itself has to go back.
  * The price: a power cut within a trial takes back a version that was right.
  *

@@ -16,7 +16,7 @@ interface Published {
 }
 
 /**
- * Tries a change and takes it back. Where it may, it then limits the affected publications to their present
+ * Tries a change and rolls it back. Where it may, it then limits the affected publications to their present
  * columns. Resolves with a sentence for each published table that the change affects.
  */
 export async function protectPublications(query: Query, change: () => Promise<void>): Promise<string[]> {

@@ -1,6 +1,6 @@
 /**
  * Remembers the generation of the last change that a fleet server has made here, and refuses older ones. The
- * record is the site's, so it outlasts a restart and a failover, and a restore takes it back with the data.
+ * record is the site's, so it outlasts a restart and a failover, and a restore rolls it back with the data.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { type Generation, isGeneration } from "../../../../protocols/uplink.ts";

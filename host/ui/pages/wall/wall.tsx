@@ -14,7 +14,7 @@ import { useScreenLogin } from "./screen-login.tsx";
 /** The page asks every few seconds. A cut cable causes no error, so this much silence counts as one. */
 const SILENCE_MS = 30_000;
 
-/** `open` loads the page's data anew. */
+/** `open` reloads the page's data. */
 export function Wall({ open }: { readonly open: () => Promise<void> }) {
   const store = useStore();
   const { connection, answeredMs } = store;
