@@ -476,4 +476,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "false ? 0",
     test: "test/host/gateway/outputs/clock-steps.test.ts",
   },
+  {
+    name: "decisions: head office yields to a restored value that had been replaced",
+    file: "host/gateway/features/outputs/caution.ts",
+    find: "if (!hadIt ||",
+    replace: "if (true ||",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
+  {
+    name: "decisions: head office undoes an automation after any restore",
+    file: "host/gateway/features/outputs/caution.ts",
+    find: " || isNearAnswer(value as Value, reported)",
+    replace: "",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
 ];

@@ -3,6 +3,7 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import {
   deadlineOf,
   decide,
+  deliveryName,
   finish,
   isOff,
   isRunning,
@@ -11,6 +12,7 @@ import {
   presentValue,
   put,
   shift,
+  standsForAutomation,
   winnerOf,
   withDoubt,
   withdraw,
@@ -18,11 +20,14 @@ import {
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
 import type { ClockStep } from "../../time/gateway-time.ts";
 import { CLOCK_TOLERANCE_MS } from "../../time/wall-clock.ts";
-import { isEqualAnswer } from "../../value-answers.ts";
+import { isEqualAnswer, isNearAnswer } from "../../value-answers.ts";
 import { BY_DEVICE } from "./delivery.ts";
 
 /** A clock that is further behind a decision than this cannot time it. */
 const BEHIND_MS = 60_000;
+/** A device's own timer has fired by this long after the end of its decision. */
+const TIMER_LATE_MS = 10_000;
+const BY_RESTORE = { ...BY_DEVICE, by: "the restore" } as const;
 
 /** Returns whether this node has made the decision, or has seen another node make it. */
 export type IsWitnessed = (decision: Decision) => boolean;
@@ -109,13 +114,7 @@ export function afterRestore(output: Output, nowMs: number): Output {
   if (winner !== undefined && isRunning(winner) && isOff(winner.value))
     next = put(
       next,
-      {
-        ...BY_DEVICE,
-        by: "the restore",
-        value: winner.value,
-        atMs: nowMs,
-        order: orderAt(next, nowMs, nowMs),
-      },
+      { ...BY_RESTORE, value: winner.value, atMs: nowMs, order: orderAt(next, nowMs, nowMs) },
       nowMs,
     );
   if (presentValue(winnerOf(next)) === undefined) return next;
@@ -123,6 +122,32 @@ export function afterRestore(output: Output, nowMs: number): Output {
   const isDoubtful =
     last !== undefined && last.id !== SLOTS.desired && last.outcome === undefined && !isRunning(last);
   return withDoubt(isDoubtful ? put(next, { ...last, isUncertain: true }, nowMs) : next, "restored", nowMs);
+}
+
+/**
+ * Takes the first report after a restore, which has turned `stored` into `output`. If the device had an
+ * automation's value, or a timer for it, and now has another, then a lost decision had replaced that value.
+ * The value is still delivered, but head office no longer yields to it.
+ */
+export function afterFirstReport(
+  stored: Output,
+  output: Output,
+  reported: Value | undefined,
+  nowMs: number,
+): Output {
+  const { seen, doubt } = stored;
+  const winner = winnerOf(output);
+  if (doubt?.reason !== "restored" || seen === undefined || seen.revision > doubt.revision) return output;
+  if (winner?.rank !== "ordinary" || winner.revision > doubt.revision || !standsForAutomation(winner))
+    return output;
+  const { isEnforced, isUncertain, atMs, order, untilMs = nowMs } = winner;
+  const value = presentValue(winner);
+  const hadIt =
+    seen.answers === deliveryName(winner) ||
+    (seen.timer?.startsWith(`${value}@`) && untilMs + TIMER_LATE_MS < nowMs);
+  if (!hadIt || seen.isDifferent || reported === undefined || isNearAnswer(value as Value, reported))
+    return output;
+  return put(output, { ...BY_RESTORE, value, isEnforced, isUncertain, atMs, order: order + 1 }, nowMs);
 }
 
 /** A removed device may return with another job. As before its removal, it keeps its desired values. */

@@ -35,6 +35,7 @@ import { BoardChannel } from "./board-channel.ts";
 import type { Book } from "./book.ts";
 import {
   afterClockStep,
+  afterFirstReport,
   afterRemoval,
   type IsWitnessed,
   needsReport,
@@ -385,7 +386,9 @@ export class DeviceReconciler {
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
-    this.change(state, (output) => delivery.take(output, { ...report, accepts }, this.now));
+    this.change(state, (output, nowMs) =>
+      afterFirstReport(output, delivery.take(output, { ...report, accepts }, this.now), report.value, nowMs),
+    );
   }
 
   /** A node of an older version would send a replaced desired value again. */

@@ -203,6 +203,24 @@ describe("a board", () => {
     expect(alerts()).toEqual([expect.stringContaining("OUTPUT_UNCERTAIN")]);
   });
 
+  test.each([true, false])(
+    "obeys head office after a restore only if it shows that a run's end was replaced: %s",
+    async (wasReplaced) => {
+      const { site, relay, wet, desire } = await board(WATER);
+      await wet(true, 10);
+      const archive = await site.node.backUp();
+      await site.pass(700);
+      if (wasReplaced) await desire({ running: true });
+      await site.pass(5);
+      await site.node.restore(archive);
+      await site.pass(90);
+      expect(relay.isOn).toBe(false);
+      await site.settle(site.gateway.setDesired("pump", { running: true }, { yieldToAutomations: true }));
+      await site.pass(5);
+      expect(relay.isOn).toBe(wasReplaced);
+    },
+  );
+
   test("obeys an interlock although it has connected again while the disk is full", async () => {
     const { site, relay, wet, heat, desire } = await board({
       interlocks: [{ ...LEAK, device: "pump", state: "running" }],
