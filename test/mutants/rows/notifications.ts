@@ -121,4 +121,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "? String : String",
     test: "test/host/gateway/automations/standing-notices.test.ts",
   },
+  {
+    name: "notifications: a pager behind a plain webhook gets no end of a notice",
+    file: "host/gateway/features/alerts/receiver-config.ts",
+    find: 'type === "webhook" || type === "mqtt") return "all"',
+    replace: 'type === "mqtt") return "all"',
+    test: "test/host/observe/messages.test.ts",
+  },
 ];

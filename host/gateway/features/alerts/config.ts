@@ -219,7 +219,7 @@ const Receiver = Type.Object(
     noticeEnds: Type.Optional(
       oneOf(NOTICE_ENDS, {
         description:
-          "Notices whose end this receiver gets (default: all for Alertmanager and a template that reads status, none for chats, mail and other templates, otherwise keyed)",
+          "Notices whose end this receiver gets (default: keyed for ntfy, none for chats, mail and a template that does not read status, otherwise all)",
       }),
     ),
     ...WHICH,

@@ -61,5 +61,8 @@ export function noticeEndsOf(receiver: {
     .join();
   if (/\bchatText\b/.test(code)) return "none";
   if (/\b(status|state|clearedMs)\b/.test(code)) return "all";
-  return template === undefined && ["webhook", "mqtt", "ntfy"].includes(type) ? "keyed" : "none";
+  if (template !== undefined) return "none";
+  // These send the whole notification to a program, which may be a pager.
+  if (type === "webhook" || type === "mqtt") return "all";
+  return type === "ntfy" ? "keyed" : "none";
 }

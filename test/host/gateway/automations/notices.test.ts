@@ -8,7 +8,7 @@ import { AutomatedSite, report } from "../../../support/automations/site.ts";
 async function rig(steps: readonly object[], nodes = 1) {
   const automations = [{ name: "door", device: "lock", when: "user > 0", runsPerHour: 1000, steps }];
   const receivers = [
-    { name: "phone", type: "mqtt" },
+    { name: "phone", type: "ntfy", url: "http://127.0.0.1/phone" },
     { name: "owner", type: "mqtt", severity: "fatal" },
   ];
   const site = await new AutomatedSite({ automations, "alerts.receivers": receivers }, nodes).open();

@@ -9,7 +9,9 @@ import { AutomatedSite, report } from "../../../support/automations/site.ts";
 const HOOK = { type: "webhook", url: "http://127.0.0.1/" };
 const RECEIVERS = [
   { name: "pager", ...HOOK, template: { action: "{{ 'trigger' if status == 'firing' else 'resolve' }}" } },
-  { name: "program", ...HOOK },
+  { name: "program", ...HOOK, noticeEnds: "keyed" },
+  { name: "plain", ...HOOK },
+  { name: "topic", type: "mqtt" },
   { name: "chat", type: "discord", url: HOOK.url },
 ];
 
@@ -52,7 +54,7 @@ test("a receiver with onlyNamed gets neither other notices, nor alerts, nor a te
   ];
   const { site, run, sent } = await rig([steps], 1, [
     ...RECEIVERS,
-    { name: "gate", ...HOOK, onlyNamed: true },
+    { name: "gate", ...HOOK, onlyNamed: true, noticeEnds: "none" },
   ]);
   await run(1);
   await site.pass(400);
@@ -66,11 +68,12 @@ test("a receiver with onlyNamed gets neither other notices, nor alerts, nor a te
   ).toEqual(["Open"]);
 });
 
-test("a pager gets the end of each notice without a key, and a chat or a plain webhook none", async () => {
+test("whatever may be a pager gets the end of each notice without a key, and a chat gets none", async () => {
   const { site, run, sent } = await rig([[{ notify: "Open" }]]);
   await run(1, 1);
   await site.pass(330);
-  expect(sent("pager")).toEqual(["firing Open", "resolved Open", "firing Open", "resolved Open"]);
+  for (const name of ["pager", "plain", "topic"])
+    expect(sent(name)).toEqual(["firing Open", "resolved Open", "firing Open", "resolved Open"]);
   for (const name of ["program", "chat"]) expect(sent(name)).toEqual(["firing Open", "firing Open"]);
 });
 
