@@ -1,0 +1,141 @@
+/** `npm run release` checks the present commit, and packs it into build/release. It publishes nothing. */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import {
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { offerDebianPackages } from "./debian.ts";
+import { ROOT } from "./run-steps.ts";
+import { testFiles } from "./test-files.ts";
+import { programsOf } from "./test-plan.ts";
+import { packagesOf } from "./test-programs.ts";
+
+const RELEASE = join(ROOT, "build/release");
+/** The files wait here until the tests have passed. */
+const UNTESTED = join(ROOT, "build/release-untested");
+const SMALL_PACKAGES = join(ROOT, "build/packages");
+
+interface Manifest {
+  readonly version: string;
+  readonly files?: readonly string[];
+  readonly bin?: Readonly<Record<string, string>>;
+  readonly exports?: Readonly<Record<string, { readonly default?: string }>>;
+}
+
+function readManifest(...path: string[]): Manifest {
+  return JSON.parse(readFileSync(join(...path), "utf8"));
+}
+
+function outputOf(command: string, args: readonly string[], cwd: string = ROOT): string {
+  const { status, stdout, stderr, error } = spawnSync(command, args, { cwd, encoding: "utf8" });
+  if (status !== 0) throw new Error(`\`${command} ${args.join(" ")}\` failed:\n${error?.message ?? stderr}`);
+  return stdout.trimEnd();
+}
+
+function npm(args: readonly string[], cwd: string = ROOT): void {
+  const script = process.env.npm_execpath;
+  if (script === undefined) throw new Error("Start this script with `npm run release`.");
+  console.error(`\n— npm ${args.join(" ")}`);
+  // With CI=true, a missing program fails the tests that it would otherwise skip.
+  const env = { ...process.env, CI: "true" };
+  if (spawnSync(process.execPath, [script, ...args], { cwd, env, stdio: "inherit" }).status !== 0)
+    throw new Error(`\`npm ${args.join(" ")}\` failed. Its messages stand above.`);
+}
+
+/** Returns the present commit, and throws if a file differs from it. */
+function cleanCommit(packedPaths: readonly string[] = []): string {
+  // Git's ignored files could get into a package too.
+  const changes =
+    outputOf("git", ["status", "--short"]) ||
+    (packedPaths.length > 0 && outputOf("git", ["status", "--short", "--ignored", "--", ...packedPaths]));
+  if (changes) throw new Error(`A release holds only committed files. Commit or remove these:\n${changes}`);
+  return outputOf("git", ["rev-parse", "HEAD"]);
+}
+
+function checkVersion(version: string, commit: string): void {
+  if (readManifest(ROOT, "package-lock.json").version !== version)
+    throw new Error(
+      `package-lock.json does not have version ${version}. Run \`npm install\`, and commit it.`,
+    );
+  const [heading = ""] = /^## .*/m.exec(readFileSync(join(ROOT, "CHANGELOG.md"), "utf8")) ?? [];
+  if (!heading.startsWith(`## [${version}]`))
+    throw new Error(
+      `CHANGELOG.md begins with "${heading}". Make that "## [${version}]", or change the version.`,
+    );
+  const tag = outputOf("git", ["tag", "--list", `v${version}`]);
+  if (tag !== "" && outputOf("git", ["rev-list", "--max-count=1", tag]) !== commit)
+    throw new Error(`Another commit has the tag ${tag}. Raise the version.`);
+}
+
+/** Returns the names of the tarballs. */
+function pack(): string[] {
+  npm(["pack", "--loglevel=error", "--pack-destination", UNTESTED]);
+  npm(["run", "pack:small"]);
+  for (const file of readdirSync(SMALL_PACKAGES))
+    if (file.endsWith(".tgz")) renameSync(join(SMALL_PACKAGES, file), join(UNTESTED, file));
+  return readdirSync(UNTESTED).sort();
+}
+
+/** Installs a package outside the clone, so that it finds only the dependencies that it declares. */
+function tryPackage(tarball: string, version: string): void {
+  using project = mkdtempDisposableSync(join(tmpdir(), "tardigrade-release-"));
+  const name = tarball.replace(`-${version}.tgz`, "");
+  const installed = join(project.path, "node_modules", name);
+  npm(
+    ["install", "--prefix", project.path, "--no-audit", "--no-fund", join(UNTESTED, tarball)],
+    project.path,
+  );
+  const { bin = {}, exports = {} } = readManifest(installed, "package.json");
+  const imports = Object.entries(exports).flatMap(([entry, target]) =>
+    target.default === undefined ? [] : `import "${name}${entry.slice(1)}";`,
+  );
+  writeFileSync(join(project.path, "imports.mjs"), imports.join("\n"));
+  outputOf(process.execPath, ["imports.mjs"], project.path);
+  for (const program of new Set(Object.values(bin)))
+    if (!outputOf(process.execPath, [join(installed, program), "--version"], project.path).includes(version))
+      throw new Error(`${program} of ${name} does not print version ${version}.`);
+}
+
+function checksumLine(tarball: string): string {
+  return `${createHash("sha256")
+    .update(readFileSync(join(UNTESTED, tarball)))
+    .digest("hex")}  ${tarball}\n`;
+}
+
+async function release(): Promise<void> {
+  // This refuses every argument.
+  parseArgs();
+  const { version, files = [] } = readManifest(ROOT, "package.json");
+  const commit = cleanCommit(files.filter((path) => path !== "dist"));
+  checkVersion(version, commit);
+  if (!(await offerDebianPackages(packagesOf(programsOf(testFiles("all"))))))
+    throw new Error("The tests need Debian packages. To install them, set TARDIGRADE_INSTALL=yes.");
+  for (const folder of [RELEASE, UNTESTED, SMALL_PACKAGES]) rmSync(folder, { recursive: true, force: true });
+  mkdirSync(UNTESTED, { recursive: true });
+  const tarballs = pack();
+  for (const tarball of tarballs) tryPackage(tarball, version);
+  npm(["run", "manual"]);
+  renameSync(join(ROOT, "build/manual"), join(UNTESTED, "manual"));
+  npm(["test", "--", "--all"]);
+  if (cleanCommit() !== commit) throw new Error("Another commit was checked out meanwhile. Start again.");
+  writeFileSync(join(UNTESTED, "SHA256SUMS"), tarballs.map(checksumLine).join(""));
+  renameSync(UNTESTED, RELEASE);
+  const minutes = Math.ceil(process.uptime() / 60);
+  console.log(`\nVersion ${version} is in build/release, after ${minutes} min. To publish it, run:\n`);
+  for (const tarball of tarballs) console.log(`  npm publish ./build/release/${tarball}`);
+  console.log(`  git tag v${version} ${commit}`);
+}
+
+await release().catch((error: Error) => {
+  console.error(`Nothing was released. ${error.message}`);
+  process.exitCode = 1;
+});
