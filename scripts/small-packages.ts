@@ -1,6 +1,6 @@
 /**
  * `npm run pack:small` writes a tarball into build/packages for each package that does one job. All are
- * built from the same sources as `tardigrade`. docs/guides/packages.md describes them.
+ * built from the same sources as `tardigrade`. docs/guides/service.md describes them.
  */
 import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -17,6 +17,7 @@ import { CAPABILITIES, LIMITS } from "../protocols/table.ts";
 import { FEATURES } from "../scripts/reference/features.ts";
 import { createAppFolder } from "./support/boards/app-folder.ts";
 import { repositoryFiles } from "./support/repository-files.ts";
+import { firstPages } from "./support/tutorials/first-pages.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 /** Where people are sent to the documents from. */
@@ -95,6 +96,26 @@ describe("documents", () => {
       );
     const pages = documents.filter((path) => path.startsWith("docs/") && path !== "docs/README.md");
     expect(pages.filter((path) => !linked.includes(path))).toEqual([]);
+  });
+
+  test("the manual begins with at most ten pages, each of which leads to the next", () => {
+    const pages = firstPages();
+    expect(pages.length).toBeGreaterThan(1);
+    expect(pages.length).toBeLessThanOrEqual(10);
+    const following = pages
+      .slice(0, -1)
+      .map((path) => join(dirname(path), /^\*\*Next: [^(]+\(([^)]+)/m.exec(read(path))?.[1] ?? ""));
+    expect(following).toEqual(pages.slice(1));
+  });
+
+  test("old versions appear only in the upgrade guide and the changelog", () => {
+    const allowed = ["docs/guides/upgrade.md", "CHANGELOG.md"];
+    // A version that follows a name in code type belongs to that package.
+    const OLD = /(?<![\w.-]|` )v?0\.[1-4]\.[0x]\b|(?:version|tardigrade) 0\.[1-4]\b/gi;
+    const found = documents
+      .filter((path) => !allowed.includes(path))
+      .flatMap((path) => (prose(path).match(OLD) ?? []).map((version) => `${path}: ${version}`));
+    expect(found).toEqual([]);
   });
 
   test("an example in a page is the file in docs/examples that other tests run", () => {

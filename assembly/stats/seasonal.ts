@@ -17,7 +17,7 @@
  *
  * f32, not fixed point: an app's readings have any unit and range, and a fixed point would have to be told
  * them. A reading costs one subtraction, one multiplication, two additions and a comparison, no division and
- * no root; those come once a visit. The base's own floating point (docs/decisions/0014) gives the same bits
+ * no root; those come once a visit. The base's own floating point (decision 14) gives the same bits
  * on every board.
  *
  *   +0 slots u32   +4 slot u32   +8 slotUs u64   +16 slotEndUs u64 (0: not begun)   +24 alpha f32

@@ -55,7 +55,7 @@ export function navigation(files: ReadonlyMap<string, string | Buffer>): Section
   const parts = String(files.get(pathInSite("docs/README.md"))).split(/^(?=#+ |\*\*)/m);
   const sections = parts.map((part, index) => ({
     text: part.slice(0, part.indexOf("\n")).replaceAll(/^#+ |\*/g, ""),
-    collapsed: index > 0,
+    collapsed: index > 1,
     items: [...part.matchAll(/\]\((\.[^)#]+)/g)].map(([, target = ""]) => {
       const path = posix.join("docs", target);
       const title = /^# (.*)/m.exec(String(files.get(path)))?.[1] ?? path;

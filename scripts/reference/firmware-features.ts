@@ -136,7 +136,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   },
   {
     name: "Automatic recovery: watchdog, app restart, rollback, isolation, re-flashing and failover",
-    limits: "The loader of a board that was flashed with 0.2.0 does not report its repairs.",
+    limits: "An update does not replace the loader.",
     ran: "emulated",
     tests: [
       "boards/crash-loop.test.ts",

@@ -17,7 +17,7 @@ const installed = join(folder, "node_modules/tardigrade");
 const SIMULATE = [join(installed, "dist/cli.js"), "simulate", "--port", "0"];
 const LONG = { timeout: 600_000 };
 const node = (...args: string[]) => run(process.execPath, args, { cwd: folder });
-const guide = readFileSync(join(ROOT, "docs/guides/simulate-a-site.md"), "utf8");
+const guide = readFileSync(join(ROOT, "docs/guides/simulation.md"), "utf8");
 const blocks = Array.from(guide.matchAll(/^```(?:yaml|ts|text)\n(.*?)^```/gms), ([, text = ""]) => text);
 
 beforeAll(async () => {

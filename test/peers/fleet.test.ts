@@ -295,9 +295,9 @@ test("a wrong configuration is refused with its cause", async () => {
   expect(
     loadFleetConfig(example, "guide", new Proxy({}, { get: (_all, name) => String(name).repeat(4) })).users,
   ).toHaveLength(2);
-  for (const guide of ["access", "alerts"]) {
-    const [, yaml = "?"] =
-      /```yml(.*?)```/s.exec(readFileSync(join(ROOT, `docs/guides/fleet-${guide}.md`), "utf8")) ?? [];
+  for (const guide of ["fleet", "fleet-alerts"]) {
+    const page = readFileSync(join(ROOT, `docs/guides/${guide}.md`), "utf8");
+    const [, yaml = "?"] = /^```yml(.*?)```/ms.exec(page) ?? [];
     loadFleetConfig(
       yaml,
       guide,

@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import { ROOT, run } from "../support/processes.ts";
 import { IS_DEEP } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
+import { firstPages } from "../support/tutorials/first-pages.ts";
 import { matchShown } from "../support/tutorials/shown-output.ts";
 import { readSteps } from "../support/tutorials/steps.ts";
 
@@ -17,16 +18,30 @@ const FOLDER = join(ROOT, "docs/tutorials");
  */
 const LONG = ["signed-update.md", "three-nodes.md", "esp32-c3.md", "cold-chain.md"];
 const pages = readdirSync(FOLDER).filter((page) => IS_DEEP || !LONG.includes(page));
+const tutorials = [
+  // The first page installs the package, which pack.test.ts covers.
+  {
+    name: "the manual's first pages",
+    files: firstPages()
+      .slice(1)
+      .map((page) => join(ROOT, page)),
+  },
+  ...pages.map((name) => ({ name, files: [join(FOLDER, name)] })),
+];
 
-test.concurrent.each(pages)("%s works as written", { timeout: timeoutFor(1, 300_000) }, async (page) => {
-  const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-  const follow = [process.execPath, join(ROOT, "test/support/tutorials/follow.ts"), join(FOLDER, page)];
-  const { code, stdout, stderr } = await run("unshare", [...asRoot, "--net", ...follow]);
-  expect(code, `${stdout}\n${stderr}`).toBe(0);
-  expect(stdout).toContain("$ tardi ");
-  // No tutorial has a wrong address or a wrong clock, although one replaces a node that was killed.
-  expect(stdout).not.toMatch(/NODE_FOREIGN|CLOCK_DRIFT/);
-});
+test.concurrent.each(tutorials)(
+  "a reader can follow $name",
+  { timeout: timeoutFor(1, 300_000) },
+  async ({ files }) => {
+    const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+    const follow = [process.execPath, join(ROOT, "test/support/tutorials/follow.ts"), ...files];
+    const { code, stdout, stderr } = await run("unshare", [...asRoot, "--net", ...follow]);
+    expect(code, `${stdout}\n${stderr}`).toBe(0);
+    expect(stdout).toContain("$ tardi ");
+    // No tutorial has a wrong address or a wrong clock, although one replaces a node that was killed.
+    expect(stdout).not.toMatch(/NODE_FOREIGN|CLOCK_DRIFT/);
+  },
+);
 
 describe("the comparison with a page", () => {
   const shown = ["lamp-01  online  lamp 0.2.0  2 s ago  0"];

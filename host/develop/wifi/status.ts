@@ -6,7 +6,7 @@ export const REMEDIES = new Map([
   ["off", "Name a network with `tardi wifi set`."],
   [
     "module silent",
-    "Check that the module has ESP-AT firmware, power and a common ground, and that GP0 and GP1 go to its AT port (GPIO16 and GPIO17 of an ESP32-WROOM-32). For the radio of a Pico W, use --board pico-w. See docs/guides/wifi.md.",
+    "Check that the module has ESP-AT firmware, power and a common ground, and that GP0 and GP1 go to its AT port (GPIO16 and GPIO17 of an ESP32-WROOM-32). For the radio of a Pico W, use --board pico-w. See docs/guides/pico.md.",
   ],
   [
     "module too old",

@@ -101,7 +101,7 @@ export async function takeUp(
   if (admission.authority !== undefined && !(await keepAuthority(data, admission.authority)))
     note(
       "Warning: this node has another certificate authority than its site, so the site's boards will not trust it. " +
-        "When it runs, the nodes will share both. To end with one, see docs/guides/authority.md.",
+        "When it runs, the nodes will share both. To end with one, see docs/guides/tls.md.",
     );
   await writeMembership(data, {
     ...{ version: 1, site, gateway, node, port, isFirst: false, members },

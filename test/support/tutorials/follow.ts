@@ -1,8 +1,8 @@
 /**
- * Follows one tutorial as a reader does, in an empty home folder, and prints the transcript. Tutorials use
+ * Follows pages in order as a reader does, in an empty home folder, and prints the transcript. Tutorials use
  * the default ports, so this program needs a network namespace of its own:
  *
- *   unshare --net node test/support/tutorials/follow.ts docs/tutorials/first-reading.md
+ *   unshare --net node test/support/tutorials/follow.ts docs/tutorials/pico-sensor.md
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -29,9 +29,12 @@ interface Started {
 
 const scratch = mkdtempSync(join(tmpdir(), "tardigrade-tutorial-"));
 const home = join(scratch, "home");
-const page = readFileSync(process.argv[2] ?? "", "utf8");
+const pages = process.argv.slice(2).map((path) => readFileSync(path, "utf8"));
+const text = pages.join("\n");
 /** The folder in which the reader installs the package. It gets links to this checkout instead. */
-const project = /^mkdir ~\/(\w+) .*\nnpm init -y\nnpm install /m.exec(page)?.[1];
+const project =
+  /^mkdir ~\/(\w+) .*\nnpm init -y\nnpm install /m.exec(text)?.[1] ??
+  /^\$ cd (\w+)\n[^`]*```\n\nRun `npm install` there/m.exec(text)?.[1];
 const running = new Map<string, Started>();
 const copied = new Map<string, string>();
 
@@ -123,7 +126,10 @@ async function end(terminal: string, signal: NodeJS.Signals): Promise<void> {
 async function follow(steps: readonly Step[]): Promise<void> {
   const shell = openShell();
   for (const step of steps) {
-    if (step.kind === "write") writeFileSync(join(shell.PWD ?? home, step.file), step.text);
+    if ("file" in step)
+      writeFileSync(join(shell.PWD ?? home, step.file), step.text, {
+        flag: step.kind === "append" ? "a" : "w",
+      });
     else if (step.kind === "start") await keepRunning(step.terminal, step.commands);
     else if ("terminal" in step) await end(step.terminal, step.kind === "stop" ? "SIGINT" : "SIGKILL");
     else for (const typed of step.commands) await run(shell, typed, step.kind);
@@ -144,7 +150,7 @@ case "$1" in build|release|run|test) flags="${V8_FLAGS.join(" ")}";; esac
 exec "${process.execPath}" $flags "${MAIN}" "$@"
 `;
   writeFileSync(join(scratch, "tardi"), tardi, { mode: 0o755 });
-  await follow(readSteps(page));
+  await follow(pages.flatMap(readSteps));
 } finally {
   for (const terminal of [...running.keys()]) await end(terminal, "SIGKILL");
   rmSync(scratch, { recursive: true, force: true });

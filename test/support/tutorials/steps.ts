@@ -6,11 +6,13 @@
  * | comment | meaning |
  * |---|---|
  * | `write FILE` | The block is the content of that file. |
+ * | `append FILE` | The block is added to the end of that file. |
  * | `start NAME` | The block runs in a new terminal of that name, and its last command keeps running. |
  * | `repeat` | The commands are repeated until they print what is shown. |
  * | `fails` | The commands exit with a code other than 0. |
  * | `skip REASON` | The block needs hardware, root or a keyboard, and is not run. |
  * | `stop NAME`, `kill NAME` | Stands alone: Ctrl-C or a crash in that terminal. |
+ * | `end` | Stands alone: the rest of the page is not followed. |
  */
 export interface Typed {
   readonly line: string;
@@ -18,7 +20,7 @@ export interface Typed {
 }
 
 export type Step =
-  | { readonly kind: "write"; readonly file: string; readonly text: string }
+  | { readonly kind: "write" | "append"; readonly file: string; readonly text: string }
   | { readonly kind: "stop" | "kill"; readonly terminal: string }
   | { readonly kind: "start"; readonly terminal: string; readonly commands: readonly Typed[] }
   | { readonly kind: "run" | "repeat" | "fails"; readonly commands: readonly Typed[] };
@@ -30,10 +32,11 @@ export function readSteps(markdown: string): readonly Step[] {
   const steps: Step[] = [];
   let [verb, name] = ["run", ""];
   for (const [, nextVerb, nextName = "", language, text = ""] of markdown.matchAll(PIECE)) {
+    if (nextVerb === "end") break;
     if (nextVerb === "stop" || nextVerb === "kill") steps.push({ kind: nextVerb, terminal: nextName });
     else if (nextVerb !== undefined) [verb, name] = [nextVerb, nextName];
     else {
-      if (verb === "write") steps.push({ kind: verb, file: name, text });
+      if (verb === "write" || verb === "append") steps.push({ kind: verb, file: name, text });
       else if (verb !== "skip" && language !== "text") steps.push(shellStep(verb, name, language, text));
       [verb, name] = ["run", ""];
     }
