@@ -1,5 +1,5 @@
 /**
- * The arbiter chooses among the decisions of one output (docs/decisions/0046). Each function takes the output
+ * The arbiter chooses among the decisions of one output (decision 46). Each function takes the output
  * and the time, and returns the next output, or the same object if nothing changes.
  */
 import type { Value } from "../../../protocols/messages.generated.ts";
