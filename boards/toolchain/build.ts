@@ -10,6 +10,8 @@ import { wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
+import { decode } from "./compiler/decode.ts";
+import { unusedIn } from "./compiler/short/request.ts";
 import type { DebugFacts } from "./debug-facts.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { smallerHeap } from "./heap-fit.ts";
@@ -161,16 +163,16 @@ export async function buildApp(
   // What setup() allocates can depend on what it reads. A heap has room for that.
   if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
     return buildApp({ ...options, wantsHeap: true });
+  const arenaBytes = rehearsed.arenaBytes + (options.isSmallest ? unusedIn(decode(wasm)).lastBytes : 0);
   const heapBytes = smallerHeap({
     layout: manifest.layout,
     board,
     wasm,
-    arenaBytes: rehearsed.arenaBytes,
+    arenaBytes,
     heapBytes: compiled.heapBytes ?? 0,
   });
   if (mayShrink && !options.isDraft) {
     const boards = [wifiBoard(pins.name)?.name ?? board, options.releasedFor ?? "virtual"];
-    const { arenaBytes } = rehearsed;
     const measured = { wasm, arenaBytes, layout: manifest.layout, runtime: (await buildOwn("runtime")).wasm };
     const { hasRoomOn } = await import("./slot-fit.ts");
     if (heapBytes !== undefined || !boards.every((one) => hasRoomOn(one, measured)))
@@ -185,7 +187,7 @@ export async function buildApp(
   const definition = boardNamed(board);
   if (isTypeScript && definition.kind === "native" && !options.isDraft && !options.isSmallest) {
     const { overflowsSlot } = await import("./slot-fit.ts");
-    const app = { wasm, arenaBytes: rehearsed.arenaBytes, runtime: (await buildOwn("runtime")).wasm };
+    const app = { wasm, arenaBytes, runtime: (await buildOwn("runtime")).wasm };
     if (overflowsSlot(inLayout(definition, manifest.layout), app, locator(compiled)))
       return buildApp({ ...options, isSmallest: true });
   }
@@ -199,7 +201,7 @@ export async function buildApp(
     watched: withBoardFacts(watched, rehearsed.needsAllPins, pins.name, manifest),
     names,
     lines,
-    arenaBytes: rehearsed.arenaBytes,
+    arenaBytes,
     ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
     ...(compiled.siteFiles && { siteFiles: compiled.siteFiles }),
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),

@@ -87,7 +87,8 @@ function encode(text: u32, from: u32, buffer: usize, capacity: u32): u32 {
   let used: u32 = 0;
   for (encodedEnd = from; encodedEnd << 1 < sizeOf(text); ) {
     let bytes = encodedAt(text, encodedEnd);
-    const count = max<u32>(4 - (clz(bytes) >> 3), 1);
+    let count: u32 = 1;
+    for (let rest = bytes >> 8; rest != 0; rest >>= 8) count += 1;
     if (used + count > capacity) break;
     for (const end = used + count; used < end; bytes >>= 8) store<u8>(buffer + used++, bytes);
     encodedEnd += count == 4 ? 2 : 1;

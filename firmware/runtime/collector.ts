@@ -8,6 +8,7 @@
  * field's offset from the header, plus 1 for a box. The upper half is the offset of the next entry, or 0.
  *
  * The loops over all objects repeat the code of `visit`, because calls would make a pause half as long again.
+ * The smallest form makes those calls, and takes every object by itself.
  */
 import {
   bottom,
@@ -69,6 +70,15 @@ export function mark(isTight: bool): u32 {
 /** Marks everything that the waiting objects reach, and returns their bytes with those. */
 function scanWaiting(): u32 {
   let liveBytes: u32 = 0;
+  if (IS_SMALLEST) {
+    while (waiting != END_OF_CHAIN) {
+      const header = waiting;
+      waiting = linkOf(header);
+      liveBytes += strideAt(header);
+      visitFields(header);
+    }
+    return liveBytes;
+  }
   for (let next = waiting; next != END_OF_CHAIN; ) {
     const header = next;
     next = linkOf(header);
@@ -103,6 +113,7 @@ function scanWaiting(): u32 {
  * the start of the heap, or the end of a marked object. The caller must fill the gap.
  */
 export function compact(gapAt: u32, gapBytes: u32): void {
+  if (IS_SMALLEST) return compactOneByOne(gapAt, gapBytes);
   rangeStart = top;
   const gap = assignAddresses(bottom(), gapAt, bottom());
   const newTop = assignAddresses(gapAt, top, gap + gapBytes);
@@ -137,7 +148,7 @@ export function dropIndexes(): void {
 /** Marks an object in the first phase, and returns its new address in the second. */
 export function visit(reference: u32): u32 {
   const header = reference - HEADER_BYTES;
-  if (header - rangeStart >= rangeBytes) return reference;
+  if (IS_SMALLEST ? header < bottom() || header >= top : header - rangeStart >= rangeBytes) return reference;
   const link = linkOf(header);
   if (waiting == 0) return link;
   if (link == 0) {
@@ -209,7 +220,7 @@ function trim(array: u32): void {
   const storage = load<u32>(array);
   const used = load<u32>(array, 4) << 3;
   const size = u32(load<u16>(storage - HEADER_BYTES, SIZE));
-  if (size == used) return;
+  if (!IS_SMALLEST && size == used) return;
   const kept = trimsAll ? used : roomyBytes(used);
   if (kept >= size) return;
   store<u16>(storage - HEADER_BYTES, kept, SIZE);
@@ -261,8 +272,7 @@ function updateObjects(): void {
       const at = header + ((entry << 16) >> 17);
       if (entry << 31 == 0 || load<u32>(at, 4) == REFERENCE_TAG) {
         const child = load<u32>(at) - HEADER_BYTES;
-        if (IS_SMALLEST) visitAt(at);
-        else if (child >= start && child < to) store<u32>(at, linkOf(child));
+        if (child >= start && child < to) store<u32>(at, linkOf(child));
       }
       if (entry >> 16 == 0) break;
     }
@@ -286,6 +296,53 @@ function slide(): void {
     target += header - first;
     header += (word + 15) & 0xfff8;
   }
+}
+
+function compactOneByOne(gapAt: u32, gapBytes: u32): void {
+  let target = bottom();
+  let gap = target;
+  for (let header = target; header < top; header += strideAt(header)) {
+    if (linkOf(header) == 0) continue;
+    let moved = target + HEADER_BYTES;
+    target += strideAt(header);
+    if (header < gapAt) gap = target;
+    else moved += gapBytes;
+    setLink(header, moved);
+  }
+  visitAllRoots();
+  if (isDefined(HAS_WEAK_ENTRIES)) updateWeakEntries();
+  for (let header = bottom(); header < top; header += strideAt(header))
+    if (linkOf(header) != 0) visitFields(header);
+  target = bottom();
+  for (let header = target; header < top; ) {
+    const stride = strideAt(header);
+    if (linkOf(header) != 0) {
+      setLink(header, 0);
+      if (target != header) memory.copy(target, header, stride);
+      target += stride;
+    }
+    header += stride;
+  }
+  setTop(target + gapBytes);
+  if (gapBytes != 0) memory.copy(gap + gapBytes, gap, target - gap);
+}
+
+function strideAt(header: u32): u32 {
+  return strideOf(load<u16>(header, SIZE));
+}
+
+function visitFields(header: u32): void {
+  const kind = i32(load<u16>(header)) - i32(ARRAY_ID);
+  if (kind < 0) return;
+  if (kind <= i32(STORAGE_ID - ARRAY_ID)) return visitArrayOrStorage(header);
+  let offset = u32(kind) << 2;
+  do {
+    const entry = load<u32>(layouts() + offset);
+    if (entry == 0) return;
+    const at = header + ((entry << 16) >> 17);
+    if (entry << 31 == 0 || load<u32>(at, 4) == REFERENCE_TAG) visitAt(at);
+    offset = entry >> 16;
+  } while (offset != 0);
 }
 
 function visitArrayOrStorage(header: u32): void {

@@ -1,7 +1,7 @@
 /** Failures that stop the app, and the line at which they happen. */
 import { APP_EXCEPTION, APP_OUT_OF_MEMORY } from "../../assembly/errors/codes.generated";
 import * as tardi from "../sdk/tardi";
-import { textAppend, textAppendInt, textLength, textPtr, textStart } from "../sdk/text";
+import { textAppend, textAppendCount, textAppendInt, textLength, textPtr, textStart } from "../sdk/text";
 
 const SEVERITY_CRITICAL: u32 = 3;
 const LEVEL_ERROR: u32 = 4;
@@ -40,9 +40,9 @@ export function failWithKey(text: string, key: string): void {
 export function failOutOfMemory(neededBytes: u32, freeBytes: u32): void {
   beginFailure(APP_OUT_OF_MEMORY, neededBytes);
   textAppend("out of memory: needs ");
-  textAppendInt(neededBytes);
+  appendCount(neededBytes);
   textAppend(" bytes, has ");
-  textAppendInt(freeBytes);
+  appendCount(freeBytes);
   endFailure();
 }
 
@@ -51,7 +51,7 @@ function beginFailure(code: u32, detail: u32): void {
   textStart();
   textAppend(fileNameOf(site));
   textAppend(":");
-  textAppendInt(lineOf(site));
+  appendCount(lineOf(site));
   tardi.error(code, SEVERITY_CRITICAL, textPtr(), textLength(), detail);
   textAppend(": ");
 }
@@ -61,4 +61,9 @@ function endFailure(): void {
   failure_bytes = textLength();
   if (HAS_LOG) tardi.log(LEVEL_ERROR, textPtr(), textLength());
   unreachable();
+}
+
+function appendCount(count: u32): void {
+  if (IS_SMALLEST) textAppendCount(count);
+  else textAppendInt(count);
 }

@@ -113,7 +113,7 @@ export function growStorage(array: u32, needed: u32): u32 {
   const used = load<u32>(array, 4) << 3;
   const wanted = max(needed, fitting(roomyBytes(used)));
   checkSize(needed);
-  const isLast = storage + sizeOf(storage) == top;
+  const isLast = (!IS_SMALLEST || HEAP_BYTES == 0) && storage + sizeOf(storage) == top;
   if (HEAP_BYTES != 0 && (isLast ? storage + needed : top + HEADER_BYTES + wanted) > dueTop)
     return growInCollection(array, needed, wanted);
   if (isLast) {
@@ -142,7 +142,7 @@ export function heap_collect(): u32 {
 }
 
 export function endSetup(): void {
-  openHeap();
+  if (HEAP_BYTES == 0) openHeap();
   isSetupOver = true;
   if (HEAP_BYTES == 0) return;
   makeRoom(0);
@@ -179,6 +179,8 @@ export function clearFrame(frame: u32): void {
 
 /** In a smaller memory, such an object would not fit anyway. */
 function checkSize(bytes: u32): void {
+  // This test is decided before the optimizer runs, so the message takes no memory either.
+  if (IS_SMALLEST && u32(MEMORY_BYTES) <= PAGE_BYTES) return;
   if (isWide() && bytes > OBJECT_BYTES_MAX) fail(changetype<u32>("a string or an array exceeds 64 KB"));
 }
 

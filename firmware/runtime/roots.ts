@@ -15,16 +15,19 @@ export function pushRoots(bytes: u32, boxesAt: u32): u32 {
   rootBytesInUse += bytes;
   if (rootBytesInUse > ROOT_BYTES) {
     fail(changetype<u32>("stack overflow"));
-    unreachable();
+    if (!IS_SMALLEST) unreachable();
   }
   store<u16>(frame, bytes);
   store<u16>(frame, boxesAt, 2);
   return frame;
 }
 
-/** This mask keeps a frame's address, and proves to the compiler that it needs no bounds check. */
+/**
+ * This mask keeps a frame's address, and proves to the compiler that it needs no bounds check. In the
+ * smallest form, the check takes less flash.
+ */
 export function rootsMask(): u32 {
-  return u32.MAX_VALUE >> clz(bottom());
+  return IS_SMALLEST ? u32.MAX_VALUE : u32.MAX_VALUE >> clz(bottom());
 }
 
 export function popRoots(bytes: u32): void {

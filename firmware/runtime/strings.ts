@@ -26,7 +26,7 @@ export function copyString(target: u32, index: u32, piece: u32): u32 {
 
 /** The C library is quick only for long ranges that begin at multiples of four. */
 function copyUnits(to: u32, from: u32, bytes: u32): void {
-  if (bytes >= 32 && (to | from) << 30 == 0) return memory.copy(to, from, bytes);
+  if (IS_SMALLEST || (bytes >= 32 && (to | from) << 30 == 0)) return memory.copy(to, from, bytes);
   const last = from + bytes - 2;
   for (; from < last; from += 4) {
     store<u16>(to, load<u16>(from));
@@ -153,7 +153,7 @@ export function digitCount(value: u32): u32 {
 
 /** A multiplication is exact for small numbers, and much faster than a chip's division. */
 export function tenthOf(value: u32): u32 {
-  return value >> 16 == 0 ? (value * 52_429) >> 19 : value / 10;
+  return !IS_SMALLEST && value >> 16 == 0 ? (value * 52_429) >> 19 : value / 10;
 }
 
 export function signedText(value: i32): u32 {

@@ -48,7 +48,7 @@ export const MINUS_ZERO_BOX: u64 = 0x8000_0002_0000_0000;
  * (boards/toolchain/compiler/tuning/hints.ts).
  */
 export function rarely(): void {
-  store<u8>(0, 0);
+  if (!IS_SMALLEST) store<u8>(0, 0);
 }
 
 export function idOf(reference: u32): u32 {

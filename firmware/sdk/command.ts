@@ -3,6 +3,7 @@
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { announce, USES_WRONG_ARGUMENT } from "./announce";
+import { onlyObject } from "./fixed-objects";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
@@ -18,7 +19,11 @@ const DECLARED_BYTES: usize = 48;
 const NAME_BYTES_MAX: i32 = 24;
 /** Index of the command that was declared last. */
 let last: i32 = -1;
-const handlers = new StaticArray<(args: Args) => i32>(COMMANDS_MAX);
+/** The system chooses the indexes. The smallest form has no header here, so no access may be checked. */
+const handlers =
+  isDefined(IS_SMALLEST) && IS_SMALLEST
+    ? changetype<StaticArray<(args: Args) => i32>>(memory.data(4 * COMMANDS_MAX, 4))
+    : new StaticArray<(args: Args) => i32>(COMMANDS_MAX);
 
 /** The arguments of the running command: numbers, booleans (as 1 and 0) and declared strings. */
 export class Args {
@@ -66,7 +71,7 @@ function indexOf(name: string): i32 {
   return -1;
 }
 
-const shared = new Args();
+const shared = onlyObject<Args>();
 
 /**
  * Registers the handler of a command. The handler returns 0, or a negative error code. Call this in setup()
@@ -76,7 +81,7 @@ export function onCommand(name: string, handler: (args: Args) => i32): i32 {
   textStart();
   textAppend(name);
   const index = tardi.command(textPtr(), textLength(), inbox);
-  if (index >= 0) handlers[index] = handler;
+  if (index >= 0) unchecked((handlers[index] = handler));
   last = index;
   return index;
 }
@@ -135,5 +140,5 @@ function declared(name: string, low: f64, high: f64): usize {
 }
 
 export function callCommand(): i32 {
-  return handlers[load<u32>(inbox)](shared);
+  return unchecked(handlers[load<u32>(inbox)])(shared);
 }

@@ -1,4 +1,6 @@
 /** Readings, events, errors and the log. */
+
+import { onlyObject } from "./fixed-objects";
 import { Histogram } from "./statistics";
 import * as tardi from "./tardi";
 import {
@@ -130,7 +132,7 @@ export class Line {
   }
 }
 
-const shared = new Line();
+const shared = onlyObject<Line>();
 
 /** Starts a log line with `piece`. End it with `debug()`, `info()`, `warn()` or `error()` to send it. */
 export function line(piece: string): Line {

@@ -45,30 +45,37 @@ export function textAppend(text: string): void {
   const from = changetype<usize>(text);
   const units = text.length;
   for (let unit = 0; unit < units; unit += 1) {
-    const point = <u32>load<u16>(from + ((<usize>unit) << 1));
+    let point = <u32>load<u16>(from + ((<usize>unit) << 1));
     if (point < 0x80) {
-      if (length + 1 > capacity) return;
+      if (length >= capacity) return;
       put(point);
-    } else if (point < 0x800) {
-      if (length + 2 > capacity) return;
-      put(0xc0 | (point >> 6));
-      put(0x80 | (point & 63));
-    } else if ((point & 0xf800) == 0xd800) {
-      if (length + 4 > capacity || unit + 1 >= units) return;
-      unit += 1;
-      const low = <u32>load<u16>(from + ((<usize>unit) << 1));
-      const whole = 0x10000 + ((point & 0x3ff) << 10) + (low & 0x3ff);
-      put(0xf0 | (whole >> 18));
-      put(0x80 | ((whole >> 12) & 63));
-      put(0x80 | ((whole >> 6) & 63));
-      put(0x80 | (whole & 63));
-    } else {
-      if (length + 3 > capacity) return;
-      put(0xe0 | (point >> 12));
-      put(0x80 | ((point >> 6) & 63));
-      put(0x80 | (point & 63));
+      continue;
     }
+    let following = point >> 11 == 0 ? 1 : 2;
+    if (point >> 11 == 0xd800 >> 11) {
+      unit += 1;
+      if (unit >= units) return;
+      const low = <u32>load<u16>(from + ((<usize>unit) << 1));
+      point = (((point & 0x3ff) + 0x40) << 10) + (low & 0x3ff);
+      following = 3;
+    }
+    if (length + following >= capacity) return;
+    // The first byte begins with as many ones as the character has bytes.
+    let shift = 6 * following;
+    put((-0x80 >> following) | (point >> shift));
+    while ((shift -= 6) >= 0) put(0x80 | ((point >> shift) & 63));
   }
+}
+
+/** Takes much less flash than textAppendInt(), but cuts a number that does not fit. */
+export function textAppendCount(value: u32): void {
+  let at = digits;
+  do {
+    const tenth = value / 10;
+    store<u8>(at++, value - 10 * tenth);
+    value = tenth;
+  } while (value != 0);
+  while (at != digits && length < capacity) put(0x30 + load<u8>(--at));
 }
 
 export function textAppendBytes(from: usize, bytes: i32): void {

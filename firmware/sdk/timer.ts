@@ -8,7 +8,11 @@ export const CALLBACK_EDGE: i32 = 9;
 /** The ids after those of all timers. */
 export const CALLBACK_HOST: i32 = TIMERS_MAX + 2;
 export const CALLBACK_TOPICS: i32 = TIMERS_MAX + 3;
-const callbacks = new StaticArray<() => void>(TIMERS_MAX + 4);
+/** The system chooses the indexes. The smallest form has no header here, so no access may be checked. */
+const callbacks =
+  isDefined(IS_SMALLEST) && IS_SMALLEST
+    ? changetype<StaticArray<() => void>>(memory.data(4 * (TIMERS_MAX + 4), 4))
+    : new StaticArray<() => void>(TIMERS_MAX + 4);
 
 /**
  * Calls `callback` every `periodMs` (1 ms to 7 days), starting one period from now. Call this in setup()
@@ -17,7 +21,7 @@ const callbacks = new StaticArray<() => void>(TIMERS_MAX + 4);
  */
 export function every(periodMs: u32, callback: () => void): i32 {
   const id = tardi.every(<u64>periodMs * 1000);
-  if (id >= 0) callbacks[id] = callback;
+  if (id >= 0) setCallback(id, callback);
   return id;
 }
 
@@ -27,7 +31,7 @@ export function every(periodMs: u32, callback: () => void): i32 {
  */
 export function everyMicroseconds(periodUs: u32, callback: () => void): i32 {
   const id = tardi.every(periodUs);
-  if (id >= 0) callbacks[id] = callback;
+  if (id >= 0) setCallback(id, callback);
   return id;
 }
 
@@ -58,9 +62,9 @@ export function random(): u32 {
 }
 
 export function setCallback(id: i32, callback: () => void): void {
-  callbacks[id] = callback;
+  unchecked((callbacks[id] = callback));
 }
 
 export function callTimer(id: u32): void {
-  callbacks[id]();
+  unchecked(callbacks[id])();
 }

@@ -8,6 +8,8 @@ import { expect, test } from "vitest";
 import { compile, packageRoot } from "../../boards/toolchain/compile.ts";
 import { ERRORS, LIMITS } from "../../protocols/table.ts";
 
+/** These are the first and last characters of each width, in 19 bytes. */
+const WIDTH_EDGES = "\x7f\x80\u07ff\u0800\uffff\u{10000}\u{10ffff}";
 const ARGUMENT = -ERRORS.ARGUMENT.number;
 const NOT_SUPPORTED = -ERRORS.NOT_SUPPORTED.number;
 
@@ -107,6 +109,12 @@ const CASES: Record<string, readonly [code: string, shown: readonly unknown[]]> 
     show(one.tick(3, 300)); show(one.prune(1, 300)); show(one.count); show(one.get(2)); show(one.tick(3, 300));
     show(none.merge(one, 0)); show(none.compare(one)); show(one.compare(none));`,
     [-ERRORS.POOL_FULL.number, 1, 1, 0, 0, ARGUMENT, ARGUMENT, ARGUMENT],
+  ],
+  "a text is UTF-8, and is cut before the first character that does not fit": [
+    `const text = new sdk.Text(21).text("${WIDTH_EDGES}€");
+    for (let at = 0; at < text.length; at++) show(text.at(at));
+    show(text.text("é!").length);`,
+    [...Buffer.from(WIDTH_EDGES), 21],
   ],
   "a C function gets three numbers and the app's bytes": [
     `const bytes: StaticArray<u8> = [1, 2, 3];

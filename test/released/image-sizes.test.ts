@@ -34,18 +34,14 @@ const SIZES: Readonly<Record<Name, { "0.3.0": Sizes; "0.4.0": Sizes }>> = {
   "a search tree": { "0.3.0": [3244, 3566, 3460], "0.4.0": [4032, 5180, 4846] },
   "all of those": { "0.3.0": [39840, 42342, 40188], "0.4.0": [39608, 53788, 49852] },
 };
-const SHORT_TIER: readonly Name[] = ["maps and sets", "a type that can be wrong", "a search tree"];
-/** The runtime has grown since 0.3.0. On a Pico, the shorter code of a larger app makes up for that. */
-const SMALL_APP = { bytesMax: 12_000, growthBytesMax: 1500 };
-/** For a component it takes a larger app than these, which fill less than half of the default slot. */
-const COMPONENT_GROWTH_BYTES_MAX = 1800;
+const SHORT_TIER: readonly Name[] = ["maps and sets", "a type that can be wrong", "one Map"];
 
 const write = appWriter();
 const MANIFEST = { language: "typescript", capabilities: ["commands", "log"] };
 const LONG = { timeout: 240_000 };
 
 test.each(IS_DEEP ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
-  "an app with %s is no larger than with 0.4.0, and keeps its distance from 0.3.0",
+  "an app with %s is no larger than with any released version",
   LONG,
   async (name) => {
     const app = await buildApp({
@@ -55,19 +51,13 @@ test.each(IS_DEEP ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
     });
     const options = await compilerOptions(boardNamed("pico") as NativeDefinition, app, "extended");
     const images = [
-      compileThumb({ ...options, bytesMax: 0 }, true),
+      compileThumb(options),
       await relocatableImage("rv32imc", app),
       await relocatableImage("cortex-m3", app),
     ];
-    const [pico, ...components] = SIZES[name]["0.3.0"];
-    const limits = [
-      pico + (pico < SMALL_APP.bytesMax ? SMALL_APP.growthBytesMax : 0),
-      ...components.map((bytes) => bytes + COMPONENT_GROWTH_BYTES_MAX),
-    ];
-    for (const [at, { bytes }] of images.entries()) {
-      expect(bytes.length).toBeLessThanOrEqual(SIZES[name]["0.4.0"][at] as number);
-      expect(bytes.length).toBeLessThanOrEqual(limits[at] as number);
-    }
+    for (const [version, sizes] of Object.entries(SIZES[name]))
+      for (const [at, { bytes }] of images.entries())
+        expect(bytes.length, version).toBeLessThanOrEqual(sizes[at] as number);
   },
 );
 
@@ -102,4 +92,24 @@ test("an app that overflows a Pico's slot is built and released in its smallest 
   ]);
   expect(hosted.imageBytes.rv32imc).toBeLessThanOrEqual(68_000);
   await expect(forSlot(32_768)).rejects.toThrow(/takes \d+ bytes on rv32imc, and a slot has 32768/);
+});
+
+test("the smallest form fills its heap to the last byte, and then says what it needs", LONG, async () => {
+  const code = `const numbers: number[] = [], others: number[] = [];
+    let chain: unknown;
+    function step(n: number) {
+      for (let at = 0; at < 2500; at++) { numbers.push(at); others.push(n); }
+      console.log(numbers[2499] + others[2499]);
+      for (;;) chain = { chain };
+    }`;
+  // A heap of this size has no window, so every address is checked.
+  const path = write([capacityApp(code)], { ...MANIFEST, layout: "large", heapBytes: 66_000 });
+  const app = await buildApp({ path, board: "pico", isSmallest: true });
+  const { gateway, clock } = await (await firmwareOf(app, path)).start({ allowTraps: true });
+  await expect(gateway.command("step")).rejects.toThrow();
+  await clock.advance(200);
+  expect(gateway.logs()).toEqual([
+    "2500",
+    expect.stringMatching(/^app.ts:7: out of memory: needs 16 bytes, has [08]$/),
+  ]);
 });

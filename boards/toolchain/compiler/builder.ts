@@ -62,6 +62,8 @@ export interface Region {
   readonly bytes: number;
   /** Accesses are kept inside a window instead of being checked (tuning/window.ts). */
   readonly hasWindow?: boolean | undefined;
+  /** An access to so many bytes at the end may trap (short/request.ts). */
+  readonly unusedBytes?: number;
 }
 
 export interface Scope extends Block {
@@ -235,7 +237,7 @@ export class Builder {
     if (this.loop) this.loop.isTight = false;
     const preheader = this.current;
     const header = this.#merge([preheader]);
-    this.loop = { preheader, depth: (this.loop?.depth ?? 0) + 1, isTight: true };
+    this.loop = { preheader, depth: (this.loop?.depth ?? 0) + 1, isTight: !this.code.isShortened };
     header.globals.clear();
     this.enter(header);
     return header;

@@ -46,6 +46,7 @@ export function shortenJumps(code: Code): void {
     const isBack = target !== undefined && other === undefined && earlier.has(target);
     if (
       isBack &&
+      !code.isShortened &&
       !block.isRare &&
       target.instructions.length <= ROTATED_MAX &&
       successors(target).length === 2

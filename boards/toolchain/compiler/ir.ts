@@ -82,7 +82,14 @@ export type Instruction = { defs: Register[]; uses: Operand[] } & (
   | { readonly op: "check"; readonly condition: Condition; readonly kind: TrapKind; readonly site: Site }
   | { readonly op: "trap"; readonly kind: TrapKind; readonly site: Site }
   /** With `keepsRegisters`, its operands are in any registers, and it saves all others itself. */
-  | { readonly op: "call"; readonly callee: Callee; readonly site: Site; readonly keepsRegisters?: boolean }
+  | {
+      readonly op: "call";
+      readonly callee: Callee;
+      readonly site: Site;
+      readonly keepsRegisters?: boolean;
+      /** The registers that the callee writes, if they are known. */
+      changed?: ReadonlySet<Register> | undefined;
+    }
   | { readonly op: "jump"; targets: Block[] }
   /** To the first target if the condition holds. */
   | { readonly op: "branch"; readonly condition: Condition; targets: Block[] }
@@ -123,7 +130,7 @@ export class Code {
   outgoingWords = 0;
   /** Its module has asked for the passes of the folder `tuning`. */
   isTuned = false;
-  /** Whether size matters more than speed (relocatable/shorten.ts). */
+  /** Whether size matters more than speed (short/request.ts). */
   isShortened = false;
   #registers = MACHINE.length;
 

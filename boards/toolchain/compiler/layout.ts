@@ -6,10 +6,13 @@
  *
  * In a relocatable image, addresses in RAM count from the arena, so those of the globals are negative. The
  * host's context lies between the two. With `gapBytes`, the arena begins that far behind address 0.
+ * Short relocatable code keeps its busiest globals in a part of the arena that the module leaves unused.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, Signature, WasmFunction } from "./decode.ts";
 import type { Arena } from "./memory.ts";
+import { globalsByUse } from "./short/globals.ts";
+import { isShort, unusedIn } from "./short/request.ts";
 
 /** Zeros in initial memory from which on a new run is cheaper than going on. */
 const GAP_BYTES = 128;
@@ -30,8 +33,8 @@ export type Place = { readonly flashAddress: number; readonly arenaBytes: number
 
 export class Layout {
   readonly arena: Arena;
-  /** Address of each global; unused for one that never changes. */
-  readonly globals: readonly number[];
+  /** The address of each global that needs memory, by its index. */
+  readonly globals = new Map<number, number>();
   readonly ram: Arena;
   /** The parts of `ram` that belong to the module. */
   readonly owned: readonly Arena[];
@@ -43,16 +46,27 @@ export class Layout {
   constructor(module: Module, place: Place) {
     this.#module = module;
     this.flashAddress = place.flashAddress;
-    const globalBytes = 4 * module.globals.flatMap(({ isMutable, words }) => (isMutable ? words : [])).length;
     const isFixed = "ramAddress" in place;
+    const gapBytes = isFixed ? 0 : (place.gapBytes ?? 0);
+    const unused = unusedIn(module);
+    const unusedEnd = isFixed ? 0 : Math.min(unused.to, place.arenaBytes);
+    const offsets = new Map<number, number>();
+    let inArena = alignUp(unused.from, 4);
+    let globalBytes = 0;
+    for (const index of isShort(module) ? globalsByUse(module) : module.globals.keys()) {
+      const { isMutable, words } = module.globals[index] as Module["globals"][number];
+      if (!isMutable) continue;
+      if (inArena + 4 * words.length <= unusedEnd) {
+        this.globals.set(index, gapBytes + inArena);
+        inArena += 4 * words.length;
+      } else {
+        offsets.set(index, globalBytes);
+        globalBytes += 4 * words.length;
+      }
+    }
     const start = isFixed ? place.ramAddress : -alignUp(globalBytes + place.contextBytes, 8);
-    let end = start;
-    this.globals = module.globals.map(({ isMutable, words }) => {
-      const address = end;
-      if (isMutable) end += 4 * words.length;
-      return address;
-    });
-    this.arena = { address: isFixed ? alignUp(end, 8) : (place.gapBytes ?? 0), bytes: place.arenaBytes };
+    for (const [index, offset] of offsets) this.globals.set(index, start + offset);
+    this.arena = { address: isFixed ? alignUp(start + globalBytes, 8) : gapBytes, bytes: place.arenaBytes };
     this.ram = { address: start, bytes: this.arena.address + place.arenaBytes - start };
     this.owned = isFixed ? [this.ram] : [{ address: start, bytes: globalBytes }, this.arena];
   }
@@ -81,10 +95,9 @@ export class Layout {
   initialRuns(): readonly { readonly address: number; readonly bytes: Uint8Array }[] {
     const ram = new Uint8Array(this.ram.bytes);
     const view = new DataView(ram.buffer);
-    for (const [index, { isMutable, words }] of this.#module.globals.entries()) {
-      const at = (this.globals[index] as number) - this.ram.address;
-      if (isMutable) for (const [half, word] of words.entries()) view.setUint32(at + 4 * half, word, true);
-    }
+    for (const [index, address] of this.globals)
+      for (const [half, word] of this.#module.globals[index]?.words.entries() ?? [])
+        view.setUint32(address - this.ram.address + 4 * half, word, true);
     for (const { address, bytes } of this.#module.data) {
       if (address + bytes.length > this.arena.bytes)
         throw new TardigradeError("INTERNAL", "The app's data lies beyond its measured memory.");

@@ -34,6 +34,7 @@ import { type Layout, pack } from "./layout.ts";
 import { counterOf, localsSetIn } from "./loops.ts";
 import { load, pointerTo, regionOf, store, UNCHECKED, WORD } from "./memory.ts";
 import { numeric } from "./numeric.ts";
+import { unusedIn } from "./short/request.ts";
 import type { Target } from "./target.ts";
 import { quickDouble, tunedInteger } from "./tuning/arithmetic.ts";
 import type { Plan } from "./tuning/plan.ts";
@@ -44,6 +45,8 @@ const INLINE_NODES_MAX = 6;
 const INLINE_DEPTH_MAX = 3;
 /** A br_table with more runs of one target than this many for each target looks its target up. */
 const RUNS_A_TARGET_MAX = 8;
+/** Short code saves about so much if it need not import a function. */
+const IMPORT_BYTES = 4;
 /** Imports of the runtime that are no functions of the base. */
 const INTRINSICS = ["trap", "arena_address", "arena_bytes"];
 
@@ -54,12 +57,15 @@ export interface Program {
   /** Only a tuned module has these (tuning/hints.ts). */
   readonly plan?: Plan | undefined;
   readonly hasWindow?: boolean;
+  /** Whether the module asks for short code (short/request.ts). */
+  readonly isShortened: boolean;
   readonly locate: (functionIndex: number, at: number) => Site;
 }
 
 export function lower(program: Program, one: WasmFunction): Code {
   const b = new Builder(program.target);
   b.code.isTuned = program.plan !== undefined;
+  b.code.isShortened = program.isShortened;
   const parameters = one.signature.parameters.map((words) => b.registers(words));
   b.emit({ op: "parameters", defs: parameters.flat(), uses: [] });
   const result = new Walk(program, b, one, []).run(parameters);
@@ -68,14 +74,15 @@ export function lower(program: Program, one: WasmFunction): Code {
 }
 
 /** The function that gives memory and globals their initial values. */
-export function lowerInstantiate({ layout, runtime, target }: Program): Code {
+export function lowerInstantiate({ layout, runtime, target, isShortened }: Program): Code {
   const b = new Builder(target);
+  b.code.isShortened = isShortened;
   for (const { address, bytes } of layout.owned)
-    b.callBase("memset", [pointerTo(b, "ram", address), 0, bytes], 0);
+    if (bytes > 0 || !isShortened) b.callBase("memset", [pointerTo(b, "ram", address), 0, bytes], 0);
   const unpack = { kind: "own", function: runtime.exports.get("unpack") as WasmFunction } as const;
   for (const { address, bytes } of layout.initialRuns()) {
     const packed = pack(bytes);
-    const stored = packed.length < bytes.length ? packed : bytes;
+    const stored = packed.length < bytes.length + (isShortened ? IMPORT_BYTES : 0) ? packed : bytes;
     const words = [
       pointerTo(b, "ram", address),
       pointerTo(b, "constants", layout.addConstants(stored)),
@@ -95,6 +102,7 @@ class Walk {
   /** The calls that it is inlined at, innermost first. */
   readonly #callers: readonly Site[];
   readonly #isRuntime: boolean;
+  readonly #unusedBytes: number;
   readonly #stack: Value[] = [];
   /** Each ends the current block with a branch to its label. */
   readonly #labels: (() => void)[] = [];
@@ -107,6 +115,7 @@ class Walk {
     this.#function = one;
     this.#callers = callers;
     this.#isRuntime = one.module === program.runtime;
+    this.#unusedBytes = unusedIn(one.module).lastBytes;
   }
 
   run(parameters: readonly Value[]): Value {
@@ -174,7 +183,9 @@ class Walk {
     const b = this.#b;
     const { module } = this.#function;
     const { layout, plan, hasWindow } = this.#program;
-    const arena = this.#isRuntime ? UNCHECKED : { ...regionOf(b, "ram"), ...layout.arena, hasWindow };
+    const arena = this.#isRuntime
+      ? UNCHECKED
+      : { ...regionOf(b, "ram"), ...layout.arena, hasWindow, unusedBytes: this.#unusedBytes };
     if (plan?.rareMarks.has(node)) {
       if (node.op === "store") this.#popMany(2);
       b.current.isRare = true;
@@ -245,7 +256,7 @@ class Walk {
     if (!isMutable) return words;
     const { globals } = this.#b.current;
     return words.map((_, half) => {
-      const address = (this.#program.layout.globals[index] as number) + 4 * half;
+      const address = (this.#program.layout.globals.get(index) as number) + 4 * half;
       const word =
         globals.get(address) ?? (load(this.#b, regionOf(this.#b, "ram"), WORD, address)[0] as Operand);
       globals.set(address, word);
@@ -254,8 +265,11 @@ class Walk {
   }
 
   #setGlobal(index: number, value: Value): void {
+    const first = this.#program.layout.globals.get(index);
+    // Short code has no place for a global that it never reads.
+    if (first === undefined) return;
     for (const [half, word] of value.entries()) {
-      const address = (this.#program.layout.globals[index] as number) + 4 * half;
+      const address = first + 4 * half;
       store(this.#b, regionOf(this.#b, "ram"), WORD, address, [word]);
       this.#b.current.globals.set(address, word);
     }
@@ -403,6 +417,11 @@ class Walk {
     const { address, first, entries } = this.#program.layout.tableOf(signature);
     const candidates = entries.filter((entry) => entry !== undefined);
     const words = this.#popMany(signature.parameters.length).flat();
+    const [only] = entries;
+    if (b.code.isShortened && only !== undefined && entries.length === 1) {
+      b.trapIf(compare(b, "ne", [index], [first]), "call-indirect");
+      return b.call({ kind: "own", function: only }, words, signature.resultWords);
+    }
     const row = binary(b, "sub", index, first);
     b.trapIf(candidates.length === 0 ? 1 : compare(b, "hs", [row], [entries.length]), "call-indirect");
     const entry = load(b, regionOf(b, "constants"), { ...WORD, offset: address }, binary(b, "lsl", row, 2));

@@ -68,7 +68,8 @@ function places(b: Builder, arena: Region, { bytes, offset }: Placed, address: O
   const limit = arena.bytes - offset - bytes;
   if (b.max(address) > limit) {
     if (arena.hasWindow && isRegister(address)) return placesInWindow(b, arena, { bytes, offset }, address);
-    if (isRegister(address) && limit >= 0) check(b, arena, address, limit);
+    const checked = Math.min(limit, arena.bytes - (arena.unusedBytes ?? 0));
+    if (isRegister(address) && checked >= 0) check(b, arena, address, checked);
     else b.trapIf(1, "memory");
   }
   return b.target.places(b, arena, { bytes, offset }, address);

@@ -38,6 +38,8 @@ export interface RegisterSet {
   /** A call may change these. */
   readonly clobbered: readonly Register[];
   readonly sp: Register;
+  /** This register is pinned to the address of the globals, and every instruction can name it. */
+  readonly globalsBase?: number;
   /** Some registers have shorter instructions, so the values that are used most should choose first. */
   readonly favoursBusyValues: boolean;
 }
@@ -131,6 +133,8 @@ export class Selection {
   /** Returns a register with the operand. A constant gets one that the allocator chooses. */
   ownRegister(operand: Operand): Register {
     if (isRegister(operand)) return operand;
+    const pinned = this.#pinned.get(operand);
+    if (pinned !== undefined && pinned.id === this.#target.registers.globalsBase) return pinned;
     const known = this.#constants.get(operand);
     if (known !== undefined) return known;
     const register = this.#code.register();
@@ -146,6 +150,7 @@ export class Selection {
     const { keptBytes, registers } = this.#target;
     return (
       this.#rejoins &&
+      !this.isShortened &&
       keptBytes !== undefined &&
       callee.kind !== "indirect" &&
       uses.length <= registers.arguments.length
@@ -162,7 +167,7 @@ export class Selection {
     }
   }
 
-  #call(one: Instruction, isIndirect: boolean): void {
+  #call(one: Instruction & { op: "call" }, isIndirect: boolean): void {
     const { arguments: passed, clobbered, sp } = this.#target.registers;
     const words = [...one.uses];
     const target = isIndirect ? words.splice(-1) : [];
@@ -170,7 +175,9 @@ export class Selection {
     this.#code.outgoingWords = Math.max(this.#code.outgoingWords, stacked.length);
     for (const [index, word] of stacked.entries())
       this.add({ op: "store", bytes: 4, defs: [], uses: [sp, 4 * index, word] });
-    this.emit({ ...one, defs: [...clobbered], uses: [...this.#pass(words), ...target] });
+    const results = passed.slice(0, one.defs.length);
+    const defs = clobbered.filter((each) => (one.changed?.has(each) ?? true) || results.includes(each));
+    this.emit({ ...one, defs, uses: [...this.#pass(words), ...target] });
     for (const [index, result] of one.defs.entries()) this.emit(move(result, passed[index] as Register));
     this.#constants.clear();
   }

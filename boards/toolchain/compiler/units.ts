@@ -3,10 +3,11 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { allocate } from "./allocate.ts";
 import type { WasmFunction } from "./decode.ts";
 import { shortenJumps, simplify } from "./flow.ts";
-import type { Code, Label, Site } from "./ir.ts";
+import type { Code, Label, Register, Site } from "./ir.ts";
 import type { Layout } from "./layout.ts";
 import { lower, lowerInstantiate, type Program } from "./lower.ts";
 import { type Pinned, select } from "./select.ts";
+import { tidyBlocks } from "./short/blocks.ts";
 import type { Frame, Target } from "./target.ts";
 import { placeRareBlocks } from "./tuning/rare-blocks.ts";
 import { threadJumps } from "./tuning/threading.ts";
@@ -27,6 +28,8 @@ export interface Unit {
   isReentered: boolean;
   /** Stack that a call of it takes before anybody has asked. */
   uncheckedBytes: number;
+  /** The registers that it writes. Short code notes them, so that callers can keep values in the others. */
+  changed?: ReadonlySet<Register>;
 }
 
 /**
@@ -93,10 +96,7 @@ export interface Allocated {
 export function allocateUnit(unit: Unit, target: Target, pinned: Pinned): Allocated {
   const { code } = unit;
   if (code.isTuned) threadJumps(code);
-  select(code, target, pinned);
-  const frame = allocate(code, target);
-  shortenJumps(code);
-  if (code.isTuned) placeRareBlocks(code, target.branchReach);
+  const frame = (code.isShortened ? allocateForSize : allocateForSpeed)(unit, target, pinned);
   const reach = frame.bytes + 4 * code.incoming.size;
   if (reach > target.frameBytesMax)
     throw new TardigradeError(
@@ -110,6 +110,31 @@ export function allocateUnit(unit: Unit, target: Target, pinned: Pinned): Alloca
   const asks = unit.isReentered || frame.bytes + below > UNCHECKED_STACK_BYTES_MAX;
   if (!asks) unit.uncheckedBytes = frame.bytes + below;
   return { frame, neededBytes: asks ? frame.bytes + below : 0 };
+}
+
+function allocateForSpeed({ code }: Unit, target: Target, pinned: Pinned): Frame {
+  select(code, target, pinned);
+  const frame = allocate(code, target);
+  shortenJumps(code);
+  if (code.isTuned) placeRareBlocks(code, target.branchReach);
+  return frame;
+}
+
+function allocateForSize(unit: Unit, target: Target, pinned: Pinned): Frame {
+  const { code } = unit;
+  const changedBy = new Map(unit.callees.map(({ label, changed }) => [label, changed]));
+  for (const one of code.instructions())
+    if (one.op === "call" && one.callee.kind === "own") one.changed = changedBy.get(one.callee.function);
+  // An instruction takes the same flash however often it runs.
+  for (const block of code.blocks) {
+    block.loop = undefined;
+    block.isRare = false;
+  }
+  select(code, target, pinned);
+  const frame = allocate(code, target);
+  tidyBlocks(code);
+  unit.changed = new Set(code.instructions().flatMap(({ op, defs }) => (op === "parameters" ? [] : defs)));
+  return frame;
 }
 
 /** Returns where the base has a function. Throws BUILD_IMPORT. */

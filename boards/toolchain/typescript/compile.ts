@@ -19,12 +19,8 @@ import {
   requireCompiler,
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
-import {
-  MAY_GROW,
-  SHORT_CODE_SECTION,
-  SPARE_STACK_SECTION,
-  TUNING_SECTION,
-} from "../compiler/tuning/hints.ts";
+import { encodeUnused, SHORT_CODE_SECTION } from "../compiler/short/request.ts";
+import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
 import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
 import type { Manifest } from "../manifest.ts";
 import { isOwn } from "../source-map.ts";
@@ -53,6 +49,8 @@ const MEMORY = "~lib/tardigrade/firmware/runtime/memory";
 const NEVER_INLINED = ["*/runtime/*Slowly", "*/runtime/tagged/*", "*/runtime/memory/makeRoom"];
 /** The first bytes stay zero (firmware/runtime/values.ts). */
 const ZERO_BYTES = 40;
+/** The smallest form leaves these parts of its memory unused, because its code is shorter then. */
+const UNUSED = { from: ZERO_BYTES, to: 128, lastBytes: 32 };
 const FLAGS = [
   ["--use", `__new=${MEMORY}/allocateForSdk`],
   ["--use", `__alloc=${MEMORY}/allocateBytesForSdk`],
@@ -76,7 +74,7 @@ export async function compileTypeScript(
     ...options,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
-      ["--memoryBase", `${ZERO_BYTES + gapBytes()}`],
+      ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],
       FLAGS,
       ["--use", `SAVES_FLASH=${options.savesFlash ? 1 : 0}`],
       ["--use", `MEMORY_BYTES=${appMemoryBytes(options.manifest.layout)}`],
@@ -84,7 +82,7 @@ export async function compileTypeScript(
     isGenerated: true,
     hasDeviceMath: true,
     sectionOf: (names) => hintSections(names, translation, options.isSmallest === true),
-    neverInlined: NEVER_INLINED,
+    neverInlined: options.isSmallest ? [] : NEVER_INLINED,
     isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
   };
   const compiled = await (kept ? compileChanges(kept, whole, generated) : compile(whole));
@@ -140,12 +138,14 @@ async function compileChanges(
 
 function hintSections(
   names: readonly string[],
-  { growing, wantsSpareStack }: Translation,
+  { growing, wantsSpareStack, heapBytes }: Translation,
   isSmallest: boolean,
 ): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
-  const short = isSmallest ? customSection(SHORT_CODE_SECTION, new Uint8Array()) : [];
+  // An app without a heap may fill its memory to the end.
+  const unused = heapBytes === 0 ? { ...UNUSED, lastBytes: 0 } : UNUSED;
+  const short = isSmallest ? customSection(SHORT_CODE_SECTION, encodeUnused(unused)) : [];
   return Uint8Array.from([...customSection(TUNING_SECTION, Uint8Array.from(hints)), ...stack, ...short]);
 }
 

@@ -115,12 +115,13 @@ function lowerPrefix(body: Body, node: ts.PrefixUnaryExpression): Value {
 function increment(body: Body, node: ts.PrefixUnaryExpression | ts.PostfixUnaryExpression): Value {
   const place = placeOf(body, node.operand);
   const before = toNumber(body, place.read());
-  const after = arithmetic(
+  const sum = arithmetic(
     body,
     node.operator === ts.SyntaxKind.PlusPlusToken ? "+" : "-",
     before,
     numberValue(1),
   );
+  const after = body.world.program.isSmallest && ts.isPrefixUnaryExpression(node) ? body.hold(sum) : sum;
   place.write(after);
   return ts.isPrefixUnaryExpression(node) ? after : before;
 }

@@ -8,6 +8,7 @@ import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
 import { shortened } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
 import { compilerSuite } from "./compiler-suite.ts";
+import { shortCodeSuite } from "./short-code-suite.ts";
 import { wasmCoreSuite } from "./wasm-core-suite.ts";
 
 describe.each(PROCESSOR_NAMES)("%s", (processor) => {
@@ -22,7 +23,7 @@ describe.each(PROCESSOR_NAMES)("%s", (processor) => {
   compilerSuite(loadModule, frameWords);
   wasmCoreSuite(loadModule);
   describe("with shortened code", () => {
-    compilerSuite((wasm, arenaBytes) => loadModule(shortened(wasm), arenaBytes), frameWords);
+    shortCodeSuite(loadModule, frameWords);
   });
 
   // QEMU completes the misaligned accesses of the other processors.

@@ -4,11 +4,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { buildApp } from "../../../boards/toolchain/build.ts";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
-import { shortened } from "../../support/compiler/tuned.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
@@ -60,17 +60,18 @@ async function compareInQemu(comparison: Comparison): Promise<void> {
   const expected = Object.values(await comparison.inNode())
     .flat()
     .join("\n");
-  writeFileSync(join(comparison.folder, "app.ts"), appText(comparison.names));
-  const { wasm, arenaBytes } = await comparison.built();
+  const path = join(comparison.folder, "app.ts");
+  writeFileSync(path, appText(comparison.names));
+  const forms = [await comparison.built(), await buildApp({ path, board: "pico", isSmallest: true })];
   for (const processor of PROCESSOR_NAMES) {
     using qemu = await qemuProcessor(processor);
-    for (const module of [wasm, shortened(wasm)]) {
-      const { call, readArena } = qemu.load(module, arenaBytes);
+    for (const { wasm, arenaBytes } of forms) {
+      const { call, readArena } = qemu.load(wasm, arenaBytes);
       for (const name of ["start", "setup"]) expect(call(name, []), processor).toBeInstanceOf(Array);
       expect(outputIn(Buffer.from(readArena())), processor).toBe(expected);
     }
   }
-  if (IS_DEEP) expect(await outputOfC(join(comparison.folder, "app.ts")), "exported C").toBe(expected);
+  if (IS_DEEP) expect(await outputOfC(path), "exported C").toBe(expected);
 }
 
 /** A board with Wi-Fi runs its first app in this form. */

@@ -73,6 +73,18 @@ test.each(multiples(4, byTier({ short: 1, deep: 10 })))(
     compare((first, count) => longRunningModule(first, count, byTier({ short: 4, deep: 60 })), seed, 4),
 );
 
+test.each(multiples(2, byTier({ short: 1, deep: 10 })))(
+  "2 long-running programs from seed %i show the same in their smallest form",
+  LONG,
+  async (seed) => {
+    using comparison = new Comparison(longRunningModule(seed, 2, 4), {
+      collectsAlways: true,
+      isSmallest: true,
+    });
+    expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
+  },
+);
+
 test.each(multiples(12, byTier({ short: 1, deep: 20 })))(
   "12 long-running programs from seed %i show the same after many turns",
   LONG,

@@ -94,20 +94,6 @@ export const ROWS: readonly Mutant[] = [
     test: "test/boards/typescript/reflection.test.ts",
   },
   {
-    name: "a component's smallest form is not shortened",
-    file: "boards/toolchain/compiler/relocatable/compile.ts",
-    find: "module.customSections.has(SHORT_CODE_SECTION)",
-    replace: "false",
-    test: "test/released/image-sizes.test.ts",
-  },
-  {
-    name: "shortened code leaves out a move that is needed",
-    file: "boards/toolchain/compiler/relocatable/pieces.ts",
-    find: "to === undefined) origins.clear();",
-    replace: "to === undefined) return true;",
-    test: "test/boards/compiler/relocatable.test.ts",
-  },
-  {
     name: "a release overflows the slots of a host",
     file: "host/develop/release/release-file.ts",
     find: "helped.length === 0",

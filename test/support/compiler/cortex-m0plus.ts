@@ -106,6 +106,7 @@ function call(
   registers.fill(0xdead_beef).set(words.slice(0, 4));
   for (const [index, word] of words.slice(4).entries()) chip.writeUint32(STACK_TOP + 4 * index, word);
   for (const [value, { id }] of code.pinned) registers[id] = value;
+  const before = registers.slice();
   core.SP = STACK_TOP;
   core.LR = RETURNED + 1;
   core.PC = code.exports.get(name) as number;
@@ -116,7 +117,7 @@ function call(
     if (clock.nanos >= CYCLES_MAX) throw new Error(`${name} does not end`);
     step(chip);
   }
-  if (core.SP !== STACK_TOP || PRESERVED.some((id) => registers[id] !== 0xdead_beef))
+  if (core.SP !== STACK_TOP || PRESERVED.some((id) => registers[id] !== before[id]))
     throw new Error(`${name} has changed its caller's registers`);
   return [registers[0] as number, registers[1] as number];
 }

@@ -41,7 +41,7 @@ export const compileFor = (processor: Processor, wasm: Uint8Array<ArrayBuffer>, 
 
 function runnerImage(processor: Processor): Promise<Uint8Array> {
   const kept = processor.startsWith("rv32")
-    ? ["s7", "s8", "s9", "s10", "s11"]
+    ? ["s1", "s7", "s8", "s9", "s10", "s11"]
     : ["r7", "r8", "r9", "r10", "r11"];
   const files = new Map([
     ["runner.c", readFileSync(join(FIXTURES, "../compiler/runner.c"), "utf8")],

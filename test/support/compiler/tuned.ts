@@ -1,10 +1,11 @@
 /** Makes any module ask for the compiler's tuning, as an app in TypeScript does. */
 import { decode } from "../../../boards/toolchain/compiler/decode.ts";
 import {
-  MAY_GROW,
+  encodeUnused,
   SHORT_CODE_SECTION,
-  TUNING_SECTION,
-} from "../../../boards/toolchain/compiler/tuning/hints.ts";
+  type Unused,
+} from "../../../boards/toolchain/compiler/short/request.ts";
+import { MAY_GROW, TUNING_SECTION } from "../../../boards/toolchain/compiler/tuning/hints.ts";
 import { customSection } from "../../../boards/toolchain/watched/edit.ts";
 import { wasmOf } from "./wat.ts";
 
@@ -20,7 +21,10 @@ export function tunedWithRareArms(wat: string): Uint8Array<ArrayBuffer> {
   return tuned(wasmOf(wat.replace(/\((then|else) /g, (arm) => (arms++ % 3 === 0 ? arm + mark : arm))));
 }
 
-/** Makes a module ask for short relocatable code, as an app in its smallest form does. */
-export function shortened(wasm: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(Buffer.concat([wasm, customSection(SHORT_CODE_SECTION, new Uint8Array())]));
+/** Makes a module ask for short code, as an app in its smallest form does. */
+export function shortened(
+  wasm: Uint8Array<ArrayBuffer>,
+  unused: Unused = { from: 0, to: 0, lastBytes: 0 },
+): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(Buffer.concat([wasm, customSection(SHORT_CODE_SECTION, encodeUnused(unused))]));
 }

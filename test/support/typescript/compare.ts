@@ -27,6 +27,7 @@ export interface ComparisonOptions {
   readonly isDraft?: boolean;
   /** Builds the draft for a debugger. */
   readonly isDebug?: boolean;
+  readonly isSmallest?: boolean;
   readonly lastBuild?: LastBuild;
   /** Further files beside the source. With these or a project, a process of Node loads the source itself. */
   readonly files?: Readonly<Record<string, string>>;

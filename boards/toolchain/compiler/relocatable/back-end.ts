@@ -11,6 +11,8 @@ export interface BackEnd extends Target {
   readonly pointerTag: number;
   /** These registers hold the limits of the most frequent memory checks throughout the program. */
   readonly limitRegisters: readonly number[];
+  /** Short code points to the arena with a register that has short instructions. */
+  readonly whenShortened?: Pick<Target, "registers" | "origin">;
   readonly subroutines: Subroutines;
   /** Looks at a whole function before its instructions are selected. */
   prepare(code: Code): void;
@@ -20,7 +22,7 @@ export interface BackEnd extends Target {
 }
 
 /** A back end that has a linker of its own. */
-export interface AssemblingBackEnd extends Target, Pick<BackEnd, "pointerTag"> {
+export interface AssemblingBackEnd extends Target, Pick<BackEnd, "pointerTag" | "whenShortened"> {
   assemble(units: readonly Unit[], hosting: Hosting): Assembled;
 }
 
@@ -67,6 +69,8 @@ export interface Encoder extends BlockEncoder<Item> {
 export interface Subroutines {
   /** A short conditional branch reaches a little further than this. */
   readonly nearBytes: number;
+  /** A call of two bytes reaches a little further than this, if the processor has one. */
+  readonly shortCallBytes?: number;
   readonly returnFromCall: Item;
   call(to: Label): Item;
   jump(to: Label): Item;

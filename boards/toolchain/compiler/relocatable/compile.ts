@@ -8,7 +8,7 @@ import type { Label, Site } from "../ir.ts";
 import { Layout } from "../layout.ts";
 import type { Program } from "../lower.ts";
 import { pinConstants } from "../select.ts";
-import { SHORT_CODE_SECTION } from "../tuning/hints.ts";
+import { compiledExports, isShort } from "../short/request.ts";
 import { planOf } from "../tuning/plan.ts";
 import { fitsWindow, HEADER_BYTES } from "../tuning/window.ts";
 import {
@@ -51,6 +51,7 @@ export interface RelocatableOptions {
 export interface RelocatableCode {
   /** The constants, followed by the code, which begins with the back end's entry. */
   readonly bytes: Uint8Array;
+  readonly isShortened: boolean;
   readonly constantBytes: number;
   /** The arena is at the end of this RAM. */
   readonly ramBytes: number;
@@ -67,10 +68,12 @@ export interface RelocatableCode {
 }
 
 export function compileRelocatable(
-  target: BackEnd | AssemblingBackEnd,
+  backEnd: BackEnd | AssemblingBackEnd,
   options: RelocatableOptions,
 ): RelocatableCode {
   const module = decode(options.wasm);
+  const isShortened = isShort(module);
+  const target = isShortened ? { ...backEnd, ...backEnd.whenShortened } : backEnd;
   const layout = new Layout(module, {
     flashAddress: 0,
     contextBytes: CONTEXT_BYTES,
@@ -83,17 +86,18 @@ export function compileRelocatable(
     plan !== undefined && fitsWindow(layout.arena, { ...layout.ram, bytes: options.freeRamBytes ?? 0 });
   const program = {
     target,
+    isShortened,
     runtime: decode(options.runtime),
     layout,
     plan,
     hasWindow,
     locate: options.locate,
   };
-  const units = lowerReached(program, module.exports, options.names);
+  const units = lowerReached(program, compiledExports(module), options.names);
   const imports = new Map(options.imports.map((name, index) => [name, index]));
   let importCount = 0;
   const hosting: Hosting = {
-    isShortened: module.customSections.has(SHORT_CODE_SECTION),
+    isShortened,
     importOffset: (name) => {
       const index = importOf(imports, name);
       importCount = Math.max(importCount, index + 1);
@@ -103,11 +107,12 @@ export function compileRelocatable(
   const { halfwords, offsetOf, sites, pinned } =
     "assemble" in target ? target.assemble(units, hosting) : assemble(target, units, hosting);
   if (plan && layout.constants.length + 2 * halfwords.length > (options.bytesMax ?? Infinity) - SPARE_BYTES)
-    return compileRelocatable(target, { ...options, bytesMax: undefined });
+    return compileRelocatable(backEnd, { ...options, bytesMax: undefined });
   const pointerOf = (label: Label) => offsetOf(label) + target.pointerTag;
-  const exports: [string, Label][] = [...module.exports, [INSTANTIATE, layout]];
+  const exports: [string, Label][] = [...compiledExports(module), [INSTANTIATE, layout]];
   return {
     bytes: withConstants(layout, units, halfwords, pointerOf),
+    isShortened,
     constantBytes: layout.constants.length,
     ramBytes: layout.ram.bytes,
     importCount,
@@ -132,10 +137,9 @@ function assemble(target: BackEnd, units: readonly Unit[], hosting: Hosting): As
     },
   };
   const functions = units.map((unit): Piece[] => {
-    unit.code.isShortened = around.isShortened;
     joinSignedLoads(unit.code);
     sinkIntoArms(unit.code);
-    if (!around.isShortened) hoistInvariants(unit.code);
+    hoistInvariants(unit.code);
     target.prepare(unit.code);
     const { frame, neededBytes } = allocateUnit(unit, target, around.pinned);
     const encoder = target.encoder(frame, around);
@@ -144,7 +148,7 @@ function assemble(target: BackEnd, units: readonly Unit[], hosting: Hosting): As
       ...(around.isShortened
         ? encodePieces(unit.code, encoder)
         : [{ items: encodeBlocks(unit.code, encoder), isMovable: false }]),
-      fixed({ label: unit }),
+      { ...fixed({ label: unit }), endsFunction: true },
     ];
   });
   const code = around.isShortened

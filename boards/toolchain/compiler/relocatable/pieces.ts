@@ -1,5 +1,5 @@
 /** Encodes a function as pieces, which shorten.ts can compare and move. */
-import { type Code, type Instruction, isRegister, type Label, type Operand } from "../ir.ts";
+import type { Code, Label } from "../ir.ts";
 import type { Encoder } from "./back-end.ts";
 import { encodeBlocks } from "./blocks.ts";
 import type { Item, Mark } from "./link.ts";
@@ -13,6 +13,7 @@ export interface Piece {
   readonly asEnding?: readonly Item[];
   /** Nothing runs on behind this piece. */
   readonly isFinal?: boolean;
+  readonly endsFunction?: boolean;
 }
 
 /** All bounds checks branch here, so a failed one is reported without its line. */
@@ -24,7 +25,6 @@ export function fixed(...items: readonly Item[]): Piece {
 
 /** Encodes a function, apart from its prologue. */
 export function encodePieces(code: Code, encoder: Encoder): Piece[] {
-  for (const block of code.blocks) block.instructions = withoutRepeatedMoves(block.instructions);
   const isMovable = encoder.savesReturnAddress;
   const jump = (to: Label): Piece => ({ ...fixed(encoder.jump(to)), isFinal: true });
   let exit: Label | undefined;
@@ -68,19 +68,6 @@ export function encodePieces(code: Code, encoder: Encoder): Piece[] {
   return pieces;
 }
 
-/** Drops a move into a register that the moves just before it have given that value. */
-function withoutRepeatedMoves(instructions: readonly Instruction[]): Instruction[] {
-  const origins = new Map<number, string>();
-  const originOf = (one: Operand | undefined): string =>
-    isRegister(one) ? (origins.get(one.id) ?? `r${one.id}`) : `${one}`;
-  return instructions.filter(({ op, defs: [to], uses: [from] }) => {
-    if (op !== "move" || to === undefined) origins.clear();
-    else if (originOf(to) === originOf(from)) return false;
-    else origins.set(to.id, originOf(from));
-    return true;
-  });
-}
-
 /** Returns a function that gives equal keys to pieces with the same instructions. */
 export function pieceKeys(): (piece: Piece) => string {
   const ids = new Map<Label, number>();
@@ -94,11 +81,11 @@ export function pieceKeys(): (piece: Piece) => string {
 }
 
 /** This is an estimate, because only the linker knows which form a reference needs. */
-export function bytesOf({ items, asEnding }: Piece): number {
+export function bytesOf({ items, asEnding }: Piece, near?: ReadonlySet<Label | undefined>): number {
   let bytes = 0;
   for (const item of items) {
     if (typeof item === "number") bytes += 2;
-    else if ("to" in item) bytes += item.forms.at(asEnding ? -1 : 0)?.bytes ?? 0;
+    else if ("to" in item) bytes += item.forms.at(asEnding && !near?.has(item.to) ? -1 : 0)?.bytes ?? 0;
   }
   return bytes;
 }
@@ -109,4 +96,8 @@ export function isMark(item: Item): item is Mark {
 
 export function targetOf(item: Item): Label | undefined {
   return typeof item === "number" || isMark(item) ? undefined : item.to;
+}
+
+export function labelOf(item: Item): Label | undefined {
+  return isMark(item) && "label" in item ? item.label : undefined;
 }

@@ -8,10 +8,12 @@ import type { Label } from "../ir.ts";
 import { chooseRepeats, type Token } from "../repeats.ts";
 import type { Subroutines, Surroundings } from "./back-end.ts";
 import type { Item } from "./link.ts";
-import { bytesOf, fixed, isMark, OUT_OF_BOUNDS, type Piece, pieceKeys, targetOf } from "./pieces.ts";
+import { bytesOf, fixed, isMark, labelOf, OUT_OF_BOUNDS, type Piece, pieceKeys, targetOf } from "./pieces.ts";
 
 /** A jump of two bytes reaches a little further than this on both processors. */
 const SHORT_JUMP_BYTES = 1900;
+/** Sharing makes further sequences equal. */
+const ROUNDS = 2;
 const ENDING_PIECES_MAX = 30;
 
 export function shorten(
@@ -20,34 +22,69 @@ export function shorten(
   around: Surroundings,
 ): Item[] {
   const handler = around.stub("out of bounds", () => how.outOfBounds(around));
-  return withNearHandlers(withSharedEndings(withSubroutines(functions, how), how), how, handler);
+  let program = functions.flat();
+  for (let round = 0; round < ROUNDS; round += 1) program = withSubroutines(program, how, 4);
+  if (how.shortCallBytes !== undefined)
+    for (let round = 0; round < ROUNDS; round += 1)
+      program = partsOf(program, 2 * how.shortCallBytes).flatMap((part) => withSubroutines(part, how, 2));
+  for (let round = 0; round < ROUNDS; round += 1) program = withoutIdleJumps(withSharedEndings(program, how));
+  return withNearHandlers(program, how, handler);
 }
 
-/** Each subroutine lies behind the function in the middle of its callers, where short calls may reach it. */
-function withSubroutines(functions: readonly (readonly Piece[])[], how: Subroutines): Piece[] {
-  const program = functions.flat();
-  let end = -1;
-  const ends = functions.flatMap(({ length }) => {
-    end += length;
-    return new Array<number>(length).fill(end);
-  });
+/** Cuts the program into parts of about the same size, at places that nothing runs across. */
+function partsOf(program: readonly Piece[], bytesMax: number): Piece[][] {
+  const distance = distancesIn(program);
+  const total = distance(0, program.length);
+  const partBytes = total / Math.ceil(total / bytesMax);
+  const parts: Piece[][] = [[]];
+  for (const [index, piece] of program.entries()) {
+    parts.at(-1)?.push(piece);
+    if (piece.isFinal && distance(0, index) > parts.length * partBytes) parts.push([]);
+  }
+  return parts;
+}
+
+/** Each subroutine lies behind a function amid its callers, where short calls may reach it. */
+function withSubroutines(program: readonly Piece[], how: Subroutines, callBytes: number): Piece[] {
   const placed = program.map((piece) => [piece]);
-  for (const { starts, length } of chooseRepeats(tokensOf(program), { callBytes: 4, returnBytes: 2 })) {
-    const middle = starts[starts.length >> 1] as number;
-    const body = program.slice(middle, middle + length);
+  const behind = program.map((): Piece[] => []);
+  const gaps = [...program.keys()].filter((index) => program[index]?.endsFunction);
+  const lastGap = program.findLastIndex(({ isFinal }) => isFinal);
+  for (const { starts, length } of chooseRepeats(tokensOf(program, callBytes), {
+    callBytes,
+    returnBytes: 2,
+  })) {
+    const first = starts[0] as number;
+    const body = program.slice(first, first + length).map((piece) => ({ ...piece, isMovable: false }));
     const { asEnding, isFinal = false } = body.at(-1) as Piece;
     for (const start of starts) {
       // A call keeps its line for the report of a trap.
       const sites = (program[start + length - 1] as Piece).items.filter(isMark);
       placed.fill([], start, start + length);
-      placed[start] = [{ ...fixed(isFinal ? how.jump(body) : how.call(body), ...sites), isFinal }];
+      const items = [isFinal ? how.jump(body) : how.call(body), ...sites];
+      placed[start] = [{ items, isMovable: true, asEnding: [how.jump(body)], isFinal }];
     }
-    placed[ends[middle] as number]?.push(fixed({ label: body }), ...(asEnding ? body.slice(0, -1) : body), {
+    const middle = (first + (starts.at(-1) as number)) / 2;
+    const gap = gaps.reduce((a, b) => (Math.abs(a - middle) < Math.abs(b - middle) ? a : b), lastGap);
+    behind[gap]?.push(fixed({ label: body }), ...(asEnding ? body.slice(0, -1) : body), {
       ...fixed(...(asEnding ?? [how.returnFromCall])),
       isFinal: true,
     });
   }
-  return placed.flat();
+  return placed.flatMap((pieces, index) => [...pieces, ...(behind[index] as Piece[])]);
+}
+
+/** Drops each jump to the place just behind it. */
+function withoutIdleJumps(program: readonly Piece[]): Piece[] {
+  return program.filter(({ items, isFinal }, index) => {
+    const to = isFinal && items.length === 1 ? targetOf(items[0] as Item) : undefined;
+    for (let at = index + 1; to !== undefined && at < program.length; at += 1)
+      for (const item of (program[at] as Piece).items) {
+        if (!isMark(item)) return true;
+        if (labelOf(item) === to) return false;
+      }
+    return true;
+  });
 }
 
 /** Pieces that end with a return or a jump become a jump to the same ones further up. */
@@ -81,11 +118,12 @@ function withSharedEndings(program: readonly Piece[], how: Subroutines): Piece[]
   return placed.flat();
 }
 
-function tokensOf(program: readonly Piece[]): Token[] {
+function tokensOf(program: readonly Piece[], callBytes: number): Token[] {
+  const near = new Set(callBytes === 2 ? program.flatMap(({ items }) => items.map(labelOf)) : []);
   const keyOf = pieceKeys();
   return program.map((piece) => ({
     key: piece.isMovable ? keyOf(piece) : undefined,
-    bytes: bytesOf(piece),
+    bytes: bytesOf(piece, near),
     isLast: piece.asEnding !== undefined,
   }));
 }

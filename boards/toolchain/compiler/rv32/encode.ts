@@ -15,7 +15,7 @@ import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import type { Frame } from "../target.ts";
 import * as rv from "./instructions.ts";
-import { ARENA, IMPORTS, RA, SP, T0, T1, T2, ZERO } from "./instructions.ts";
+import { arenaOf, IMPORTS, RA, SP, T0, T1, T2, ZERO } from "./instructions.ts";
 import { accessStub, restoreAndReturn, saveRegisters, trapCall } from "./stubs.ts";
 
 /** How 64-bit values compare: by their high words if those differ, and otherwise by their low words. */
@@ -57,7 +57,7 @@ export class Rv32Encoder implements Encoder {
     if (neededBytes === 0) return save;
     const enough = {};
     return [
-      ...rv.load(T0, ARENA, CONTEXT.stackLimit),
+      ...rv.load(T0, arenaOf(this.#around), CONTEXT.stackLimit),
       ...rv.withImmediate("add", T0, T0, neededBytes),
       branch("hs", SP, T0, enough),
       trapCall(this.#around, "stack"),

@@ -22,6 +22,10 @@ export const A3 = 13;
 /** s10 points to the host's table of imports, and s11 to the arena. */
 export const IMPORTS = 26;
 export const ARENA = 27;
+/** In short code, s1 points to the arena. */
+export const SHORT_ARENA = 9;
+export const arenaOf = ({ isShortened }: { readonly isShortened: boolean }): number =>
+  isShortened ? SHORT_ARENA : ARENA;
 
 /** Each has its funct3 and its funct7. */
 const OPERATIONS = {

@@ -16,7 +16,7 @@ import {
 import { isAligned } from "../relocatable/alignment.ts";
 import type { Selection } from "../select.ts";
 import { isLowMask } from "../words.ts";
-import { ARENA, fitsBits, ZERO } from "./instructions.ts";
+import { arenaOf, fitsBits, ZERO } from "./instructions.ts";
 
 const registerOf = (s: Selection, operand: Operand): Register =>
   operand === 0 ? machine(ZERO) : s.anyRegister(operand);
@@ -101,6 +101,6 @@ function selectSet(s: Selection, condition: Condition, x: Operand, y: Operand, t
 export function markMisaligned(code: Code): void {
   for (const block of code.blocks)
     block.instructions = block.instructions.map((one) =>
-      "bytes" in one && !isAligned(one, ARENA) ? { ...one, mayBeMisaligned: true } : one,
+      "bytes" in one && !isAligned(one, arenaOf(code)) ? { ...one, mayBeMisaligned: true } : one,
     );
 }

@@ -6,7 +6,7 @@ import type { Subroutines, Surroundings } from "../relocatable/back-end.ts";
 import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import * as rv from "./instructions.ts";
-import { A0, A1, A2, A3, ARENA, IMPORTS, RA, SP, T0, T1, T2, T3, ZERO } from "./instructions.ts";
+import { A0, A1, A2, A3, arenaOf, IMPORTS, RA, SP, T0, T1, T2, T3, ZERO } from "./instructions.ts";
 
 /** Makes a frame of `bytes`, and saves the registers from its top down. */
 export const saveRegisters = (registers: readonly number[], bytes: number): number[] => [
@@ -21,13 +21,15 @@ export const restoreAndReturn = (registers: readonly number[], bytes: number): n
 ];
 
 /** After a trap, the host's longjmp restores the registers that this has saved. */
-export function entry({ pinned }: Surroundings): Item[] {
-  const saved = [RA, ARENA, IMPORTS, ...[...pinned.values()].map(({ id }) => id)];
+export function entry(around: Surroundings): Item[] {
+  const { pinned } = around;
+  const arena = arenaOf(around);
+  const saved = [RA, arena, IMPORTS, ...[...pinned.values()].map(({ id }) => id)];
   const bytes = alignUp(4 * saved.length, 16);
   return [
     ...saveRegisters(saved, bytes),
-    ...rv.move(ARENA, A2),
-    ...rv.load(IMPORTS, ARENA, CONTEXT.imports),
+    ...rv.move(arena, A2),
+    ...rv.load(IMPORTS, arena, CONTEXT.imports),
     ...[...pinned].flatMap(([value, { id }]) => rv.constant(id, value)),
     rv.callThrough(A3),
     ...restoreAndReturn(saved, bytes),
@@ -54,12 +56,13 @@ const importStub = (around: Surroundings, name: string): Label =>
 
 export const SUBROUTINES: Subroutines = {
   nearBytes: 3600,
+  shortCallBytes: 2000,
   returnFromCall: rv.jumpTo(RA),
   call: (to) => rv.jump(to, RA),
   jump: rv.jump,
   outOfBounds: (around) => [
     ...rv.constant(A0, TRAP_KINDS.indexOf("memory")),
-    ...rv.load(A1, ARENA, CONTEXT.code),
+    ...rv.load(A1, arenaOf(around), CONTEXT.code),
     ...rv.move(A2, A1),
     rv.jump(importStub(around, "app_trap")),
   ],

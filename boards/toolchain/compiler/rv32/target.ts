@@ -7,7 +7,7 @@ import { originOf, placesOf } from "../relocatable/context.ts";
 import type { Constraints, Frame } from "../target.ts";
 import { binary } from "../words.ts";
 import { Rv32Encoder } from "./encode.ts";
-import { ARENA, lowPart, RA, SP } from "./instructions.ts";
+import { ARENA, lowPart, RA, SHORT_ARENA, SP } from "./instructions.ts";
 import { markMisaligned, selectRv32 } from "./select.ts";
 import { entry, SUBROUTINES } from "./stubs.ts";
 
@@ -17,6 +17,10 @@ const ARGUMENTS = [10, 11, 12, 13, 14, 15, 16, 17];
 const CLOBBERED = [...ARGUMENTS, 29, 30, 31];
 /** s0 to s6. */
 const PRESERVED = [8, 9, 18, 19, 20, 21, 22];
+/** In short code, s1 and s11 change places. */
+const SHORT_PRESERVED = [8, 18, 19, 20, 21, 22, 27];
+/** A function with so many checks saves its return address, so that it can call subroutines. */
+const SHARING_CHECKS_MIN = 2;
 const STACK_ALIGNMENT = 16;
 
 /** The allocator drops whichever of a quotient and a remainder nobody reads. */
@@ -35,13 +39,18 @@ const BUILTINS = new Map<string, Builtin>([
 ]);
 
 export function rv32BackEnd({ needsAlignment }: { readonly needsAlignment: boolean }): BackEnd {
+  const registers = {
+    allocatable: [...CLOBBERED, ...PRESERVED],
+    arguments: ARGUMENTS.map(machine),
+    clobbered: CLOBBERED.map(machine),
+    sp: machine(SP),
+    favoursBusyValues: true,
+  };
   return {
-    registers: {
-      allocatable: [...CLOBBERED, ...PRESERVED],
-      arguments: ARGUMENTS.map(machine),
-      clobbered: CLOBBERED.map(machine),
-      sp: machine(SP),
-      favoursBusyValues: true,
+    registers,
+    whenShortened: {
+      registers: { ...registers, allocatable: [...CLOBBERED, ...SHORT_PRESERVED] },
+      origin: (b, part) => originOf(b, machine(SHORT_ARENA), part),
     },
     origin: (b, part) => originOf(b, machine(ARENA), part),
     places: (b, region, access, address) => placesOf(b, region, access, address, lowPart),
@@ -97,11 +106,16 @@ function constrain({ op, defs: [def], uses }: Instruction, { pair, separate }: C
 
 function frameOf(code: Code, localWords: number): Frame {
   const all = code.instructions();
+  const preserved = code.isShortened ? SHORT_PRESERVED : PRESERVED;
   const saved = new Set(
-    all.flatMap(({ defs }) => defs.map(({ id }) => id)).filter((id) => PRESERVED.includes(id)),
+    all.flatMap(({ defs }) => defs.map(({ id }) => id)).filter((id) => preserved.includes(id)),
   );
   if (all.some(({ op }) => op === "call")) saved.add(RA);
+  if (code.isShortened && all.filter(({ op }) => op === "check").length >= SHARING_CHECKS_MIN) saved.add(RA);
   const bytes = alignUp(4 * (localWords + saved.size), STACK_ALIGNMENT);
+  // With further registers in their padding, more frames are alike and share their code.
+  if (code.isShortened)
+    for (const id of [RA, ...preserved]) if (4 * (localWords + saved.size) < bytes) saved.add(id);
   return {
     saved: [...saved].reduce((bits, id) => bits | (1 << id), 0),
     localBytes: bytes - 4 * saved.size,

@@ -13,6 +13,7 @@ import type { Program } from "../lower.ts";
 import type { Arena } from "../memory.ts";
 import { sinkIntoArms } from "../relocatable/improve.ts";
 import type { Pinned } from "../select.ts";
+import { compiledExports, isShort } from "../short/request.ts";
 import type { Target } from "../target.ts";
 import { isLargeSlot, packTrapWord } from "../trap-word.ts";
 import { SPARE_STACK_SECTION } from "../tuning/hints.ts";
@@ -32,10 +33,10 @@ import {
 import { encode, type StackCheck, type Surroundings } from "./encode.ts";
 import { type Item, type Linked, link } from "./link.ts";
 import { quickRoutine } from "./quick-routines.ts";
-import { pinHighRegisters } from "./select.ts";
+import { pinHighRegisters, pinWithGlobals } from "./select.ts";
 import { shorten } from "./shorten.ts";
 import { entryStubs, TrapHandlers } from "./stubs.ts";
-import { THUMB } from "./target.ts";
+import { SHORT_THUMB, THUMB } from "./target.ts";
 
 export interface ThumbOptions {
   readonly wasm: Uint8Array<ArrayBuffer>;
@@ -101,20 +102,24 @@ export interface Routine {
 export function compileThumb(options: ThumbOptions, savesFlash = false): MachineCode {
   const module = options.module ?? decode(options.wasm);
   const layout = new Layout(module, options);
+  const isAsked = isShort(module);
+  const target = isAsked ? SHORT_THUMB : THUMB;
   const plan = planOf(module, savesFlash);
   const freeRam = { address: options.ramAddress, bytes: options.freeRamBytes ?? 0 };
   const hasWindow = plan !== undefined && fitsWindow(layout.arena, freeRam);
   const program = {
-    target: THUMB,
+    target,
+    isShortened: isAsked,
     runtime: decode(options.runtime),
     layout,
     plan,
     hasWindow,
     locate: options.locate,
   };
-  const units = lowerReached(program, module.exports, options.names);
-  const exports = new Map<string, Label>([...module.exports, [INSTANTIATE, layout]]);
-  const pinned = pinHighRegisters(units.map(({ code }) => code));
+  const units = lowerReached(program, compiledExports(module), options.names);
+  const exports = new Map<string, Label>([...compiledExports(module), [INSTANTIATE, layout]]);
+  const codes = units.map(({ code }) => code);
+  const pinned = isAsked ? pinWithGlobals(codes, layout.ram.address) : pinHighRegisters(codes);
   const quick = new Map<string, Item[]>();
   const around: Surroundings = {
     pinned,
@@ -129,7 +134,7 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
   const entries = options.entries.map((name) => ({ label: {}, target: exports.get(name) as Label }));
   const stack = module.customSections.has(SPARE_STACK_SECTION) ? options.spareStack : undefined;
   const stackLimit = stack?.limit ?? options.stackLimit;
-  const routines = units.map((unit) => routineOf(unit, THUMB, around, (bytes) => stackLimit + bytes));
+  const routines = units.map((unit) => routineOf(unit, target, around, (bytes) => stackLimit + bytes));
   const { constants, arena, ram } = layout;
   const appTrap = importOf(options.base, "app_trap");
   const stubs = [
@@ -143,8 +148,8 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
     link([...stubs, ...items], options.flashAddress + constants.length);
   const fast = linked(routines.flatMap(({ items }) => items));
   const isShortened =
-    constants.length + 2 * fast.halfwords.length > (options.bytesMax ?? Number.POSITIVE_INFINITY);
-  if (isShortened && plan !== undefined && !savesFlash) return compileThumb(options, true);
+    isAsked || constants.length + 2 * fast.halfwords.length > (options.bytesMax ?? Number.POSITIVE_INFINITY);
+  if (isShortened && plan !== undefined && !savesFlash && !isAsked) return compileThumb(options, true);
   const { halfwords, addressOf, sites } = isShortened ? shorten(routines, { appTrap, link: linked }) : fast;
   const bytes = withConstants(layout, units, halfwords, (entry) => addressOf(entry) + 1);
   return {

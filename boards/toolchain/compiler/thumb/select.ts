@@ -1,7 +1,10 @@
 /** Rewrites instructions into the forms that Thumb-1 has. */
-import { type Code, type Instruction, isRegister, isSigned, type Operand, WORD_MAX } from "../ir.ts";
+import { type Code, type Instruction, isRegister, isSigned, machine, type Operand, WORD_MAX } from "../ir.ts";
 import { type Pinned, pinConstants, type Selection } from "../select.ts";
 import { isLowMask } from "../words.ts";
+
+/** In short code, this register points to the globals. */
+export const GLOBALS = 7;
 
 const IMMEDIATE_MAX = 255;
 const SHORT_IMMEDIATE_MAX = 7;
@@ -11,11 +14,20 @@ const SHORT_IMMEDIATE_MAX = 7;
  * they hold the large constants that the program uses most.
  */
 export function pinHighRegisters(codes: readonly Code[], registers = [8, 9, 10, 11]): Pinned {
-  const uses = codes
+  return pinConstants(largeConstantsIn(codes), registers);
+}
+
+/** The entry keeps r8 to r10 in r4 to r6, and has no such place for r11 then. */
+export function pinWithGlobals(codes: readonly Code[], address: number): Pinned {
+  const others = largeConstantsIn(codes).filter((value) => value !== address);
+  return new Map([...pinConstants(others, [8, 9, 10]), [address, machine(GLOBALS)]]);
+}
+
+function largeConstantsIn(codes: readonly Code[]): number[] {
+  return codes
     .flatMap((code) => code.instructions())
-    .flatMap(({ op, uses }) => (op === "and" ? [] : uses));
-  const large = uses.filter((use): use is number => !isRegister(use) && Math.abs(use | 0) > IMMEDIATE_MAX);
-  return pinConstants(large, registers);
+    .flatMap(({ op, uses }) => (op === "and" ? [] : uses))
+    .filter((use): use is number => !isRegister(use) && Math.abs(use | 0) > IMMEDIATE_MAX);
 }
 
 export function selectThumb(one: Instruction, s: Selection): void {

@@ -38,13 +38,19 @@ export function entryStubs(
     { is: "label", label: enter },
     thumb.pushWithLr(R3_TO_R7),
     ...(stackTop === undefined ? [] : switchStack),
-    ...[...pinned].flatMap(([value, { id }]): Item[] => [
-      thumb.anyRegisters("mov", id - 4, id),
-      { is: "literal", register: 2, value },
-      thumb.anyRegisters("mov", id, 2),
-    ]),
+    ...[...pinned].flatMap(([value, { id }]): Item[] =>
+      id < thumb.LOW_REGISTERS
+        ? [{ is: "literal", register: id, value }]
+        : [
+            thumb.anyRegisters("mov", id - 4, id),
+            { is: "literal", register: 2, value },
+            thumb.anyRegisters("mov", id, 2),
+          ],
+    ),
     thumb.blx(3),
-    ...[...pinned.values()].map(({ id }) => thumb.anyRegisters("mov", id, id - 4)),
+    ...[...pinned.values()]
+      .filter(({ id }) => id >= thumb.LOW_REGISTERS)
+      .map(({ id }) => thumb.anyRegisters("mov", id, id - 4)),
     ...(stackTop === undefined ? [] : switchBack),
     thumb.popWithPc(R3_TO_R7),
     { is: "gap" },

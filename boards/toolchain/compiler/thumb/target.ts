@@ -18,7 +18,7 @@ import {
 import type { Constraints, Frame, Target } from "../target.ts";
 import { binary } from "../words.ts";
 import { LOW_REGISTERS, REACH_BYTES, SP } from "./instructions.ts";
-import { selectThumb } from "./select.ts";
+import { GLOBALS, selectThumb } from "./select.ts";
 
 const ARGUMENTS = [0, 1, 2, 3].map(machine);
 /** A function of no more instructions needs no `bl` to jump within itself. */
@@ -49,6 +49,11 @@ export const THUMB: Target = {
   frameBytesMax: REACH_BYTES,
   // A function pushes r3 to r7 and lr at most.
   pushedBytesMax: 24,
+};
+
+export const SHORT_THUMB: Target = {
+  ...THUMB,
+  registers: { ...THUMB.registers, allocatable: [0, 1, 2, 3, 4, 5, 6], globalsBase: GLOBALS },
 };
 
 function places(

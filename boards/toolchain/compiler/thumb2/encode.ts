@@ -13,22 +13,27 @@ import type { Encoder, Straight, Subroutines, Surroundings } from "../relocatabl
 import { CONTEXT } from "../relocatable/context.ts";
 import type { Item } from "../relocatable/link.ts";
 import type { Frame } from "../target.ts";
-import { blx, bx, IP, LOW_REGISTERS, LR, SP } from "../thumb/instructions.ts";
+import { accessIndexed, blx, bx, IP, LOW_REGISTERS, LR, SP } from "../thumb/instructions.ts";
 import * as arm from "./instructions.ts";
 
 /** The entry changes r10 and r11. It saves r9 too, which keeps the stack at a multiple of eight. */
 const SAVED_AT_ENTRY = 0b1110_0000_0000;
+const SAVED_AT_SHORT_ENTRY = 0b1100_1000_0000;
 
+const arenaOf = ({ isShortened }: Surroundings): number => (isShortened ? arm.SHORT_ARENA : arm.ARENA);
 const id = (operand: Operand | undefined): number => (operand as Register).id;
 
 /** After a trap, the host's longjmp restores the registers that this has saved. */
-export function entry({ pinned }: Surroundings): Item[] {
+export function entry(around: Surroundings): Item[] {
+  const { pinned, isShortened } = around;
+  const saved = isShortened ? SAVED_AT_SHORT_ENTRY : SAVED_AT_ENTRY;
   return [
-    ...arm.pushWithLr(SAVED_AT_ENTRY),
-    ...arm.move(arm.ARENA, 2),
+    ...arm.pushWithLr(saved),
+    ...arm.move(arenaOf(around), 2),
+    ...(isShortened ? arm.accessAt(arm.LOAD_WORD, arm.SHORT_IMPORTS, 2, CONTEXT.imports) : []),
     ...[...pinned].flatMap(([value, register]) => arm.constant(register.id, value)),
     blx(3),
-    ...arm.popWithPc(SAVED_AT_ENTRY),
+    ...arm.popWithPc(saved),
   ];
 }
 
@@ -43,13 +48,17 @@ export const SUBROUTINES: Subroutines = {
     ...arm.withImmediate("bic", 0, 0, 7),
     ...arm.move(SP, 0),
     ...arm.constant(0, TRAP_KINDS.indexOf("memory")),
-    ...arm.accessAt(arm.LOAD_WORD, 1, arm.ARENA, CONTEXT.code),
+    ...arm.accessAt(arm.LOAD_WORD, 1, arm.SHORT_ARENA, CONTEXT.code),
     ...arm.move(2, 1),
     arm.jump(importStub(around, "app_trap")),
   ],
 };
 
 function importStub(around: Surroundings, name: string): Label {
+  if (around.isShortened)
+    return around.stub(name, () =>
+      arm.accessAt(arm.LOAD_WORD, arm.PC, arm.SHORT_IMPORTS, around.importOffset(name)),
+    );
   return around.stub(name, () => [
     ...arm.accessAt(arm.LOAD_WORD, IP, arm.ARENA, CONTEXT.imports),
     ...arm.accessAt(arm.LOAD_WORD, arm.PC, IP, around.importOffset(name)),
@@ -109,6 +118,8 @@ export class Thumb2Encoder implements Encoder {
   straight(one: Straight): Item[] {
     const [to, high] = one.defs.map(id) as [number, number];
     const [x, y, third, fourth] = one.uses as [Operand, Operand, Operand, Operand];
+    const shorter = this.#around.isShortened ? shorterForm(one) : undefined;
+    if (shorter !== undefined) return shorter;
     switch (one.op) {
       case "move": {
         const from = this.#pinnedOr(x);
@@ -179,7 +190,7 @@ export class Thumb2Encoder implements Encoder {
   #checkStack(neededBytes: number, pushedBytes: number, site: Site): Item[] {
     const enough = {};
     return [
-      ...arm.accessAt(arm.LOAD_WORD, IP, arm.ARENA, CONTEXT.stackLimit),
+      ...arm.accessAt(arm.LOAD_WORD, IP, arenaOf(this.#around), CONTEXT.stackLimit),
       ...arm.withImmediate("add", IP, IP, neededBytes - pushedBytes),
       ...arm.compareRegisters(SP, IP),
       arm.branchIf("hs", enough),
@@ -192,6 +203,20 @@ export class Thumb2Encoder implements Encoder {
   #moveStack(op: "add" | "sub"): number[] {
     return this.#frame.localBytes === 0 ? [] : arm.withImmediate(op, SP, SP, this.#frame.localBytes);
   }
+}
+
+/** Returns an encoding that only short code uses, if the instruction has one. */
+function shorterForm(one: Straight): number[] | undefined {
+  const [to] = one.defs.map(id) as [number];
+  const [x, y, stored] = one.uses as [Operand, Operand, Operand];
+  if ((one.op === "load" || one.op === "store") && isRegister(y) && !one.isSigned) {
+    const register = one.op === "load" ? to : id(stored);
+    if (arm.areLow(register, id(x), y.id)) return [accessIndexed(one.op, one.bytes, register, id(x), y.id)];
+  }
+  if (one.op !== "move" || isRegister(x) || !arm.areLow(to) || (x & 0xff00) !== 0) return undefined;
+  const whole = arm.constant(to, x);
+  // A lower half of one byte needs no movw before the movt.
+  return whole.length === 4 ? [...arm.constant(to, x & 0xff), ...whole.slice(2)] : undefined;
 }
 
 const compareWords = (x: Operand, y: Operand): number[] =>

@@ -9,6 +9,9 @@ import { field, IP, LR, SP } from "../thumb/instructions.ts";
 
 /** r11 points to the arena. */
 export const ARENA = 11;
+/** In short code, r7 points to the arena, and r11 to the table of imports. */
+export const SHORT_ARENA = 7;
+export const SHORT_IMPORTS = 11;
 export const PC = 15;
 /** The largest immediate of addw, subw and an access. An access reaches only 255 bytes back. */
 export const OFFSET_MAX = 4095;
@@ -54,7 +57,8 @@ export const FLOATING = {
   f2uiz: [0xeebc, 0x0ac0],
 } as const;
 
-const areLow = (...registers: number[]): boolean => registers.every((one) => one < thumb.LOW_REGISTERS);
+export const areLow = (...registers: number[]): boolean =>
+  registers.every((one) => one < thumb.LOW_REGISTERS);
 const fiveBits = (value: number): number => field(value >> 2, 3, 12) | ((value & 3) << 6);
 const withTwelveBits = (first: number, to: number, bits: number): number[] => [
   first | field(bits >> 11, 1, 10),

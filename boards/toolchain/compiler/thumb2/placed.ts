@@ -62,6 +62,12 @@ export function compilePlacedThumb2(options: ThumbOptions): PlacedCode {
     ]),
   );
 
+  const pointers = compiled.isShortened
+    ? new Map([
+        [origin, machine(arm.SHORT_ARENA)],
+        [imports, machine(arm.SHORT_IMPORTS)],
+      ])
+    : new Map([[origin, machine(arm.ARENA)]]);
   const bytes = Buffer.concat([compiled.bytes], addedAt + 2 * added.length);
   for (const [index, halfword] of added.entries()) bytes.writeUInt16LE(halfword, addedAt + 2 * index);
   return {
@@ -71,7 +77,7 @@ export function compilePlacedThumb2(options: ThumbOptions): PlacedCode {
     ram: { address: ramAddress, bytes: compiled.ramBytes },
     entries: entries.map((address) => address + 1),
     exports,
-    pinned: new Map([...compiled.pinned, [origin, machine(arm.ARENA)]]),
+    pinned: new Map([...compiled.pinned, ...pointers]),
     sites: new Map([...compiled.sites].map(([offset, site]) => [code + offset, site])),
     sizes: compiled.sizes,
     functions: compiled.functions.map((one) => ({

@@ -19,7 +19,7 @@ import type { Constraints } from "../target.ts";
 import { THUMB } from "../thumb/target.ts";
 import { binary, compare } from "../words.ts";
 import { entry, SUBROUTINES, Thumb2Encoder } from "./encode.ts";
-import { ARENA, OFFSET_MAX, OFFSET_MIN } from "./instructions.ts";
+import { ARENA, OFFSET_MAX, OFFSET_MIN, SHORT_ARENA } from "./instructions.ts";
 import { combine, selectThumb2 } from "./select.ts";
 
 /** After a comparison of floats, FPSCR has its sign bit for "less" and this bit for "equal". */
@@ -63,6 +63,10 @@ export function thumb2BackEnd({ hasFpu }: { readonly hasFpu: boolean }): BackEnd
   return {
     registers: { ...THUMB.registers, allocatable: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9], favoursBusyValues: true },
     origin: (b, part) => originOf(b, machine(ARENA), part),
+    whenShortened: {
+      registers: { ...THUMB.registers, allocatable: [0, 1, 2, 3, 4, 5, 6, 8, 9], favoursBusyValues: true },
+      origin: (b, part) => originOf(b, machine(SHORT_ARENA), part),
+    },
     places: (b, region, access, address) => placesOf(b, region, access, address, nearPart),
     builtins: new Map(Object.entries({ ...INTEGER_BUILTINS, ...(hasFpu ? FPU_BUILTINS : {}) })),
     alignsPairsFrom: THUMB.alignsPairsFrom,

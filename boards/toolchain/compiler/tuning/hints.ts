@@ -13,9 +13,6 @@ export const TUNING_SECTION = "tardigrade.tuning.1";
 /** A module with recursion asks for a board's spare stack with an empty custom section of this name. */
 export const SPARE_STACK_SECTION = "tardigrade.stack.1";
 
-/** A module asks for small and slow relocatable code with an empty custom section of this name. */
-export const SHORT_CODE_SECTION = "tardigrade.short.1";
-
 /** The byte of a function that may grow for the sake of speed. That of any other is 0. */
 export const MAY_GROW = 1;
 

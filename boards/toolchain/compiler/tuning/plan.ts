@@ -3,6 +3,7 @@
  * it and around its callers, and inlines the busiest calls of small functions until its budget is used.
  */
 import type { Module, Node, WasmFunction } from "../decode.ts";
+import { isShort } from "../short/request.ts";
 import { isRareMark, MAY_GROW, TUNING_SECTION } from "./hints.ts";
 
 const LOOP_TURNS = 8;
@@ -67,7 +68,7 @@ export function planOf(module: Module, savesFlash: boolean): Plan | undefined {
       const total = isOwn
         ? runs * Math.min(calls * (isRecursive ? LOOP_TURNS : 1), CALLS_MAX)
         : Math.min(runs, 1) * calls;
-      const isOften = total >= BUSY_MIN && !savesFlash;
+      const isOften = total >= BUSY_MIN && !savesFlash && !isShort(module);
       const isBusy = isOften && (isOwn || mayGrow);
       if (node.op === "numeric" && node.type === "f64" && (SLOWEST.includes(node.name) ? isOften : isBusy))
         busyDoubles.add(node.name);

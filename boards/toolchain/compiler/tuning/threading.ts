@@ -38,16 +38,19 @@ type Known = Map<Operand, number>;
 type LiveIn = ReadonlyMap<Block, ReadonlySet<Operand>>;
 
 export function threadJumps(code: Code): void {
+  const detourOf = (from: Block, to: Block, known: Known): Block | undefined =>
+    shortcut(from, to, known, code.isShortened ? 0 : COPIED_MAX);
   spreadRareness(code);
   for (let round = 0, isChanged = true; isChanged && round < ROUNDS_MAX; round += 1) {
     const atEnd = propagate(code, liveness(code, isVirtual));
     const count = code.blocks.length;
-    code.blocks = code.blocks.flatMap((block) => [block, ...redirect(block, atEnd.get(block), shortcut)]);
+    code.blocks = code.blocks.flatMap((block) => [block, ...redirect(block, atEnd.get(block), detourOf)]);
     isChanged = code.blocks.length > count;
     dropUnreached(code);
     spreadRareness(code);
   }
   dropUnused(code);
+  if (code.isShortened) return;
   const liveIn = liveness(code, isVirtual);
   const atEnd = propagate(code, liveIn);
   // A constant that only a rare block needs is set on the way there, and takes no register until then.
@@ -97,7 +100,7 @@ function redirect(
 }
 
 /** Returns a block that does what the next blocks do, up to the last branch that is decided. */
-function shortcut(from: Block, first: Block, known: Known): Block | undefined {
+function shortcut(from: Block, first: Block, known: Known, copiedMax: number): Block | undefined {
   const copied: Instruction[] = [];
   let found: Block | undefined;
   let isRare = from.isRare === true;
@@ -111,7 +114,7 @@ function shortcut(from: Block, first: Block, known: Known): Block | undefined {
       copied.push({ ...one, defs: [...one.defs], uses: [...one.uses] });
       step(one, known);
     }
-    if (copied.filter(({ op }) => op !== "move").length > (isRare ? 0 : COPIED_MAX)) break;
+    if (copied.filter(({ op }) => op !== "move").length > (isRare ? 0 : copiedMax)) break;
     block = decidedTarget(last, known);
     if (block !== undefined && last.op === "branch")
       found = {
