@@ -292,7 +292,7 @@ function addGateway(program: Command): void {
     .description(
       "set up a secure gateway here: TLS that renews itself, a first admin, and no shared password",
     )
-    .option("--site <name>", "name of the site", "home")
+    .option("--site <name>", "name of the site (default: the file's, or home)")
     .option("--admin <name>", "name of the first user", "admin")
     .option("--name <host...>", "DNS names or addresses for the certificate, besides this machine's own")
     .option(
@@ -300,8 +300,8 @@ function addGateway(program: Command): void {
       "further MQTT port without TLS, only for third-party devices",
       integer(1, 65535),
     )
-    .option("--data <folder>", "data folder", "data")
-    .option("--config <file>", "configuration file to write (default: ./tardigrade.yaml)")
+    .option("--data <folder>", "data folder (default: the file's, or data)")
+    .option("--config <file>", "configuration file to write or add to (default: ./tardigrade.yaml)")
     .option("--json", "print the result as JSON")
     .action(async (options) =>
       (await import("./config/gateway-init-command.ts")).gatewayInitCommand(options),

@@ -9,7 +9,13 @@ export async function gatewayInitCommand(
   const made = await initGateway(options);
   if (options.json) return printJson(made);
   const { config: path, authority, names, admin, password } = made;
-  if (options.plainPort === undefined) {
+  if (made.isExtended) {
+    print(`Added TLS to ${path}, and kept its other settings. Everybody now needs a log-in.`);
+    print(
+      "From its next start, the gateway listens on all addresses, at the ports 8883 (MQTT) and 8443 (HTTP).",
+    );
+    print("Third-party devices that have no TLS can use only the ports under mqtt.listeners.");
+  } else if (options.plainPort === undefined) {
     print(`Wrote ${path}. The gateway will accept only TLS, and only with a log-in.`);
     print("For third-party devices that have no TLS, remove the # before listeners in that file.");
   } else {

@@ -1,6 +1,4 @@
 /** Writes the changes that were made on the gateway into tardigrade.yaml, without their secrets. */
-import { chmodSync, chownSync, realpathSync, statSync, writeFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigFile, readConfigText } from "../../config/config-file.ts";
 import { type Item, keyOfItem, maskedItem, nameOfEntry, withItem, withItems } from "../../config/items.ts";
@@ -9,11 +7,11 @@ import { type Difference, withAgreements, withFileItems } from "../../config/mer
 import { valueAt } from "../../config/overrides.ts";
 import { changeVersions } from "../../config/versions-file.ts";
 import { isSame } from "../../core/three-way.ts";
-import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
 import { dotted } from "../../io/yaml/path.ts";
 import { rewriteYaml } from "../../io/yaml/rewrite.ts";
 import { sidesOf } from "./file-edits.ts";
 import type { FolderDifference } from "./folder.ts";
+import { replaceFile } from "./replace-file.ts";
 
 const WITH_VARIABLES = ["url", "password", "token"];
 
@@ -66,7 +64,7 @@ export async function pullInto(file: ConfigFile, pulled: readonly FolderDifferen
         "CONFIG_INVALID",
         `${source} was not changed, because its layout cannot be kept. Write out its anchors and merge keys, or copy the changes from \`tardi config diff\`.`,
       );
-    if (rewritten !== text) await replaceFile(realpathSync(source), rewritten);
+    if (rewritten !== text) await replaceFile(source, rewritten);
     const baseline = withAgreements(sidesOf(file, all), () => false);
     return { ...all, baseline: withFileItems(baseline, wanted, settings.map(keyOfItem)) };
   });
@@ -76,24 +74,4 @@ function entryWith(given: unknown, { path, name, record, gateway }: FolderDiffer
   if (record?.field === undefined) return { path, name, value: gateway };
   const entry = ((valueAt(given, path) ?? []) as unknown[]).find((one) => nameOfEntry(one) === name);
   return { path, name, value: withItem(entry ?? { id: name }, { path: [record.field], value: gateway }) };
-}
-
-/** The file keeps its mode, and under sudo its owner. */
-async function replaceFile(path: string, text: string): Promise<void> {
-  const draft = `${path}.pulling`;
-  try {
-    const { mode, uid, gid } = statSync(path);
-    await rm(draft, { force: true });
-    writeFileSync(draft, text, { mode, flag: "wx" });
-    chmodSync(draft, mode);
-    if (process.getuid?.() === 0 || process.getgroups?.().includes(gid))
-      chownSync(draft, process.getuid?.() === 0 ? uid : -1, gid);
-    await syncPath(draft);
-    await renameDurably(draft, path);
-  } catch (cause) {
-    await rm(draft, { force: true });
-    throw new TardigradeError("DISK_IO", `${path} could not be written: ${(cause as Error).message}`, {
-      cause,
-    });
-  }
 }

@@ -1,7 +1,7 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
 import { appendFileSync, existsSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { readConfigText } from "../../config/config-file.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { loginName } from "../../gateway/access/password.ts";
@@ -11,12 +11,14 @@ import { note } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
 import { authorityPath } from "../authority/files.ts";
 import { writePrivately } from "../data/private-files.ts";
+import { replaceFile } from "../settings/replace-file.ts";
 import { hostsOf, prepareAuthority } from "./authority.ts";
+import { secureFile } from "./secured-file.ts";
 
 export interface GatewayInitOptions {
-  readonly site: string;
+  readonly site?: string;
   readonly admin: string;
-  readonly data: string;
+  readonly data?: string;
   readonly name?: readonly string[];
   readonly plainPort?: number;
   readonly config?: string;
@@ -26,12 +28,17 @@ export interface InitializedGateway {
   /** The paths of the configuration and of the authority's certificate. */
   readonly config: string;
   readonly authority: string;
+  /** The configuration existed, and has kept its other settings. */
+  readonly isExtended: boolean;
   readonly names: readonly string[];
   readonly admin: string;
   readonly password: string | undefined;
 }
 
-function configText({ site, data, name = [], plainPort }: GatewayInitOptions, host: string): string {
+function configText(
+  { site = "home", data = "data", name = [], plainPort }: GatewayInitOptions,
+  host: string,
+): string {
   return `site: ${JSON.stringify(site)}
 data: ${JSON.stringify(data)}
 # The gateway issues and renews its own certificate, for this machine's names and addresses and for these.
@@ -74,14 +81,15 @@ function hideFromGit(config: string, data: string): void {
 }
 
 export async function initGateway(options: GatewayInitOptions): Promise<InitializedGateway> {
-  const { data, config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = options;
-  if (existsSync(path))
-    throw new TardigradeError(
-      "ARGUMENT",
-      `${path} exists already, and was not changed. \`tardi doctor\` lists what would make it more secure.`,
-    );
-  // On loopback, the options can be checked before anybody can log in.
-  const config = loadConfig(configText(options, "127.0.0.1"), path);
+  const { config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = options;
+  const before = existsSync(path) ? readConfigText(options.config).text : undefined;
+  const isExtended = before !== undefined;
+  const template = configText(options, "0.0.0.0");
+  const { text, onLoopback } = isExtended
+    ? secureFile(path, before, template, options)
+    : { text: template, onLoopback: configText(options, "127.0.0.1") };
+  const config = loadConfig(onLoopback, path);
+  const { data } = config;
   writePrivately();
   const admin = loginName(options.admin) ?? "";
   const credentials = new Credentials(data, (error) =>
@@ -91,12 +99,23 @@ export async function initGateway(options: GatewayInitOptions): Promise<Initiali
   // The file holds no secret, and a service's account may have to read it.
   process.umask(0o022);
   hideFromGit(path, data);
-  writeFileSync(path, configText(options, "0.0.0.0"), { flag: "wx" });
+  if (isExtended) await replaceFile(path, text);
+  else writeFileSync(path, text, { flag: "wx" });
   writePrivately();
-  const password = await credentials.accounts.addUser(admin, "admin", undefined).catch((error: unknown) => {
-    unlinkSync(path);
-    throw error;
-  });
+  const password = await credentials.accounts
+    .addUser(admin, "admin", undefined)
+    .catch(async (error: unknown) => {
+      if (isExtended) await replaceFile(path, before);
+      else unlinkSync(path);
+      throw error;
+    });
   await credentials.renewLocalToken();
-  return { config: path, authority: authorityPath(data), names: hostsOf(config), admin, password };
+  return {
+    config: path,
+    authority: authorityPath(data),
+    isExtended,
+    names: hostsOf(config),
+    admin,
+    password,
+  };
 }

@@ -173,8 +173,8 @@ test("the command overwrites nothing, and leaves no configuration when it is ref
   const node = new SiteNode(root, "refused", []);
   expect((await node.tardi("gateway", "init", "--admin", "Not a name!")).code).toBe(1);
   expect(existsSync(node.file)).toBe(false);
-  writeFileSync(node.file, "site: own\n");
-  expect((await node.tardi("gateway", "init")).stderr).toContain("exists already");
+  writeFileSync(node.file, "mqtt: { port: 1884 }\n");
+  expect((await node.tardi("gateway", "init")).stderr).toContain("was not changed");
 });
 
 test("tardi doctor lists what is weaker in an earlier configuration", () => {
