@@ -30,7 +30,7 @@ export async function runScenarioFiles(
   const clock = systemClock();
   const built = new Map<string, Promise<Built>>();
   const results: ScenarioResult[] = [];
-  for (const file of new Set((paths.length === 0 ? ["."] : paths).flatMap(scenariosAt))) {
+  for (const file of new Set(paths.length === 0 ? scenariosBelow(".") : paths.flatMap(scenariosAt))) {
     const beganMs = clock.monotonicMs();
     const outcome = await run(file, options, built);
     const result = { file, ...outcome, seconds: (clock.monotonicMs() - beganMs) / 1000 };
@@ -45,6 +45,13 @@ export function writeJunit(file: string, results: readonly ScenarioResult[]): vo
   writeFileSync(file, junitOf(results));
 }
 
+function scenariosBelow(folder: string): readonly string[] {
+  const exclude = (name: string) => basename(name) === "node_modules";
+  const found = globSync("**/*.test.{yaml,yml}", { cwd: folder, exclude });
+  return found.sort().map((name) => join(folder, name));
+}
+
+/** A project need not have a scenario, but a folder that somebody has named must. */
 function scenariosAt(path: string): readonly string[] {
   if (/\.[jt]s$/.test(path))
     throw new TardigradeError(
@@ -52,9 +59,8 @@ function scenariosAt(path: string): readonly string[] {
       `${path} is not a scenario: name a YAML file. Give an app with --app, and run TypeScript tests with Vitest.`,
     );
   if (!statSync(path).isDirectory()) return [path];
-  const exclude = (name: string) => basename(name) === "node_modules";
-  const found = globSync("**/*.test.{yaml,yml}", { cwd: path, exclude });
-  if (found.length > 0) return found.sort().map((name) => join(path, name));
+  const found = scenariosBelow(path);
+  if (found.length > 0) return found;
   throw new TardigradeError(
     "FILE_UNREADABLE",
     `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/guides/firmware-tests.md.`,

@@ -35,6 +35,7 @@ export async function testCommand(paths: readonly string[], options: TestOptions
   if (junit !== undefined) writeJunit(junit, results);
   const failed = results.filter(({ failure, error }) => (failure ?? error) !== undefined).length;
   if (json) printJson(results);
+  else if (results.length === 0) print("No scenario ran, because there is no *.test.yaml below this folder.");
   else print(`${results.length - failed} passed, ${failed} failed.`);
   return failed === 0 ? 0 : 1;
 }

@@ -93,3 +93,11 @@ test("tardi test runs all that it finds, and tells passes, failures and errors a
   expect(xml).toContain("twice.test.yaml:14: &#34;pump-dry&#34; did not appear within 15 s");
   await expect(testCommand([join(folder, "reports")], { timeout: 1 })).rejects.toThrow("no *.test.yaml");
 });
+
+test("a project without a scenario passes, and says that none ran", async () => {
+  const before = process.cwd();
+  using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  process.chdir(mkdtempSync(join(folder, "empty-")));
+  expect(await testCommand([], { timeout: 1 }).finally(() => process.chdir(before))).toBe(0);
+  expect(write.mock.calls.join("")).toContain("No scenario ran");
+});
