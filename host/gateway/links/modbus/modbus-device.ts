@@ -93,10 +93,16 @@ export class ModbusDevice {
     void this.#poll();
   }
 
-  stop(): void {
+  /** Ends the polls, but keeps the alerts, because a gateway that stops has not solved their causes. */
+  close(): void {
     this.#cancelPoll();
     this.#leaveLine?.();
     this.#leaveLine = undefined;
+  }
+
+  /** Leaves the device to another node, which raises its own alerts. */
+  stop(): void {
+    this.close();
     for (const id of this.#alerts.keys()) this.#parts.host.monitor.clear(id);
     this.#alerts.clear();
   }

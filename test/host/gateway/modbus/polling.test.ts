@@ -268,6 +268,16 @@ describe("in a site", () => {
     expect(rig.values("barn", "unit-1", "r10").length).toBeGreaterThanOrEqual(before + 5);
   });
 
+  test("a node that stops ends its alert about a device that another node takes over", async () => {
+    const { rig, bus } = await site(() => section(SETTING, { kind: "tcp" }));
+    bus.refusesConnections = true;
+    await rig.world.settle(rig.table.give(["unit-1"], "attic"));
+    await rig.world.clock.advance(20_000);
+    const attic = rig.box("attic").gateway as Gateway;
+    await rig.stop("attic");
+    expect(attic.alerts().find(({ code }) => code === "MODBUS_CONNECTION")?.state).toBe("resolved");
+  });
+
   test.for<Setup>([{ kind: "serial" }, { kind: "tcp", line: { local: true } }])(
     "a local $kind line is polled by its node, whoever the site would choose",
     async (setup) => {
@@ -323,4 +333,22 @@ test("the alert names the present cause when a closed port opens, but the unit s
     message: expect.stringContaining("Check unitId"),
     raisedMs: first?.raisedMs,
   });
+});
+
+test("a restart of the gateway does not resolve the alert of a unit that is still dead", async () => {
+  const modbus = section([at(10)], { kind: "tcp" });
+  const { world, bus, gateway, alerts } = await opened(modbus, (closed) => {
+    closed.refusesConnections = true;
+  });
+  await world.clock.advance(60_000);
+  const raisedMs = alerts().find(({ id }) => id === "modbus unit-1")?.raisedMs;
+  await world.settle(gateway.close());
+  const next = await world.open({ sources: [bus.source(modbus)] });
+  onTestFinished(() => world.settle(next.close()));
+  const found = () => next.alerts().filter(({ id }) => id === "modbus unit-1");
+  await world.clock.advance(60_000);
+  expect(found()).toMatchObject([{ raisedMs, state: "raised" }]);
+  bus.refusesConnections = false;
+  await world.clock.advance(60_000);
+  expect(found()).toMatchObject([{ raisedMs, state: "resolved" }]);
 });
