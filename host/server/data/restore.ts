@@ -7,7 +7,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { cp, lchown, mkdir, readdir, rm, stat, statfs } from "node:fs/promises";
+import { cp, lchown, mkdir, readdir, rm, stat, statfs, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -81,6 +81,8 @@ export async function restoreBackup(
       if (isLeftOut(path.replaceAll(sep, "/")) || OF_MACOS.test(basename(path)))
         await rm(join(root, path), { recursive: true, force: true });
     saved = await takeSavedConfig(root);
+    // A project's .gitignore names only its usual data folder, and this one has the same secrets.
+    if (existsSync(join(data, "..", ".gitignore"))) await writeFile(join(root, ".gitignore"), "*\n");
     keepPrivate(root);
     setMark(root, "restored");
     setMark(root, RESTORED_MARK);
@@ -168,7 +170,8 @@ async function isLog(path: string): Promise<boolean> {
  * A fresh file system counts as empty, as does a folder in which a restore ended before it moved anything.
  */
 async function mustBeEmpty(data: string): Promise<void> {
-  const [first] = (await readdir(data)).filter((name) => !isOfFileSystem(name) && name !== RESTORING);
+  const names = (await readdir(data)).filter((name) => !isOfFileSystem(name) && name !== RESTORING);
+  const first = names.find((name) => !name.startsWith(".")) ?? names[0];
   if (first === undefined) return;
   throw new TardigradeError(
     "FILE_UNREADABLE",
@@ -194,6 +197,8 @@ function warnOfCredentials(data: string): void {
       "again before you start the gateway. A folder that joins a site gets the site's credentials " +
       "instead.",
   );
+  if (tokens.some(({ name }) => name === LOCAL_TOKEN))
+    note(`One token is ${LOCAL_TOKEN}, with which commands in the old folder log in.`);
 }
 
 async function checkRoom(folder: string, bytes: number, data: string): Promise<void> {

@@ -113,3 +113,12 @@ test("a token that was revoked after a scheduled backup stays revoked when that 
   await restoreCommand(backup, at("later"), true);
   expect(readAccess(at("later"))?.tokens.map(({ id }) => id)).toEqual(["0000000b"]);
 });
+
+test("a folder that is restored into a project hides itself from Git", async () => {
+  mkdirSync(at("project"));
+  writeFileSync(at("project", ".gitignore"), "/data/\n");
+  const restore = () => restoreCommand(at("backup.tgz"), at("project", "copy"), true);
+  await restore();
+  expect(readFileSync(at("project", "copy", ".gitignore"), "utf8")).toBe("*\n");
+  await expect(restore()).rejects.toThrow(/it holds \w/);
+});
