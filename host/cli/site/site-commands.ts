@@ -157,13 +157,20 @@ export async function shadowSetCommand(
       bridge.request("shadow/set", { device, desired, ...(options.enforce && { enforce: true }) }),
     ),
     options,
+    Object.keys(desired),
   );
 }
 
-export function printShadow(shadow: ShadowView, options: Pick<SiteOptions, "json">): void {
+/** The device has had no time to confirm the keys in `justSet`. */
+export function printShadow(
+  shadow: ShadowView,
+  options: Pick<SiteOptions, "json">,
+  justSet: readonly string[] = [],
+): void {
   if (options.json) return printJson(shadow);
   const keys = [...new Set([...Object.keys(shadow.desired), ...Object.keys(shadow.reported)])].sort();
   const show = (value: Value | undefined) => (value === undefined ? dim("–") : String(value));
+  const difference = (key: string) => (justSet.includes(key) ? "not confirmed yet" : red("differs"));
   const rows = keys.map((key) => [
     key,
     show(shadow.desired[key]),
@@ -171,7 +178,7 @@ export function printShadow(shadow: ShadowView, options: Pick<SiteOptions, "json
     shadow.overruled?.[key]
       ? red(`overruled by ${shadow.overruled[key]}`)
       : key in shadow.delta
-        ? red("differs")
+        ? difference(key)
         : green("in step"),
   ]);
   print(`${shadow.device}  desired version ${shadow.version}, reported ${shadow.reportedVersion}`);

@@ -1,4 +1,4 @@
-/** What `tardi shadow get` says of a conflict. */
+/** What `tardi shadow` says of a conflict, and of a value that was just set. */
 import { expect, test, vi } from "vitest";
 import { printShadow } from "../../../host/cli/site/site-commands.ts";
 
@@ -13,4 +13,13 @@ test("a conflict names each side, and the way out", () => {
   expect(write.mock.calls.join("")).toContain(
     "fan: false at barn is in effect, not removed at attic. Set the value again",
   );
+});
+
+test("a value that was just set is not shown as a fault", () => {
+  using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  const desired = { fan: true, lamp: true };
+  printShadow({ device: "one", desired, reported: {}, delta: desired, version: 2, reportedVersion: 1 }, {}, [
+    "fan",
+  ]);
+  expect(write.mock.calls.join("")).toMatch(/fan.*not confirmed yet\nlamp.*differs/);
 });
