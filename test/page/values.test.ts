@@ -109,7 +109,7 @@ test("an operator corrects a meter on the page and by command, and the audit log
     .poll(async () => (await ask(http, "/api/devices/meter-main")).json.counts?.readings, POLL)
     .toBe(6);
   await open("/device/meter-main");
-  await shows(".consumption", /505 m³ in all/);
+  await shows(".consumption", / today, 505 m³ in all/);
   await page.getByText("1 doubtful reading").click();
   await page.getByRole("button", { name: /^Correct the reading/ }).click();
   await expectUsable(page, "corrections");

@@ -17,6 +17,11 @@ import { Corrections } from "./corrections.tsx";
 
 const ASK_AGAIN_MS = 60_000;
 const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };
+const PRESENT: Readonly<Record<PeriodUnit, string>> = {
+  hour: "this hour",
+  day: "today",
+  month: "this month",
+};
 
 export function Consumption({ device }: { readonly device: DeviceSummary }) {
   const { id, metrics } = device;
@@ -58,10 +63,12 @@ export function Periods({ path, canCorrect }: { readonly path: string; readonly 
   const amounts = periods.map(({ amount = 0 }) => amount);
   const [low, high] = [Math.min(0, ...amounts), Math.max(0, ...amounts)];
   const percent = (amount: number): string => `${(100 * amount) / (high - low || 1)}%`;
+  const present = periods.at(-1)?.amount;
   const rows = periods.map((one) => [one.name, one.amount, remarksOf(one)]);
   return (
     <>
       <p>
+        <strong>{present === undefined ? "No reading" : valueText(present, unit)}</strong> {PRESENT[by]},{" "}
         <strong>{valueText(total, unit)}</strong> in all, and at most {valueText(high, unit)} in one {by}.{" "}
         <span class="quiet">
           Times are in {timeZone}. A striped bar is estimated, incomplete or uncertain.
