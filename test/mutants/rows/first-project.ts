@@ -53,9 +53,9 @@ export const ROWS: readonly Mutant[] = [
   },
   {
     name: "first project: a stopped node keeps the alert of a unit that it has handed over",
-    file: "host/gateway/links/modbus/modbus-source.ts",
-    find: "host.serves(binding.device)",
-    replace: "true",
+    file: "host/gateway/links/modbus/modbus-device.ts",
+    find: "this.stop();",
+    replace: "this.close();",
     test: "test/host/gateway/modbus/polling.test.ts",
   },
 ];

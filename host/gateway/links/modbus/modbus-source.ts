@@ -61,10 +61,7 @@ export class ModbusSource implements ProxySource {
 
   close(): void {
     this.#stopLooking();
-    for (const { device, binding, host } of this.#slots) {
-      if (host.serves(binding.device)) device?.close();
-      else device?.stop();
-    }
+    for (const { device } of this.#slots) device?.close();
     for (const { line } of this.#slots) line.close();
   }
 
