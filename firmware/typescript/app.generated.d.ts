@@ -117,9 +117,10 @@ declare module "tardigrade/app" {
   /**
    * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
    * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
+   * Without a reading or a target, the write is urgent, so a relay does not wait for its `minOnMs`.
    */
   export function twoPointControl(input: Metric, load: {
-    write(on: boolean): void;
+    write(on: boolean, isUrgent?: boolean): void;
   }, options: TwoPointOptions): void;
 
   export interface PidOptions extends ControlOptions<number> {
@@ -244,19 +245,24 @@ declare module "tardigrade/app" {
     toggle(): void;
   }
 
-  /** An output that rests for `minOffMs` before each start, also the first. It needs the capability `pins`. */
-  export class Relay {
+  export interface RelayOptions extends OutputOptions {
     /** Most relay modules are off at the high level. */
-    constructor(pin: number, options: OutputOptions & {
-      offLevel: "low" | "high";
-      minOffMs?: number;
-    });
+    readonly offLevel: "low" | "high";
+    /** The relay rests for this time before each start, also the first. */
+    readonly minOffMs?: number;
+    /** An earlier `write(false)` takes effect only at the end of this time (up to a day or `maxOnMs`). */
+    readonly minOnMs?: number;
+  }
+
+  /** An output with minimum times, for a pump, a valve or a compressor. It needs the capability `pins`. */
+  export class Relay {
+    constructor(pin: number, options: RelayOptions);
     /** Whether the relay really is on. */
     get isOn(): boolean;
     /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
     get hasTripped(): boolean;
-    /** A relay that still rests ignores true, so write it again later. */
-    write(on: boolean): void;
+    /** A relay that still rests ignores true, so write it again later. `isUrgent` overrides `minOnMs`. */
+    write(on: boolean, isUrgent?: boolean): void;
   }
 
   /** A PWM output. It needs the capability `pins`. */

@@ -25,19 +25,20 @@ export interface TwoPointOptions extends ControlOptions<boolean> {
 /**
  * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
  * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
+ * Without a reading or a target, the write is urgent, so a relay does not wait for its `minOnMs`.
  * @setup
  */
 export function twoPointControl(
   input: Metric,
-  load: { write(on: boolean): void },
+  load: { write(on: boolean, isUrgent?: boolean): void },
   options: TwoPointOptions,
 ): void {
   const { below, above } = options;
   if (!(below + above > 0)) throw new RangeError("below and above must add up to more than 0.");
   const raises = options.effect === "raises";
   follow(input, options, (value, target) => {
-    if (target === undefined) load.write(false);
-    else if (value === undefined) load.write(options.safeLevel ?? false);
+    if (target === undefined) load.write(false, true);
+    else if (value === undefined) load.write(options.safeLevel ?? false, true);
     else if (value <= target - below) load.write(raises);
     else if (value >= target + above) load.write(!raises);
   });

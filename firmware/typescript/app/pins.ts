@@ -3,6 +3,7 @@ import * as sdk from "tardigrade/firmware";
 import { Relay as RelayDriver } from "tardigrade/firmware/drivers/relay";
 
 const FULL_SCALE = 65_535;
+const DAY_MS = 86_400_000;
 
 export interface OutputOptions {
   /**
@@ -34,14 +35,26 @@ export class Output {
   }
 }
 
-/** An output that rests for `minOffMs` before each start, also the first. It needs the capability `pins`. */
+export interface RelayOptions extends OutputOptions {
+  /** Most relay modules are off at the high level. */
+  readonly offLevel: "low" | "high";
+  /** The relay rests for this time before each start, also the first. */
+  readonly minOffMs?: number;
+  /** An earlier `write(false)` takes effect only at the end of this time (up to a day or `maxOnMs`). */
+  readonly minOnMs?: number;
+}
+
+/** An output with minimum times, for a pump, a valve or a compressor. It needs the capability `pins`. */
 export class Relay {
   private readonly driver: RelayDriver;
+  private readonly run: MinimumRun | undefined;
   private status = 0;
 
-  /** Most relay modules are off at the high level. @setup */
-  constructor(pin: number, options: OutputOptions & { offLevel: "low" | "high"; minOffMs?: number }) {
-    this.driver = new RelayDriver(pin, offLevelOf(options), options.maxOnMs ?? 0, options.minOffMs ?? 0);
+  /** @setup */
+  constructor(pin: number, options: RelayOptions) {
+    const { minOnMs, maxOnMs = 0 } = options;
+    this.driver = new RelayDriver(pin, offLevelOf(options), maxOnMs, options.minOffMs ?? 0);
+    this.run = minOnMs === undefined ? undefined : new MinimumRun(this.driver, minOnMs, maxOnMs);
   }
   /** Whether the relay really is on. */
   get isOn(): boolean {
@@ -51,9 +64,35 @@ export class Relay {
   get hasTripped(): boolean {
     return this.status === -sdk.OUTPUT_TRIPPED;
   }
-  /** A relay that still rests ignores true, so write it again later. */
-  write(on: boolean): void {
-    this.status = this.driver.write(on);
+  /** A relay that still rests ignores true, so write it again later. `isUrgent` overrides `minOnMs`. */
+  write(on: boolean, isUrgent?: boolean): void {
+    const { run } = this;
+    this.status = run === undefined ? this.driver.write(on) : run.write(on, isUrgent === true);
+  }
+}
+
+/** Delays an early "off". It must not be ignored, because an app may write it only once. */
+class MinimumRun {
+  private startedUs = 0;
+  private timer = 0;
+
+  constructor(
+    private readonly driver: RelayDriver,
+    private readonly minOnMs: number,
+    maxOnMs: number,
+  ) {
+    if (!(minOnMs >= 0 && minOnMs <= (maxOnMs || DAY_MS)))
+      throw new RangeError("minOnMs must be 0 to a day, and at most maxOnMs.");
+  }
+
+  write(on: boolean, isUrgent: boolean): number {
+    const { driver } = this;
+    clearTimeout(this.timer);
+    if (!driver.isOn) this.startedUs = sdk.now();
+    const leftMs = this.minOnMs - (sdk.now() - this.startedUs) / 1000;
+    if (on || isUrgent || !driver.isOn || leftMs <= 0) return driver.write(on);
+    this.timer = setTimeout(() => driver.write(false), Math.ceil(leftMs));
+    return 0;
   }
 }
 

@@ -61,6 +61,7 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
     'metric("f", "", { filters: [], maxDropped: -1 })': "maxDropped",
     'new LocalTime("Europe/Berlin")': "POSIX",
     'settingGroup("g", { a: { initial: 1 } }, { check: ({ a }) => a > 1 })': "initial value must pass",
+    'new Relay(3, { offLevel: "low", minOnMs: 2000, maxOnMs: 1000 })': "at most maxOnMs",
     "median(0)": "1 to 255",
     "dropOutliers(2, 1)": "3 to 255",
     "dropOutside(2, 1)": "lower limit first",

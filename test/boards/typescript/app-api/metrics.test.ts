@@ -36,6 +36,8 @@ export function setup() {
     at: { type: "number", min: 0, max: 8 },
     value: { type: "number", min: -999, max: 999, isOptional: true },
   }, ({ at, value }) => metrics[at].record(value === 999 ? NaN : value));
+  const relay = new Relay(14, { offLevel: "low", minOnMs: 4500 });
+  twoPointControl(input, relay, { ...both, effect: "raises", below: 1, above: 2 });
   command("value", {}, () => input.value ?? -1);
 }`),
 );
@@ -159,4 +161,18 @@ test("PID control brings a room that loses heat to its target", async () => {
     celsius += (5 + 25 * levels().valve - celsius) / 10;
   }
   expect(celsius).toBeCloseTo(20, 1);
+});
+
+test.each([
+  ["delays an early off", [0, 50, 20, 20, 20], "11110"],
+  ["drops that off at a later on", [0, 50, 0, 20, 20, 50], "111110"],
+  ["does not hold up a safe level", [0, FAILED, 0, 50, 20, 20, 20], "1011110"],
+])("a relay's minOnMs %s", async (_, values, expected) => {
+  const { feed, board } = await start();
+  let levels = "";
+  for (const value of values) {
+    await feed(value);
+    levels += Math.sign(board.pin(14));
+  }
+  expect(levels).toBe(expected);
 });
