@@ -10,7 +10,7 @@ import { ERRORS } from "../../protocols/table.ts";
 import { type Environment, loadDocument } from "../config/load.ts";
 import { ConfigSchema, TOKEN_CHARS_MIN } from "../config/schema.ts";
 import { ROLES } from "../gateway/access/access-file.ts";
-import { Alerts, checkAlerts } from "../gateway/features/alerts/config.ts";
+import { Alerts, checkAlerts, Ignored } from "../gateway/features/alerts/config.ts";
 import { KINDS } from "../gateway/features/alerts/kinds.ts";
 import { checkLogin, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
@@ -61,7 +61,7 @@ const site = text("Name of a site", NAME);
 const code = Type.Optional(
   oneOf([...Object.keys({ ...ERRORS, ...KINDS }), ...FLEET_CODES], { description: "Code of an alert" }),
 );
-const { receivers, ignore, maintenance, waitSeconds } = Alerts.properties;
+const { receivers, maintenance, waitSeconds } = Alerts.properties;
 const listOf = <P extends TProperties>(description: string, properties: P) =>
   Type.Optional(Type.Array(Type.Object(properties, closed), { maxItems: 256, description }));
 const FleetAlerts = Type.Object(
@@ -71,7 +71,7 @@ const FleetAlerts = Type.Object(
       sites: User.properties.sites,
     }),
     ignore: listOf("Alerts of which nobody is notified", {
-      ...ignore.items.properties,
+      ...Ignored.properties,
       site: Type.Optional(site),
       code,
     }),

@@ -28,6 +28,8 @@ export interface Heard {
   readonly atMs: number;
   /** The silence after which it is offline, and whether its own pauses say so. */
   readonly limitMs: number;
+  /** The settings give that limit for a third-party device, so nothing needs to be learnt. */
+  readonly isStated?: boolean;
   readonly hasRhythm: boolean;
   /** It is a board that stays awake between its messages. */
   readonly isAwake?: boolean;
@@ -37,8 +39,11 @@ export interface Heard {
 const LOOKS = 4;
 /** A silent device is asked this many looks before its limit. It is more than one, as a look may be late. */
 const ASKED_LOOKS = 1.25;
-/** A sleeper is back asleep after the first time. An awake board reports its resources within the second. */
-export const AWAKE_MS = { after: 60_000, within: 900_000 };
+/**
+ * A sleeper is back asleep after the first time. An awake board reports its resources within the second. That
+ * report comes just under a minute after a reading that is sent every five minutes, as is the default.
+ */
+export const AWAKE_MS = { after: 50_000, within: 900_000 };
 const ANSWER_MS = 2000;
 /**
  * Each answer triples the time until the next question, so the pause before an answer counts only up to this.
@@ -148,6 +153,7 @@ export class PresenceBoard {
       atMs: presence.heardMs,
       limitMs: this.#limitMs(device, presence),
       hasRhythm: presence.rhythm.isKnown,
+      ...(this.#free.has(device) && Number.isFinite(this.#silences.get(device)) && { isStated: true }),
       ...(isAwake(presence) && { isAwake: true }),
     };
   }

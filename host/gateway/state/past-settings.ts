@@ -8,6 +8,7 @@ export const PAST_SETTINGS_MAX = 8;
 export interface PastMembership {
   readonly untilMs: number;
   readonly tags: readonly string[];
+  readonly place?: string;
   readonly isOutOfService: boolean;
   readonly isRemoved: boolean;
 }
@@ -19,9 +20,9 @@ interface Row extends Partial<Omit<PastMembership, "untilMs">> {
 
 /** Call it before the change is applied. */
 export function noteMembership(row: Row, change: Partial<PastMembership>, wallMs: number): void {
-  const { tags = [], isOutOfService = false, isRemoved = false, memberships = [] } = row;
-  const past = { untilMs: Math.floor(wallMs), tags, isOutOfService, isRemoved };
-  const fields = ["tags", "isOutOfService", "isRemoved"] as const;
+  const { tags = [], place = "", isOutOfService = false, isRemoved = false, memberships = [] } = row;
+  const past = { untilMs: Math.floor(wallMs), tags, place, isOutOfService, isRemoved };
+  const fields = ["tags", "place", "isOutOfService", "isRemoved"] as const;
   if (fields.some((field) => String(change[field] ?? past[field]) !== String(past[field])))
     row.memberships = [...memberships, past].slice(-PAST_SETTINGS_MAX);
 }

@@ -44,7 +44,7 @@ export function summaryOf(
 }
 
 /** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
-function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
+export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
   if (givenLabel) return { label: givenLabel };
   return label && !id.endsWith(label) ? { label } : {};
 }

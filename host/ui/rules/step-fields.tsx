@@ -13,6 +13,9 @@ const STEPS = {
   Notify: ["notify", "title", "link", "picture", "key", "receiver", "severity", "always"],
   "Withdraw a notice": ["withdraw", "always"],
   "Stop an automation": ["stop", "device", "always"],
+  "Add a note": ["note", "device", "onFailure", "always"],
+  "Start a period": ["startPeriod", "device", "key", "onFailure", "always"],
+  "End a period": ["endPeriod", "device", "key", "onFailure", "always"],
   Wait: ["waitSeconds", "always"],
   "Wait for a condition": ["waitUntil", "forSeconds", "timeoutSeconds", "onTimeout"],
 };

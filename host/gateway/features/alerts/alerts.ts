@@ -15,6 +15,7 @@ import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
 import { FileRecords } from "./file-records.ts";
+import { IdleDevices } from "./idle-devices.ts";
 import { generalReceivers } from "./match.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { occurrences } from "./recurring.ts";
@@ -90,8 +91,13 @@ export function alerts(
         else logger.info(`alert cleared: ${alert.message}`, fields);
       },
     });
-    const findings = new Findings(host, alerting.site.conditions, site?.gateway);
     const sources = new Sources(host);
+    const findings = new Findings(
+      host,
+      alerting.site.conditions,
+      site?.gateway,
+      new IdleDevices(sources, settings),
+    );
     const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems };
     const watches = WATCHES.map((open) => open(parts));
     const deviceErrors = new DeviceErrors(monitor);

@@ -16,8 +16,10 @@ import {
   text,
   whole,
 } from "../../../io/yaml/schema-parts.ts";
+import { expressionProblem } from "../expressions/expression.ts";
 import { MAX_AGE_SECONDS } from "../expressions/sample.ts";
 import { KINDS } from "./kinds.ts";
+import { SAFETY_CODES } from "./match.ts";
 import { receiverProblem } from "./receiver-config.ts";
 import { expressionProblemsOf } from "./rules/rule-expressions.ts";
 import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "./settings.ts";
@@ -118,12 +120,22 @@ const Rule = Type.Object(
   closed,
 );
 
-const Ignored = Type.Object(
+export const Ignored = Type.Object(
   {
     code: Type.Optional(
       oneOf(Object.keys({ ...ERRORS, ...KINDS }), { description: "Only alerts with this code" }),
     ),
     ...WHICH,
+  },
+  closed,
+);
+
+const IgnoredUnless = Type.Object(
+  {
+    ...Ignored.properties,
+    unless: Type.Optional(
+      text('Expression that is true while the device needs its alerts, such as mode != "off"'),
+    ),
   },
   closed,
 );
@@ -239,7 +251,11 @@ export const Alerts = section(
       default: [],
       description: "Rules that raise an alert about a reading, a state or an event",
     }),
-    ignore: Type.Array(Ignored, { maxItems: 200, default: [], description: "Alerts that are never raised" }),
+    ignore: Type.Array(IgnoredUnless, {
+      maxItems: 200,
+      default: [],
+      description: "Alerts that are not raised",
+    }),
     maintenance: Type.Optional(
       Type.Array(Window, {
         maxItems: 50,
@@ -290,9 +306,7 @@ export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, mes
   check("thresholds", alerts.thresholds, (one) =>
     (one.code ?? one.severity) ? undefined : "needs a code, a severity or both",
   );
-  check("ignore", alerts.ignore, (one) =>
-    Object.keys(one).length > 0 ? undefined : "needs a code, device, tag or place",
-  );
+  check("ignore", alerts.ignore, ignoreProblem);
   check("maintenance", alerts.maintenance ?? [], ({ timeZone }) =>
     timeZone === undefined || isTimeZone(timeZone)
       ? undefined
@@ -303,6 +317,15 @@ export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, mes
     for (const [key, problem] of expressionProblemsOf(rule))
       add(["alerts", "rules", index, key], `${dotted(["alerts", "rules", index, key])} ${problem}`);
   check("receivers", alerts.receivers, receiverProblem);
+}
+
+function ignoreProblem({ unless, ...match }: Static<typeof IgnoredUnless>): string | undefined {
+  if (Object.keys(match).length === 0) return "needs a code, device, tag or place";
+  if (unless === undefined) return undefined;
+  if (SAFETY_CODES.test(match.code ?? ""))
+    return `cannot have unless, because an idle device still raises ${match.code}; remove unless to ignore it always`;
+  const problem = expressionProblem(unless, "truth", true);
+  return problem && `has an unless that ${problem}`;
 }
 
 /** The keys that a rule cannot have, by what it checks. */

@@ -1,7 +1,7 @@
 /** Whether a silence, a rule or a receiver means a device or a condition. */
 import { SEVERITIES, type Severity } from "../../../../protocols/table.ts";
 import type { Condition } from "./records.ts";
-import type { Receiver } from "./settings.ts";
+import type { AlertSettings, Receiver } from "./settings.ts";
 import type { AlertMatch, DeviceMatch } from "./types.ts";
 
 type Subject = Partial<Pick<Condition, "code" | "device" | "tags" | "place" | "gateway" | "site">>;
@@ -22,14 +22,11 @@ export function matches(
 }
 
 /** A device that is out of service can still burn, leak, leave a pump on, or have a run under way. */
-const SAFETY_CODES = /^(WATER_LEAK|SMOKE|GAS_LEAK|CARBON_MONOXIDE|HAZARD_|OUTPUT_|AUTOMATION_)/;
+export const SAFETY_CODES = /^(WATER_LEAK|SMOKE|GAS_LEAK|CARBON_MONOXIDE|HAZARD_|OUTPUT_|AUTOMATION_)/;
 
-export function isIgnored(
-  { ignore }: { readonly ignore: readonly AlertMatch[] },
-  condition: Condition,
-): boolean {
+export function isIgnored({ ignore }: Pick<AlertSettings, "ignore">, condition: Condition): boolean {
   const isIdle = condition.isOutOfService === true && !SAFETY_CODES.test(condition.code);
-  return isIdle || ignore.some((one) => matches(one, condition));
+  return isIdle || ignore.some((one) => one.unless === undefined && matches(one, condition));
 }
 
 /** Returns the receivers that get more than the notices of steps that name them. */

@@ -42,7 +42,7 @@ export interface Condition {
   /** How often its event has happened. */
   readonly occurrences?: number;
   readonly device?: string;
-  /** Its device is idle on purpose. */
+  /** Its device is idle on purpose, as a person has said or an entry of `ignore` has found. */
   readonly isOutOfService?: boolean;
   readonly tags?: readonly string[];
   readonly place?: string;

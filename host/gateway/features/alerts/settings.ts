@@ -85,7 +85,7 @@ export interface AlertSettings {
   /** A battery is low at this percentage or less. */
   readonly batteryLowPercent: number;
   readonly rules: readonly Rule[];
-  readonly ignore: readonly AlertMatch[];
+  readonly ignore: readonly (AlertMatch & { readonly unless?: string })[];
   readonly receivers: readonly Receiver[];
   readonly maintenance?: readonly RecurringWindow[];
 }

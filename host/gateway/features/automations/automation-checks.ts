@@ -7,6 +7,7 @@ import { expressionProblem } from "../expressions/expression.ts";
 import { AUTOMATION_NAME, DAY_SECONDS, WEEK_SECONDS } from "./config.ts";
 import { type Add, checkEach, type Report } from "./config-checks.ts";
 import { isSameBranch } from "./runs/branches.ts";
+import { isAboutNotes } from "./runs/note-steps.ts";
 import { fixedSeconds, perDevice, withDevice, withSingleTriggers } from "./short-forms.ts";
 import { OFFSET_MS_MAX, readTime, triggerNamesOf, triggersOf } from "./triggers/settings.ts";
 import {
@@ -25,6 +26,7 @@ const AUTOMATION_BYTES_MAX = 8192;
 const PER_DEVICE_MAX = 64;
 /** An event or a schedule counts as this many triggers, because its last firings are stored. */
 const REMEMBERING_WEIGHT = 4;
+const NOTE_KINDS = ["note", "startPeriod", "endPeriod"];
 /** The keys that make sense only beside one of some others. */
 const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonly string[]>>>> = {
   trigger: {
@@ -35,22 +37,22 @@ const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonl
     days: ["at", "everyMinutes"],
   },
   step: {
-    device: ["set", "command", "stop"],
+    device: ["set", "command", "stop", ...NOTE_KINDS],
     args: ["command"],
     payload: ["publish"],
     retain: ["publish"],
     title: ["notify"],
     link: ["notify"],
     picture: ["notify"],
-    key: ["notify"],
+    key: ["notify", "startPeriod", "endPeriod"],
     receiver: ["notify"],
     severity: ["notify"],
     waitUntil: ["timeoutSeconds"],
     timeoutSeconds: ["waitUntil"],
     forSeconds: ["waitUntil"],
     onTimeout: ["waitUntil"],
-    onFailure: ["set", "command", "publish"],
-    always: ["set", "command", "publish", "notify", "withdraw", "stop", "waitSeconds"],
+    onFailure: ["set", "command", "publish", ...NOTE_KINDS],
+    always: ["set", "command", "publish", "notify", "withdraw", "stop", "waitSeconds", ...NOTE_KINDS],
   },
 };
 
@@ -147,7 +149,9 @@ function checkKeys(
 function checkStep(step: Step, hasDevice: boolean, report: Report): void {
   const { set, command, device } = step;
   checkKeys(step, STEP_KINDS, NEEDS.step, report);
-  report([], (set ?? command) !== undefined && device === undefined && !hasDevice && "needs a device");
+  const needsDevice = (set ?? command) !== undefined || isAboutNotes(step);
+  report(["endPeriod"], step.endPeriod === false && "must be true; remove the step to let the period go on");
+  report([], needsDevice && device === undefined && !hasDevice && "needs a device");
   report(
     ["onFailure"],
     step.always &&

@@ -91,7 +91,7 @@ const Computed = Type.Object(
 
 const Step = Type.Object(
   {
-    device: devices("Device that gets the states or the command, or whose run is stopped"),
+    device: devices("Device that gets the states, the command or the note, or whose run is stopped"),
     set: values("States or variables to set"),
     command: optionalText("Name of a command to send"),
     args: values("Arguments of the command"),
@@ -113,12 +113,15 @@ const Step = Type.Object(
     link: optionalText("URL that the message links to, in which {{ expressions }} are filled in"),
     picture: optionalText("URL of a picture for the message, in which {{ expressions }} are filled in"),
     key: optionalText(
-      "Name under which the message stands until a later one replaces it, or a step withdraws it",
+      "Name under which the message or the period stands until a later one replaces it, or a step ends it",
     ),
     receiver: optionalText("The only alert receiver that gets the message"),
     severity: choice(SEVERITIES, "Severity of the message (default: warning)"),
     withdraw: optionalText("Key of the messages to withdraw, whichever automation has sent them"),
     stop: optionalText("Name of an automation whose runs are cancelled, except for their steps with always"),
+    note: optionalText("Note to add to the device, in which {{ expressions }} are filled in"),
+    startPeriod: optionalText("Name of a period to start, such as a batch; {{ expressions }} are filled in"),
+    endPeriod: flag("End the device's period that a step with the same key, or likewise none, has started"),
     waitSeconds: seconds("Time to wait"),
     waitUntil: optionalText("Expression to wait for; needs timeoutSeconds"),
     forSeconds: count("Seconds for which that expression must stay true", 0, DAY_SECONDS),

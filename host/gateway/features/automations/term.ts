@@ -34,6 +34,8 @@ export class Term {
   #names = new Set<string>();
   /** It is used once, for the first plan. */
   #seenMs: number | undefined;
+  /** The time of the last step of a clock before that mark was written. */
+  readonly #seenMoveMs: number | undefined;
   #seenDueMs = 0;
   #isTidying = false;
 
@@ -49,7 +51,8 @@ export class Term {
       onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts),
     };
     this.triggers = new Triggers(parts.sources, () => this.runners.values());
-    const { timeMs = 0 } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
+    const { timeMs = 0, moveMs } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
+    this.#seenMoveMs = moveMs;
     this.#seenMs = Math.max(timeMs - SEEN_MARGIN_MS, parts.host.clock.wallMs() - LOOK_BACK_MS_MAX);
     this.#seenDueMs = parts.host.clock.monotonicMs() + 2 * SEEN_MARGIN_MS;
     for (const [key, text] of stored) {
@@ -64,10 +67,11 @@ export class Term {
 
   plan({ automations, paused, changedMs, isStart }: Plan): void {
     const move = this.#parts.sources.host.time.lastMove;
+    // A mark from before a step back has the old clock's time.
     const wasClockSet =
       move !== undefined &&
       this.#seenMs !== undefined &&
-      move.wallMs - Math.min(move.stepMs, 0) >= this.#seenMs;
+      move.wallMs - (move.wallMs === this.#seenMoveMs ? 0 : Math.min(move.stepMs, 0)) >= this.#seenMs;
     const arming = {
       wasClockSet,
       fromMs: Math.min(this.#seenMs ?? changedMs, changedMs),
@@ -131,7 +135,7 @@ export class Term {
   }
 
   async #tidy(): Promise<void> {
-    const { clock } = this.#parts.sources.host;
+    const { clock, time } = this.#parts.sources.host;
     this.#isTidying = true;
     for (const [id, runner] of this.runners.size > this.#wanted.size ? this.runners : []) {
       if (this.#wanted.has(runner)) continue;
@@ -148,7 +152,7 @@ export class Term {
       !this.records.failure
     ) {
       this.#seenDueMs = clock.monotonicMs() + SEEN_EVERY_MS;
-      await this.records.write(SEEN_KEY, { timeMs: clock.wallMs() });
+      await this.records.write(SEEN_KEY, { timeMs: clock.wallMs(), moveMs: time.lastMove?.wallMs });
     }
     this.#isTidying = false;
   }

@@ -26,6 +26,9 @@ export const STEP_KINDS = [
   "notify",
   "withdraw",
   "stop",
+  "note",
+  "startPeriod",
+  "endPeriod",
   "waitSeconds",
   "waitUntil",
 ] as const;
@@ -90,6 +93,9 @@ export interface Step {
   readonly severity?: Severity;
   readonly withdraw?: string;
   readonly stop?: string;
+  readonly note?: string;
+  readonly startPeriod?: string;
+  readonly endPeriod?: boolean;
   readonly waitSeconds?: Seconds;
   readonly waitUntil?: string;
   readonly timeoutSeconds?: Seconds;

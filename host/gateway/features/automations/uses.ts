@@ -89,9 +89,21 @@ function usesOfStep(step: Step, { device, set = {} }: Step): readonly Use[] {
   return [
     ...(["if", "waitUntil"] as const).flatMap((key) => read([key], step[key], "truth")),
     ...(["waitSeconds", "timeoutSeconds"] as const).flatMap((key) => duration(key, step[key])),
-    ...(["set", "args", "payload", "notify", "title", "link", "picture", "key", "withdraw"] as const).flatMap(
-      (key) => templatesIn(step[key]).flatMap((text) => read([key], text, "any")),
-    ),
+    ...(
+      [
+        "set",
+        "args",
+        "payload",
+        "notify",
+        "title",
+        "link",
+        "picture",
+        "key",
+        "withdraw",
+        "note",
+        "startPeriod",
+      ] as const
+    ).flatMap((key) => templatesIn(step[key]).flatMap((text) => read([key], text, "any"))),
     ...Object.entries(set).map(([name, value]) => ({
       path: ["set", prefix + name],
       device,

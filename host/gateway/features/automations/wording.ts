@@ -41,6 +41,9 @@ function actionText(step: Step, ownDevice: string): string {
   if (notify !== undefined) return step.receiver ? `notify ${step.receiver}` : "notify";
   if (step.withdraw !== undefined) return `withdraw the notice ${step.withdraw}`;
   if (step.stop !== undefined) return `stop the automation ${step.stop}${step.device ? ` of ${device}` : ""}`;
+  if (step.note !== undefined) return `add a note to ${device}`;
+  if (step.startPeriod !== undefined) return `start a period of ${device}`;
+  if (step.endPeriod) return `end the period of ${device}`;
   const held = step.forSeconds ? ` for ${secondsText(step.forSeconds)}` : "";
   return waitUntil === undefined
     ? `wait ${secondsText(waitSeconds)}`

@@ -70,7 +70,9 @@ export function expressionProblem(
     const fleeting = inputs.find(({ clock }) => clock === "random" || clock === "second");
     if (fleeting && triggerNames.length === 0)
       return `has ${fleeting.text}, whose result changes all the time and cannot be watched; use it in an automation's onlyIf or steps`;
-    const own = inputs.find((input) => !hasDevice && isOwn(input) && input.word === undefined);
+    const own = inputs.find(
+      (input) => !hasDevice && (isOwn(input) || input.relation) && input.word === undefined,
+    );
     return own && `has ${own.text} without a device; add device, tag or place, or write device("ID").NAME`;
   } catch (error) {
     return `is not a valid expression: ${(error as Error).message}`;

@@ -6,6 +6,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { mapInSteps, type Steps } from "../../../core/steps.ts";
 import { AHEAD_MS_MAX } from "../../state/device-row.ts";
+import { wasElsewhere } from "../../state/places.ts";
 import type { Worded } from "../../value-words.ts";
 import { BoundInput, labelOfDevice } from "./bound-input.ts";
 import { clockValueAt } from "./clock-values.ts";
@@ -15,7 +16,7 @@ import type { Program, Result, Scope } from "./program.ts";
 import type { Sample } from "./sample.ts";
 import { MAX_AGE_SECONDS } from "./sample.ts";
 import { findSeries, type Source, type SourceReader, searchKeyOf, unitOf } from "./source.ts";
-import { type Sources, VIRTUAL_APP } from "./sources.ts";
+import type { Sources } from "./sources.ts";
 import type { SeriesName, Stored } from "./stored-samples.ts";
 import { type Input, keyOfName, TRIGGER_DEVICE } from "./translation.ts";
 
@@ -124,6 +125,13 @@ export class Formula implements Scope, SourceReader {
     } finally {
       this.#missing = undefined;
     }
+  }
+
+  /** Says which input stands for one device but finds several, if there is such an input. */
+  describeAmbiguity(): string | undefined {
+    const found = this.#bound.find(({ input, sources }) => input.relation && !input.aggregate && sources[1]);
+    const devices = found?.sources.slice(0, 2).map(({ device }) => device);
+    return found && `${found.input.text} finds both ${devices?.join(" and ")}. Correct the devices' places.`;
   }
 
   /** Returns whether one of its windows has no result. */
@@ -326,11 +334,32 @@ export class Formula implements Scope, SourceReader {
   #read(bound: BoundInput): Result {
     const { input, sources, past } = bound;
     if (input.key === "") return this.#readOther(bound);
+    if (input.relation !== undefined) return this.#readRelated(bound);
     if (input.aggregate !== undefined)
       return bound.aggregated((source) => this.#readSource(source), this.#options.readsIdle);
     if (bound.isWord) return input.word;
     const value = this.#readSource(sources[0] as Source);
     return past && value !== undefined && value !== null ? past.at(this.#timeMs, this.#isSoFar) : value;
+  }
+
+  /** What a hydrometer has measured before it was moved says nothing about its present tank. */
+  #readRelated(bound: BoundInput): Result {
+    const { input, sources } = bound;
+    const { host } = this.#all;
+    const read = (source: Source): Result => {
+      const inner = host.row(input.relation === "inside" ? source.device : this.#options.device);
+      const isBeforeMove = (timeMs: number) => inner && wasElsewhere(inner, timeMs, host.clock.wallMs());
+      if (isBeforeMove(this.#timeMs)) return null;
+      const value = this.#readSource(source);
+      if (value === undefined || source.isState || input.relation === "around") return value;
+      const at = source.indexAt(this.#timeMs);
+      return isBeforeMove(source.samples[at]?.timeMs ?? this.#timeMs) ? null : value;
+    };
+    if (sources[0] === undefined) return null;
+    if (input.aggregate !== undefined) return bound.aggregated(read);
+    if (sources.length === 1) return read(sources[0]);
+    for (const source of sources) this.#missing?.add(source);
+    return undefined;
   }
 
   #readSource(source: Source): Result {
@@ -391,10 +420,8 @@ export class Formula implements Scope, SourceReader {
     this.#bound = inputs.map((input, at) => {
       const { tag, key } = input;
       if (!tag && before[at]) return before[at];
-      // A total that was given the tag of its parts must not count itself.
-      const devices = tag
-        ? all.rowsOf({ tag }).flatMap(({ id, app }) => (app === VIRTUAL_APP ? [] : id))
-        : [this.#deviceOf(input)];
+      const own = this.#deviceOf(input);
+      const devices = tag ? all.membersOf(tag, input.relation, own) : [own];
       const sources = key === "" ? [] : devices.map((id) => all.open(id, searchKeyOf(input), this));
       return new BoundInput(all.host, input, sources, this.maxAgeMs);
     });

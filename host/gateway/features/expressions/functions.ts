@@ -69,7 +69,7 @@ export const STRING_TESTS = new Map<string, (text: string, part: string) => bool
 ]);
 export const FUNCTIONS = [
   ...new Set([...MATH.keys(), ...AGGREGATES, ...WINDOWS, ...CLOCKS]),
-  ..."since online label known value state device tag".split(" "),
+  ..."since online label known value state device tag inside around".split(" "),
 ];
 /** What to write for the functions that people know from other languages. */
 export const FOREIGN_FUNCTIONS = new Map(

@@ -2,13 +2,14 @@
 
 import type { Applied } from "../../state/apply-message.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
+import { isInside } from "../../state/places.ts";
 import type { TakeStep } from "../../time/gateway-time.ts";
 import { matches } from "../alerts/match.ts";
 import type { DeviceMatch } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { reportLagOf } from "./report-lag.ts";
 import { Source, type SourceReader } from "./source.ts";
-import { keyOfName } from "./translation.ts";
+import { type Input, keyOfName } from "./translation.ts";
 
 /** The app of the devices that have only computed values. */
 export const VIRTUAL_APP = "computed-values";
@@ -17,6 +18,8 @@ const TRIM_EVERY_MS = 60_000;
 export interface ComputedFacts {
   /** Returns whether the device has such a computed value, even if that has had no result yet. */
   has(device: string, key: string): boolean;
+  /** Returns what a computed value reads, also through other computed values. */
+  inputsOf(device: string, key: string): readonly Source[];
   /** Returns whether it is a computed value that does not apply at that time. */
   isNull(device: string, key: string, timeMs: number): boolean;
   /** Returns whether it is a computed value that does not apply, or only waits for its window to fill. */
@@ -88,6 +91,19 @@ export class Sources {
       ({ id: device, tags = [], place = "", isRemoved }) =>
         !isRemoved && matches(match, { device, tags, place }),
     );
+  }
+
+  /** Returns the members of a tag that an expression of this device reads. */
+  membersOf(tag: string, relation: Input["relation"], device: string): readonly string[] {
+    const own = this.host.row(device);
+    const isRelated = (row: DeviceRow): boolean =>
+      own !== undefined &&
+      !row.isOutOfService &&
+      (relation === "inside" ? isInside(row, own) : isInside(own, row));
+    // A total that was given the tag of its parts must not count itself.
+    return this.rowsOf({ tag })
+      .filter((row) => (relation ? isRelated(row) : row.app !== VIRTUAL_APP))
+      .map(({ id }) => id);
   }
 
   /** Returns the devices that a setting applies to. The empty id stands for the site as a whole. */

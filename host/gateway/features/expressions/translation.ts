@@ -36,6 +36,8 @@ export interface Input {
   readonly key: string;
   readonly device?: string;
   readonly tag?: string;
+  /** It reads only the tag's member that is inside the rule's own device, or around it. */
+  readonly relation?: (typeof RELATIONS)[number];
   /** If the device has a metric and a state of that name, this is the state. */
   readonly prefersState?: boolean;
   /** What a name such as `on` means if the device has no value of that name. */
@@ -64,6 +66,7 @@ export interface Term extends Node {
 /** The `device` of an input such as `device(trigger.device).NAME`. No device can have this id. */
 export const TRIGGER_DEVICE = "(trigger.device)";
 
+const RELATIONS = ["inside", "around"] as const;
 const TYPE_WORDS = {
   number: "a number",
   seconds: "a number",
@@ -106,7 +109,7 @@ export class Translation {
     if (this.#terms > 2 * NODES_MAX) throw new Error(TOO_MANY_NODES);
     const { op, text, args, name = "", value } = node;
     const named = namedIn(node);
-    if (named?.tag !== undefined && !this.#isOfMember)
+    if (named?.tag !== undefined && !named.relation && !this.#isOfMember)
       throw new Error(`${text} stands for several values; put it into one of ${AGGREGATES.join(", ")}`);
     if (named) return this.#input({ ...named, ...(/^(true|false)$/i.test(text) && wordIn(node)), ...more });
     switch (op) {
@@ -224,6 +227,10 @@ export class Translation {
     const isSingle = named !== undefined && named.key !== "" && named.tag === undefined;
     const misused = (example: string): Error =>
       new Error(`${text} is not a valid use of ${name}; write ${name}${example}`);
+    if (named?.relation && (isOneOf(WINDOWS, name) || name === "since"))
+      throw new Error(
+        `${named.text} can be another device at each time; make it a computed value, and use ${name} on that`,
+      );
     if (isOneOf(AGGREGATES, name) && named?.tag !== undefined && second === undefined)
       return this.#input({ ...named, text, aggregate: name });
     if (isOneOf(TESTING_AGGREGATES, name) && first && !second) {
@@ -317,9 +324,16 @@ function namedIn(node: Node): Input | undefined {
   if (op !== "member" || !name) return undefined;
   if (owner?.text === "trigger") return { text, key: "", trigger: name };
   const device = owner?.text === "site" ? SITE_DEVICE : argumentOf(owner, "device");
-  const tag = argumentOf(owner, "tag");
+  const relation = RELATIONS.find((one) => argumentOf(owner, one));
+  const tag = argumentOf(owner, relation ?? "tag");
   if ((device ?? tag) === undefined) return undefined;
-  return { text, key: keyOfName(name), ...(device && { device }), ...(tag && { tag }) };
+  return {
+    text,
+    key: keyOfName(name),
+    ...(device && { device }),
+    ...(tag && { tag }),
+    ...(relation && { relation }),
+  };
 }
 
 function wordIn({ op, text }: Node): { readonly word: Value } | undefined {

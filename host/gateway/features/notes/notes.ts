@@ -3,6 +3,7 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { Serving } from "../../declaration.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
+import { isInside } from "../../state/places.ts";
 import { ucumOf } from "../../units.ts";
 import type { AlertView } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
@@ -67,6 +68,10 @@ class Notes implements NoteService {
       .sort((a, b) => b.fromMs - a.fromMs);
   }
 
+  async current(device: string): Promise<Note[]> {
+    return contentsOf(await this.#current(device));
+  }
+
   async save(input: NoteInput, by: string): Promise<Note> {
     const { clock, random, time } = this.#host;
     const {
@@ -86,7 +91,7 @@ class Notes implements NoteService {
     const fromMs = givenMs ?? Math.floor(clock.wallMs());
     const authors = before === undefined ? { by } : { by: before.by, changedBy: by };
     const note = checked({ ...input, ...authors, note: id, version: version + 1, fromMs }, row);
-    if (note.isPeriod) note.inside = before?.inside ?? this.#devicesInside(device);
+    if (note.isPeriod) note.inside = before?.inside ?? this.#devicesInside(row);
     await this.#write(note, { version: note.version, content: note });
     return note;
   }
@@ -140,13 +145,9 @@ class Notes implements NoteService {
   }
 
   /** A hydrometer moves on to another tank, so a period remembers it. */
-  #devicesInside(device: string): string[] {
-    const { projection, queries } = this.#host;
-    const names = [device, (queries.device(device)?.label ?? device).toLowerCase()];
-    return [...projection.rows.values()]
-      .filter(
-        ({ id, place = "", isRemoved }) => id !== device && !isRemoved && names.includes(place.toLowerCase()),
-      )
+  #devicesInside(outer: DeviceRow): string[] {
+    return [...this.#host.projection.rows.values()]
+      .filter((row) => !row.isRemoved && isInside(row, outer))
       .slice(0, INSIDE_MAX)
       .map(({ id }) => id);
   }

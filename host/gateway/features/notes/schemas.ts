@@ -8,6 +8,7 @@ import type { ReportSeries } from "../reports/types.ts";
 
 /** A device has at most this many notes. */
 export const NOTES_MAX = 2000;
+export const NOTE_CHARS_MAX = 1000;
 
 const time = (description: string) =>
   Type.Optional(Type.Integer({ minimum: 0, maximum: 1e13, description: `${description}, ms since 1970` }));
@@ -17,7 +18,9 @@ export const NoteInput = fields({
   device: DeviceId,
   note: Type.Optional(NoteId),
   version: Type.Optional(Type.Integer({ minimum: 0, description: "Version of the note that is replaced" })),
-  text: Type.Optional(Type.String({ maxLength: 1000, description: "The text, or the name of a period" })),
+  text: Type.Optional(
+    Type.String({ maxLength: NOTE_CHARS_MAX, description: "The text, or the name of a period" }),
+  ),
   fromMs: time("Its time, which is now by default"),
   isPeriod: Type.Optional(Type.Boolean({ description: "It lasts until toMs, or is still running" })),
   toMs: time("End of the period"),
@@ -73,6 +76,8 @@ export type PeriodReport = Omit<Static<typeof PeriodReport>, "series"> & {
 
 export interface NoteService {
   list(query: NoteQuery): Promise<Note[]>;
+  /** Returns all notes of a device. Unlike list(), it rejects without a majority. */
+  current(device: string): Promise<Note[]>;
   save(input: NoteInput, by: string): Promise<Note>;
   remove(which: OfNote): Promise<void>;
   report(which: OfNote, signal?: AbortSignal): Promise<PeriodReport>;

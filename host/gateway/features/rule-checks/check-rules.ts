@@ -82,6 +82,8 @@ export function checkRules(
     }
   };
   each("alert rule", ["alerts", "rules"], settings.alerts?.rules, checkAlertRule);
+  const ignored = settings.alerts?.ignore?.map((entry, index) => ({ ...entry, name: String(index + 1) }));
+  each("ignore entry", ["alerts", "ignore"], ignored, ({ unless }, at) => checkConditions({ unless }, at));
   each("computed value", ["computed"], settings.computed, checkComputed);
   each("automation", ["automations"], settings.automations, checkAutomation);
   each("output", ["outputs"], settings.outputs, (output, at) => {
@@ -140,7 +142,7 @@ function checkComputed(entry: Computed, at: At): void {
   checkExpression(expression, at(["formula"]), resultUnitOf(entry));
   if (!input || !unit || (resultUnitOf(entry) ?? scale ?? offset ?? integrateOver) !== undefined) return;
   const { site, reportFor } = at(["unit"]);
-  for (const row of site.rowsOf(input.device ? input : entry)) {
+  for (const row of site.rowsOf((input.device ?? input.relation) ? input : entry)) {
     const from = modelOf(row, input, site.meanings)?.unit ?? "";
     if (converterOf(from, ucumOf(unit)) === undefined) continue;
     const remedy = byHandText({ text, unit: from }, { text: "", unit: ucumOf(unit) });

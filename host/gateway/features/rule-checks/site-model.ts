@@ -2,7 +2,7 @@
 import { type DeviceRow, newRow } from "../../state/device-row.ts";
 import { declaredStatesOf, type GivenMeaning, Meanings } from "../../state/meanings.ts";
 import { matches } from "../alerts/match.ts";
-import type { Rule } from "../alerts/settings.ts";
+import type { AlertSettings, Rule } from "../alerts/settings.ts";
 import type { DeviceMatch } from "../alerts/types.ts";
 import { outputOf } from "../automations/computed/entry.ts";
 import type { AutomationSettings } from "../automations/types.ts";
@@ -11,7 +11,7 @@ import type { SiteLocation } from "../expressions/sun.ts";
 import { keyOfName } from "../expressions/translation.ts";
 
 export interface RuleSettings extends AutomationSettings {
-  readonly alerts?: { readonly rules: readonly Rule[] };
+  readonly alerts?: { readonly rules: readonly Rule[]; readonly ignore?: AlertSettings["ignore"] };
   readonly meanings?: readonly GivenMeaning[];
   readonly location?: SiteLocation;
 }

@@ -1,4 +1,4 @@
-/** Checks that the steps `withdraw` and `stop` name something that exists. */
+/** Checks that the steps `withdraw`, `endPeriod` and `stop` name something that exists. */
 import { nearest } from "../../../../protocols/nearest.ts";
 import type { Path } from "../../../io/yaml/path.ts";
 import type { WrittenAutomation } from "../automations/types.ts";
@@ -7,12 +7,19 @@ import type { Checking } from "./expression-checks.ts";
 export function checkTargets({ steps }: WrittenAutomation, at: (path: Path) => Checking): void {
   const { site } = at([]);
   const { automations = [] } = site.settings;
-  for (const [index, { withdraw, stop, device = [] }] of steps.entries()) {
+  for (const [index, { withdraw, endPeriod, key = "", stop, device = [] }] of steps.entries()) {
     if (withdraw !== undefined) {
-      const keys = automations.flatMap((one) => one.steps.flatMap(({ key }) => key ?? []));
-      if (!keys.some((key) => mayBeSame(key, withdraw)))
+      const keys = automations.flatMap((one) => one.steps.flatMap((step) => (step.notify && step.key) || []));
+      if (!keys.some((one) => mayBeSame(one, withdraw)))
         at(["steps", index, "withdraw"]).reportFor()(
           `no notice has the key ${withdraw}${hintOf(withdraw, keys)}`,
+        );
+    }
+    if (endPeriod) {
+      const starts = automations.flatMap((one) => one.steps.filter(({ startPeriod }) => startPeriod));
+      if (!starts.some((start) => mayBeSame(start.key ?? "", key)))
+        at(["steps", index, "endPeriod"]).reportFor()(
+          `no step starts a period ${key ? `with the key ${key}` : "without a key"}; give both steps the same key`,
         );
     }
     if (stop === undefined) continue;

@@ -81,6 +81,12 @@ const PlainRule = Type.Object(
       default: [],
       description: "Values to extract from the payload",
     }),
+    silentSeconds: Type.Optional(
+      whole(
+        "Seconds without a message after which a device of this family is silent (default: learnt, up to 25 hours)",
+        { minimum: 60, maximum: 604_800 },
+      ),
+    ),
     presence: Type.Optional(
       Type.Object(
         {

@@ -233,6 +233,8 @@ export interface Decoder {
    * Returns what to publish for a state that has no control, or undefined if the device has no such state.
    */
   encode?(target: Target, value: Value): Publish | undefined | Promise<Publish | undefined>;
+  /** Returns after which silence a device of that family is missed, if the settings say so. */
+  silentSecondsOf?(family: string): number | undefined;
   /** Returns the timer of a state, if the device is known to have one. */
   timerOf?(target: Target): OffTimer | undefined;
   /** Returns a request for a report, if the device does not answer `sent` when it changes nothing. */

@@ -79,6 +79,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     this.decoder = decoder;
     this.messages = messages;
     this.#host = host;
+    const silentSeconds = decoder.silentSecondsOf?.(app);
     this.port = host.device(
       id,
       {
@@ -96,7 +97,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
           onReleased();
         },
       },
-      { isFree: true },
+      { isFree: true, ...(silentSeconds && { silenceMs: 1000 * silentSeconds }) },
     );
     const known = host.known(id);
     this.values = new DeviceValues(known);

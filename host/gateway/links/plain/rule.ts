@@ -54,6 +54,8 @@ export interface Rule {
   readonly family: string;
   readonly topic: string;
   readonly fields?: readonly Field[];
+  /** It applies to the whole family. Of several rules, the first that has it counts. */
+  readonly silentSeconds?: number;
   /** The payload, or its `state`, says whether the device is online. Case does not matter. */
   readonly presence?: { readonly online: string; readonly offline: string };
 }
@@ -103,6 +105,8 @@ export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
   }));
   return {
     filters: distinctFilters(rules.map(({ topic }) => filterOf(topic))),
+    silentSecondsOf: (family) =>
+      rules.find((one) => one.family === family && one.silentSeconds)?.silentSeconds,
     decode: (topic, bytes, { isRetained = false } = {}) => {
       const byDevice = new Map<string, Said>();
       let payload: Json | undefined;

@@ -137,7 +137,9 @@ export class WatchedSeries implements SeriesName {
       );
       const breach = open.get(check);
       const replayed = replay.run(check, breach);
-      if (breach !== undefined && this.#behindSinceMs !== undefined) replayed.track.resume(breach);
+      // A rule's expression may be planned only after its device was heard by a clock that is behind.
+      const isBehind = this.#behindSinceMs !== undefined || (breach?.firedMs ?? 0) > nowMs + AHEAD_MS_MAX;
+      if (breach !== undefined && isBehind) replayed.track.resume(breach);
       this.#follow(check, replayed, earliest(startsMs)).isStanding = open.has(check);
     }
     this.last = replay.samples.at(-1);

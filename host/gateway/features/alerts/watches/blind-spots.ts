@@ -6,7 +6,7 @@ import { declaredStatesOf } from "../../../state/meanings.ts";
 import { isSameValue, wordsOfState } from "../../../value-words.ts";
 import { type Expression, guardedIn, isOwn } from "../../expressions/expression.ts";
 import type { Formula } from "../../expressions/formula.ts";
-import { findSeries } from "../../expressions/source.ts";
+import { findSeries, type Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { type Input, TRIGGER_DEVICE } from "../../expressions/translation.ts";
 import type { DeviceMatch } from "../types.ts";
@@ -17,12 +17,18 @@ import { MINUTE_MS, type WatchParts } from "./watch.ts";
 export const COORDINATOR = "bridge";
 /** The devices of a new site get this long to report. */
 const PATIENCE_MS = 10 * MINUTE_MS;
+/** After a start, a device that seldom reports gets up to this long for its first message. */
+const ARRIVAL_MS_MAX = 60 * MINUTE_MS;
+/** An alert about any further input does not count as the cause of an unknown result. */
+const CAUSES_MAX = 16;
 
 /** Returns what to write instead of a bare name that the rule's own devices lack. */
 export type Advise = (input: Input) => string | undefined;
 
 export interface Watched {
   readonly name: string;
+  /** The key of the computed value that the formula gives. */
+  readonly gives?: string;
   /** The node that serves this device looks after it. */
   readonly owner: string;
   /** It is empty for the site as a whole. */
@@ -89,15 +95,15 @@ export class BlindSpots {
     problems: () => readonly (readonly [string, string | undefined])[],
     watched: () => Iterable<Watched>,
   ): void {
-    const [{ host, findings, alerting }, kind, before] = [this.#parts, this.#kind, this.#sinceMs];
+    const [{ host, findings, alerting, sources }, kind, before] = [this.#parts, this.#kind, this.#sinceMs];
     const nowMs = host.clock.monotonicMs();
     if (nowMs < this.#dueMs || !alerting.site.records.isLoaded) return;
     this.#dueMs = nowMs + MINUTE_MS;
     this.#sinceMs = new Map();
     const idleId = (name: string): string => `blind ${COORDINATOR} ${kind} ${name}`;
-    const found = (id: string, finding: Finding): void => {
+    const found = (id: string, finding: Finding, patienceMs = PATIENCE_MS): void => {
       this.#sinceMs.set(id, before.get(id) ?? nowMs);
-      if (nowMs - (before.get(id) ?? nowMs) >= PATIENCE_MS) findings.ofSite(id, finding);
+      if (nowMs - (before.get(id) ?? nowMs) >= patienceMs) findings.ofSite(id, finding);
     };
     for (const [name, cause] of host.ownership.isSpokesman ? problems() : [])
       if (cause !== undefined)
@@ -107,7 +113,7 @@ export class BlindSpots {
           cause,
           advice: `Correct or remove the ${kind}.`,
         });
-    for (const { name, owner, device, formula } of watched()) {
+    for (const { name, gives, owner, device, formula } of watched()) {
       const missing = formula.missingAt(formula.presentMs());
       if (missing.length === 0 || host.row(device)?.isOutOfService) continue;
       // A tag may include devices that have nothing to do with the rule.
@@ -115,18 +121,29 @@ export class BlindSpots {
       if (own.length > 0 && own.every(({ series }) => !series)) continue;
       const unknown = missing.filter((one) => one.series || own.includes(one)).slice(0, 5);
       if (unknown.length === 0) continue;
-      found(`blind ${owner} ${kind} ${name} of ${device}`, {
-        code: "VALUE_UNKNOWN",
-        group: `blind ${kind} ${name}`,
-        summary: `The ${kind} ${name} has no result${device && ` for ${device}`}`,
-        ofMany: `give the ${kind} ${name} no result`,
-        cause: `These values are missing or too old: ${unknown.map((one) => `${one.name} of ${one.device}`).join(", ")}.`,
-        follows: [
-          idleId(name),
-          ...unknown.flatMap((one) => [`silent ${one.device}`, `sensor ${one.device} ${one.series?.name}`]),
-        ],
-        ...(device && { device }),
-      });
+      const causes = unknown.flatMap((one) => [
+        one,
+        ...(sources.computed?.inputsOf(one.device, one.name) ?? []),
+      ]);
+      const patienceMs = Math.max(PATIENCE_MS, ...causes.map((one) => this.#arrivalMsOf(one.device)));
+      found(
+        `blind ${owner} ${kind} ${name} of ${device}`,
+        {
+          code: "VALUE_UNKNOWN",
+          group: `blind ${kind} ${name}`,
+          summary: `The ${kind} ${name} has no result${device && ` for ${device}`}`,
+          ofMany: `give the ${kind} ${name} no result`,
+          cause:
+            formula.describeAmbiguity() ??
+            `These values are missing or too old: ${unknown.map((one) => `${one.name} of ${one.device}`).join(", ")}.`,
+          follows: [idleId(name), ...new Set(causes.slice(0, CAUSES_MAX).flatMap(causeKeysOf))].filter(
+            (key) => key !== `unknown ${device} ${gives}`,
+          ),
+          ...(gives && { explains: [`unknown ${device} ${gives}`] }),
+          ...(device && { device }),
+        },
+        patienceMs,
+      );
     }
     for (const id of findings.conditions.all().keys()) {
       const [, owner = ""] = id.split(" ", 2);
@@ -134,4 +151,17 @@ export class BlindSpots {
         findings.clear(id);
     }
   }
+
+  /** The readings that a device has sent while the gateway was away are lost, which is not its fault. */
+  #arrivalMsOf(device: string): number {
+    const { host, alerting } = this.#parts;
+    const { quietMs = 0 } = alerting.site.records.all("patience").get(device) ?? {};
+    const isAwaited = host.ownership.serves(device) && host.heard(device) === undefined;
+    return isAwaited && quietMs <= ARRIVAL_MS_MAX ? quietMs : 0;
+  }
+}
+
+/** Returns the keys of the conditions that explain why a value is missing. */
+function causeKeysOf({ device, name, series }: Source): string[] {
+  return [`silent ${device}`, `sensor ${device} ${series?.name}`, `unknown ${device} ${name}`];
 }

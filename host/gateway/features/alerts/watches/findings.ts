@@ -3,6 +3,7 @@ import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { suspectOf } from "../../insight/causes.ts";
+import type { IdleDevices } from "../idle-devices.ts";
 import { KINDS } from "../kinds.ts";
 import { rankOf } from "../match.ts";
 import type { Condition } from "../records.ts";
@@ -28,12 +29,19 @@ export class Findings {
   readonly conditions: WriteBehind<"conditions">;
   readonly #host: GatewayHost;
   readonly #gateway: string | undefined;
+  readonly #idle: IdleDevices | undefined;
   /** When this node last wrote each condition, by the monotonic clock. */
   readonly #writtenMs = new Map<string, number>();
   #searchesMs: readonly number[] = [];
 
-  constructor(host: GatewayHost, conditions: WriteBehind<"conditions">, gateway: string | undefined) {
+  constructor(
+    host: GatewayHost,
+    conditions: WriteBehind<"conditions">,
+    gateway: string | undefined,
+    idle?: IdleDevices,
+  ) {
     this.#host = host;
+    this.#idle = idle;
     this.conditions = conditions;
     this.#gateway = gateway;
   }
@@ -76,10 +84,12 @@ export class Findings {
     for (const [key, { tags, place, isOutOfService, ...condition }] of this.conditions.all()) {
       const row = rowOf(condition.device ?? "");
       if (row === undefined || !ownership.serves(row.id)) continue;
+      const notes = this.#notesOf(row, condition, isOutOfService);
       if (row.isRemoved && key === condition.id) this.clear(key);
-      else if (JSON.stringify({ tags, place, isOutOfService }) !== JSON.stringify(notesOf(row)))
-        this.conditions.set(key, { ...condition, ...notesOf(row) });
+      else if (JSON.stringify({ tags, place, isOutOfService }) !== JSON.stringify(notes))
+        this.conditions.set(key, { ...condition, ...notes });
     }
+    this.#idle?.dropUnused();
   }
 
   /** Returns the condition that a finding stands for. One that is `known` keeps its place in its alert. */
@@ -94,9 +104,24 @@ export class Findings {
       severity: CODES[finding.code].severity,
       sinceMs: nowMs,
       foundMs: nowMs,
-      ...notesOf(this.#host.row(finding.device ?? "")),
+      ...this.#notesOf(this.#host.row(finding.device ?? ""), finding, known?.isOutOfService),
       ...finding,
       ...(known && { sinceMs: known.sinceMs, foundMs: known.foundMs }),
+    };
+  }
+
+  #notesOf(
+    row: DeviceRow | undefined,
+    { code, breach }: Pick<Condition, "code" | "breach">,
+    wasIdle = false,
+  ): Pick<Condition, "tags" | "place" | "isOutOfService"> {
+    if (row === undefined) return {};
+    // A breach that has ended while its device was idle is no news when the device is needed again.
+    const staysIdle = wasIdle && breach?.endedMs !== undefined;
+    return {
+      ...(row.tags && { tags: row.tags }),
+      ...(row.place && { place: row.place }),
+      ...((row.isOutOfService || staysIdle || this.#idle?.isIdle(row, code)) && { isOutOfService: true }),
     };
   }
 
@@ -141,14 +166,6 @@ function isNews(finding: Finding, known: Condition): boolean {
     breach?.sinceMs !== known.breach?.sinceMs ||
     breach?.endedMs !== known.breach?.endedMs
   );
-}
-
-function notesOf(row: DeviceRow | undefined): Pick<Condition, "tags" | "place" | "isOutOfService"> {
-  return {
-    ...(row?.tags && { tags: row.tags }),
-    ...(row?.place && { place: row.place }),
-    ...(row?.isOutOfService && { isOutOfService: true }),
-  };
 }
 
 export function valuesOf({ id, values }: DeviceRow, only?: string): readonly LastValue[] {

@@ -69,6 +69,11 @@ export function silenceWatch(parts: WatchParts): Watch {
 
   const patienceOf = ({ id }: DeviceRow, habit: Habit, heard: Heard | undefined): Patience => {
     const known = kept.get(id);
+    if (heard?.isStated) {
+      const stated = { quietMs: heard.limitMs, goneMs: heard.limitMs };
+      if (known?.quietMs !== stated.quietMs) kept.set(id, stated);
+      return stated;
+    }
     habit.stays ||= known?.stays === true && known.goneMs === 0;
     const learnt = heard && learntPatience(habit, heard);
     if (learnt === undefined) return known ?? { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS };

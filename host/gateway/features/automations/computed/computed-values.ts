@@ -125,6 +125,7 @@ export class ComputedValues {
       () =>
         Array.from(this.#instances.values(), ({ device, value: { entry, formula } }) => ({
           name: entry.name,
+          gives: keyOfName(outputOf(entry)),
           owner: device,
           device,
           formula,

@@ -5,6 +5,7 @@
 import { matches } from "../../alerts/match.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
+import type { Source } from "../../expressions/source.ts";
 import type { ComputedFacts, Sources } from "../../expressions/sources.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import type { Computed } from "../types.ts";
@@ -31,6 +32,19 @@ export class NullResults implements ComputedFacts {
 
   has(device: string, key: string): boolean {
     return this.#entries.get(key)?.some((one) => this.#isOn(one, device)) === true;
+  }
+
+  inputsOf(device: string, key: string): readonly Source[] {
+    const inputs = new Set<Source>();
+    const collect = ({ sources }: Formula): boolean => {
+      for (const source of sources) {
+        inputs.add(source);
+        this.#test("inputs", source.device, source.name, collect);
+      }
+      return true;
+    };
+    this.#test("inputs", device, key, collect);
+    return [...inputs];
   }
 
   isNull(device: string, key: string, timeMs: number): boolean {

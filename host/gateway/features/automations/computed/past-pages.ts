@@ -171,7 +171,8 @@ function stretchAt({ host, device, periods, entries }: PastParts, fromMs: number
   const sources = new Sources({ ...host, row });
   new NullResults(sources).plan(entries);
   const formula = formulaOf(sources, entry, { device });
-  const tags = compile(entry.formula, typeOf(entry)).inputs.flatMap(({ tag }) => tag ?? []);
+  const { inputs } = compile(entry.formula, typeOf(entry));
+  const tags = inputs.flatMap(({ tag }) => tag ?? []);
   const hasTag = (one: Pick<DeviceRow, "tags">): boolean => tags.some((tag) => one.tags?.includes(tag));
   const members =
     tags.length === 0
@@ -181,6 +182,7 @@ function stretchAt({ host, device, periods, entries }: PastParts, fromMs: number
   let knownMs = 0;
   for (const { memberships = [] } of [
     ...members,
+    ...inputs.flatMap(({ relation }) => (relation === "around" && host.row(device)) || []),
     ...formula.sources.flatMap((one) => host.row(one.device) ?? []),
   ]) {
     toMs = Math.min(toMs, memberships.find(({ untilMs }) => untilMs > fromMs)?.untilMs ?? toMs);

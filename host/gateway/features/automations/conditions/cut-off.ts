@@ -13,6 +13,7 @@ import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
 import { splitVariables } from "../../shadows/variable-store.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { decideBranches, isConditional } from "../runs/branches.ts";
+import { isAboutNotes } from "../runs/note-steps.ts";
 import type { StepRecord } from "../runs/records.ts";
 import { endsOf, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.ts";
 import { presentSeconds } from "../short-forms.ts";
@@ -48,7 +49,7 @@ function cutOffStepsOf(
 }
 
 function withoutVariables(host: GatewayHost, step: Step, device: string): Step {
-  if (step.set === undefined) return step;
+  if (step.set === undefined) return isAboutNotes(step) ? LEFT_OUT : step;
   const { others } = splitVariables(host.row(step.device ?? device), step.set);
   return others ? { ...step, set: others } : LEFT_OUT;
 }

@@ -79,7 +79,7 @@ function standingIn(alerts: StateRecord["alerts"]): readonly (readonly [string, 
   return Object.entries(alerts).filter(([, { notice, isOver }]) => notice?.key !== undefined && !isOver);
 }
 
-function textOf(template: string, evaluate: Evaluate, charsMax: number): string {
+export function textOf(template: string, evaluate: Evaluate, charsMax: number): string {
   return String(filled(template, (text) => evaluate(text) ?? "unknown"))
     .slice(0, charsMax)
     .toWellFormed();

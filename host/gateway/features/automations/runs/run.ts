@@ -17,6 +17,7 @@ import { type ActionResult, DEFAULTS, type RunView, type Step } from "../types.t
 import { setsOnlyVariables } from "../variables/steps.ts";
 import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
+import { isAboutNotes } from "./note-steps.ts";
 import { isAboutRunners } from "./other-runners.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
 import { ALWAYS_MS, NOTE_CHARS_MAX, type RunParts, StepActions } from "./step-actions.ts";
@@ -156,6 +157,7 @@ export class Run {
       switchesOff(this.#actions.steps, step) ||
       (step.notify ?? step.publish) !== undefined ||
       isAboutRunners(step) ||
+      isAboutNotes(step) ||
       setsOnlyVariables(sources.host, step, device)
     );
   }

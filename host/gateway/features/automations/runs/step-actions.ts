@@ -10,6 +10,7 @@ import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { VIRTUAL_APP } from "../../expressions/sources.ts";
 import type { ValueType } from "../../expressions/translation.ts";
+import type { NoteService } from "../../notes/schemas.ts";
 import { isLock } from "../../outputs/device-terms.ts";
 import { splitVariables, type VariableStore } from "../../shadows/variable-store.ts";
 import { WEEK_SECONDS } from "../config.ts";
@@ -26,7 +27,8 @@ import {
 } from "../types.ts";
 import { setsOnlyVariables } from "../variables/steps.ts";
 import { writerText } from "../wording.ts";
-import { type Notice, noticeKeyOf, noticeOf } from "./notices.ts";
+import { isAboutNotes, writeNotes } from "./note-steps.ts";
+import { type Notice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
 import {
   type IsSettled,
   isAboutRunners,
@@ -74,6 +76,7 @@ export class StepActions {
   async perform(one: StepRecord): Promise<ActionResult | undefined> {
     const { set, command, args, publish, notify, always = false, device = this.#parts.device } = one.step;
     if (publish !== undefined) return void (await this.#publish(one, publish));
+    if (isAboutNotes(one.step)) return void (await this.#writeNotes(one, device));
     if (notify !== undefined) {
       // A notice with a key stands, so a step with `always` must get to withdraw it.
       this.#record.hasActed ||= one.step.key !== undefined;
@@ -284,6 +287,20 @@ export class StepActions {
     this.#parts.sources.host.broker.publish(topic, payload, { qos: 1, retain: one.step.retain === true });
   }
 
+  /** A note has the time at which its step was due, however long the attempts take. */
+  async #writeNotes(one: StepRecord, device: string): Promise<void> {
+    const { host } = this.#parts.sources;
+    if (!host.time.isSet) throw new TardigradeError("CLOCK_DRIFT", "The gateway's clock is not set.");
+    if (one.state === "pending") await this.#begin(one);
+    await writeNotes(host.serviceOf("notes") as NoteService, one.step, {
+      device,
+      stepId: this.#idOf(one),
+      by: `automation ${this.#record.limits.name}`,
+      timeMs: Math.round(host.clock.wallMs() - this.#ageMs() + (one.dueMs ?? 0)),
+      fill: (template, charsMax) => textOf(template, (text) => this.#valueIfKnown(text), charsMax),
+    });
+  }
+
   #begin(one: StepRecord): Promise<void> {
     one.state = "begun";
     this.#record.hasActed = true;
@@ -330,7 +347,7 @@ export class StepActions {
 /** Returns the step without its condition and with its computed duration, as far as those are decided. */
 function decidedStep({ step, verdict, isOwed, seconds }: StepRecord): Step {
   // It sets no state and takes next to no time, so it must not put off the end of a timed decision.
-  if (isAboutRunners(step)) return LEFT_OUT;
+  if (isAboutRunners(step) || isAboutNotes(step)) return LEFT_OUT;
   if ((verdict ?? isOwed ?? seconds) === undefined) return step;
   const { if: _if, else: _else, ...taken } = step;
   const isTaken = isOwed || verdict === true;
