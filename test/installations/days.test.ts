@@ -12,11 +12,12 @@ const NAMES = ["cold-chain", "irrigation", "energy"];
 const FOLDERS = NAMES.map((name) => join(ROOT, "docs/examples", name));
 /** These seeds find the bugs in mutants/rows/installations.ts. Check that again if you change the events. */
 const SHORT = [
+  { name: "brewery", days: 1, seed: 1 },
   { name: "cold-chain", days: 2, seed: 1 },
   { name: "irrigation", days: 2, seed: 1 },
   { name: "energy", days: 2, seed: 1 },
 ];
-const YEARS = [1, 2, 3, 4, 5].flatMap((seed) => NAMES.map((name) => ({ name, days: 365, seed })));
+const YEARS = [1, 2, 3, 4, 5].flatMap((seed) => SHORT.map(({ name }) => ({ name, days: 365, seed })));
 
 // Each run has a process of its own, because it measures the heap.
 test.each(byTier({ short: SHORT, deep: YEARS }))(

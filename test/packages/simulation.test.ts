@@ -39,7 +39,7 @@ test("a project from the brewery passes its own tests", LONG, async () => {
   const flags = byTier({ short: ["--test-skip-pattern=two days|after an update"], deep: [] });
   const { code, stdout, stderr } = await node(...flags, "cellar/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toContain(`pass ${byTier({ short: 14, deep: 16 })}`);
+  expect(stdout).toContain(`pass ${byTier({ short: 15, deep: 17 })}`);
 });
 
 test.runIf(IS_DEEP)("the brewery gets through a fortnight", { timeout: 3_600_000 }, async () => {

@@ -15,15 +15,25 @@ type Color = "red" | "green" | "black";
 
 const here = (file: string) => new URL(file, import.meta.url);
 
-/** Sets up six tanks, of which three have just been filled. */
+const RECIPES: readonly (readonly [name: string, profile: string, hydrometer?: Color])[] = [
+  ["Pale ale", "18=2?1.030 20/1 20=4?1.012, 2/2 2=4", "red"],
+  ["Lager", "9=1 12/2 12=5?1.018 15/1, 2/3 2=2", "green"],
+  ["Saison", "19=1 24/2 24=5?1.012, 2/3 2=3", "black"],
+  ["Stout", "17=2 20/1 20=4, 2/3 2=4"],
+  ["Wheat", "20=1 17/1 17=5, 2/3 2=4"],
+  ["Bitter", "19=2 15/2 15=3, 2/3 2=4"],
+];
+
+/** Sets up six tanks that have just been filled. */
 export default async function brewery(simulation: Simulation) {
   const cellar = await addCellar(simulation);
   const tanks = [];
-  for (const number of [1, 2, 3, 4, 5, 6]) tanks.push(await cellar.addTank(`fv-${number}`));
+  for (const [at, recipe] of RECIPES.entries()) {
+    const tank = await cellar.addTank(`fv-${at + 1}`);
+    await tank.brew(...recipe);
+    tanks.push(tank);
+  }
   await cellar.addAir();
-  await tanks[0]?.brew("Pale ale", "18=5? 21/1 21=2 2/2 2=4", "red");
-  await tanks[1]?.brew("Lager", "11=7? 15/1 15=1 2/3 2=2", "green");
-  await tanks[2]?.brew("Saison", "19=1 24/2 24=5? 2/3 2=3", "black");
   return { ...cellar, tanks };
 }
 
@@ -31,7 +41,15 @@ export default async function brewery(simulation: Simulation) {
 export async function addCellar(simulation: Simulation) {
   const site = await simulation.addSite(here("tardigrade.yaml"));
   const chiller = addChiller(site);
-  const hydrometers = addHydrometers(simulation, site);
+  const hydrometers = {
+    // The HTTP listener turns a request into this message.
+    red: addHydrometer(simulation, site, "ispindel-red", (sg) => ["ispindel/red", { gravity: Number(sg) }]),
+    green: addHydrometer(simulation, site, "ispindel-green", (sg) => ["ispindel/green/gravity", sg]),
+    black: addHydrometer(simulation, site, "tilt-black", (SG) => [
+      "tiltbridge/tilt_Black",
+      { Color: "Black", SG },
+    ]),
+  };
 
   async function addTank(device: string) {
     const board = await site.addBoard<TankParts>(device, here("tank/app.ts"));
@@ -46,25 +64,27 @@ export async function addCellar(simulation: Simulation) {
       if (valve.isOn && chiller.isPumping) probe.celsius -= (probe.celsius - chiller.celsius) / 200;
     });
     const set = (desired: object) => site.request("shadow/set", { device, desired });
+    /** A comma separates the steps of the fermentation from those of the conditioning. */
     async function brew(name: string, profile: string, hydrometer?: Color) {
       Object.assign(beer, { gravity: 1.05, finalGravity: 1.01 });
       board.parts.probe.celsius = Number.parseFloat(profile);
-      if (hydrometer) hydrometers.put(hydrometer, beer);
-      await set({ hydrometer: hydrometer ?? "none", og: beer.gravity });
-      await site.request("command", { device, name: "start", args: { name, profile } });
+      if (hydrometer) await hydrometers[hydrometer].put(device, beer);
+      const [profileFerment, profileCondition = ""] = profile.split(", ");
+      await set({ profileFerment, profileCondition, og: beer.gravity });
+      await site.request("command", { device, name: "start", args: { name } });
     }
     await simulation.pass("20s");
     return { board, beer, set, brew };
   }
 
   const addAir = () => site.addBoard<{ sensor: Scd4x; fan: Relay; horn: Relay }>("air", here("air/app.ts"));
-  return { site, chiller, addTank, addAir };
+  return { site, chiller, hydrometers, addTank, addAir };
 }
 
 function addChiller(site: Site) {
   const chiller = { celsius: -3, isPumping: false };
   const tenths = () => Math.round(chiller.celsius * 10) & 0xffff;
-  site.addModbusDevice("chiller", {
+  const device = site.addModbusDevice("chiller", {
     read: ({ start }) => [tenths(), tenths(), Number(chiller.isPumping)].slice(start),
     write: ({ start, values: [word = 0] }) => {
       if (start === 1) chiller.celsius = ((word << 16) >> 16) / 10;
@@ -74,27 +94,28 @@ function addChiller(site: Site) {
       chiller.isPumping = false;
     },
   });
-  return chiller;
+  return Object.assign(chiller, { device });
 }
 
-/** Each hydrometer floats in water until it is put into a beer. */
-function addHydrometers(simulation: Simulation, site: Site) {
-  const liquids = new Map<Color, { gravity: number }>();
-  const read = (color: Color) => (liquids.get(color)?.gravity ?? 1).toFixed(4);
-  const red = site.addMqttDevice("ispindel-red");
-  const green = site.addMqttDevice("ispindel-green");
-  const bridge = site.addMqttDevice("tilt-black");
-  function report() {
-    // The HTTP listener turns a request into this message.
-    red.publish("ispindel/red", { name: "red", battery: 3.9, gravity: Number(read("red")) });
-    green.publish("ispindel/green/gravity", read("green"));
-    bridge.publish("tiltbridge/tilt_Black", { Color: "Black", SG: read("black") });
-  }
+/** A hydrometer floats in water until it is put into a beer. It reports when it is switched on or moved. */
+export function addHydrometer(
+  simulation: Simulation,
+  site: Site,
+  id: string,
+  messageOf: (gravity: string) => [topic: string, payload: string | object],
+) {
+  let liquid = { gravity: 1 };
+  const report = (): boolean => device.publish(...messageOf(liquid.gravity.toFixed(4)));
+  const device = site.addMqttDevice(id, {
+    onPower: (hasPower) => hasPower && simulation.after("10s", report),
+  });
   simulation.after("10s", report);
   simulation.every("15m", report);
   return {
-    put(color: Color, beer: { gravity: number }) {
-      liquids.set(color, beer);
+    device,
+    async put(place: string, into = { gravity: 1 }) {
+      liquid = into;
+      await site.request("device/note", { device: id, place });
       report();
     },
   };

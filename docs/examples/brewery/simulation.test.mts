@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { createSimulation, displayText } from "tardigrade/testing";
-import { addCellar } from "./simulation.mts";
+import { addCellar, addHydrometer } from "./simulation.mts";
 
 async function start(t: TestContext) {
   const simulation = createSimulation();
@@ -101,19 +101,24 @@ test("the knob overrides the profile until somebody presses it", async (t) => {
 
 test("a brewer starts a batch, edits its profile and sees its progress", async (t) => {
   const { simulation, tank, states, latest } = await start(t);
-  for (const wrong of ["18", "18=", "18/2", "40=1", "18=1 2/1?"])
-    await assert.rejects(tank.brew("Ale", wrong));
   await tank.brew("Ale", "18=0.01 19=5");
-  await assert.rejects(tank.brew("A second batch", "18=5"));
-  await simulation.pass("20m");
-  await tank.set({ profile: "18=0.01 17=5 2/2" });
+  await assert.rejects(tank.brew("A second batch", "18=0.01 19=5"));
+  for (const wrong of ["", "18", "18=", "18/2", "40=1", "18=1?", "18=1?14"]) {
+    await tank.set({ profileFerment: wrong });
+    await simulation.pass("3m");
+    assert.equal(states().profileFerment, "18=0.01 19=5");
+  }
+  await tank.set({
+    profileFerment: "18=0.01 17=3?1.030 19.5/1 19.5=2?1.014 21/1 21=2",
+    profileCondition: "15/0.5 15=1 10/0.5 10=1 5/0.5 5=1 0.5/0.5 0.5=7",
+  });
   await simulation.pass("1m");
-  assert.partialDeepStrictEqual(states(), { batch: "Ale", day: 1, step: 2, phase: "hold" });
+  assert.partialDeepStrictEqual(states(), { batch: "Ale", day: 1, step: 2, daysLeft: 21 });
   assert.equal(latest("target"), 17);
 });
 
 test("each hydrometer gives its tank a gravity, an attenuation and an ABV", async (t) => {
-  const { simulation, tank, latest } = await start(t);
+  const { simulation, tank, hydrometers, latest } = await start(t);
   for (const [color, ...expected] of [
     ["red", 1.0312, 37.6, 2.5],
     ["green", 1.0234, 53.2, 3.5],
@@ -123,27 +128,39 @@ test("each hydrometer gives its tank a gravity, an attenuation and an ABV", asyn
     Object.assign(tank.beer, { gravity: expected[0], finalGravity: expected[0] });
     await simulation.pass("20m");
     assert.deepEqual([latest("gravity"), latest("attenuation"), latest("abv")], expected);
+    await hydrometers[color].put("Shelf");
     await tank.set({ mode: "empty" });
     await simulation.pass("1m");
   }
 });
 
-test("a step ends when the gravity is reached, but not by a hydrometer in water", async (t) => {
-  const { simulation, tank, states } = await start(t);
-  await tank.brew("Ale", "18=9? 19=5", "red");
+test("a further hydrometer needs only a tag and a place", async (t) => {
+  const { simulation, site, tank, latest } = await start(t);
+  addHydrometer(simulation, site, "ispindel-blue", () => ["ispindel/blue/gravity", "1.0432"]);
+  await tank.brew("Ale", "18=5");
+  await simulation.pass("1m");
+  await site.request("device/note", { device: "ispindel-blue", tags: ["hydrometer"], place: "FV 1" });
+  await simulation.pass("15m");
+  assert.equal(latest("gravity"), 1.0432);
+});
+
+test("each step ends when its gravity is reached, but not by a hydrometer in water", async (t) => {
+  const { simulation, tank, hydrometers, states } = await start(t);
+  await tank.brew("Ale", "18=9?1.030 19=9?1.020 20=9?1.012 21=5");
+  await hydrometers.red.put("fv-1");
   await simulation.pass("80m");
-  await tank.set({ hydrometer: "green" });
-  await simulation.pass("80m");
-  await tank.set({ hydrometer: "red" });
   assert.equal(states().step, 1);
-  tank.beer.gravity = 1.013;
-  await simulation.pass("80m");
-  assert.equal(states().step, 2);
+  tank.beer.gravity = 1.019;
+  await hydrometers.red.put("fv-1", tank.beer);
+  for (const step of [2, 3, 3]) {
+    await simulation.pass("70m");
+    assert.equal(states().step, step);
+  }
 });
 
 test("a step ends when the gravity has been stable for two days", async (t) => {
   const { simulation, tank, states, messages } = await start(t);
-  await tank.brew("Stout", "24=9? 23=5", "red");
+  await tank.brew("Stout", "24=9?1.014 23=5", "red");
   await simulation.pass("20m");
   Object.assign(tank.beer, { gravity: 1.018, finalGravity: 1.018 });
   await simulation.pass("47h");
@@ -184,13 +201,21 @@ test("the owner hears only of an alarm that nobody has acknowledged", async (t) 
   await simulation.until(() => /DEVICE_SILENT/.test(messages("owner")), "35m");
 });
 
-test("a tank that has been emptied raises no alarm", async (t) => {
-  const { simulation, tank, messages } = await start(t);
-  await tank.brew("Ale", "18=5?", "red");
-  await simulation.pass("4h");
+test("an empty tank and its hydrometer can be switched off without an alarm", async (t) => {
+  const { simulation, site, tank, hydrometers, messages } = await start(t);
+  await tank.brew("Ale", "18=5?1.014", "red");
+  await simulation.pass("3h");
   await tank.set({ mode: "empty" });
-  await simulation.pass("4h");
+  await simulation.pass("2h");
+  const switchOn = site.inject("power cut", { at: tank.board });
+  for (const { device } of Object.values(hydrometers)) site.inject("power cut", { at: device });
+  await simulation.pass("3h");
+  switchOn();
+  await simulation.pass("5m");
   assert.equal(messages(), "");
+  await tank.brew("Stout", "18=5");
+  await simulation.pass("5m");
+  assert.match(messages(), /^DEVICE_SILENT Red iSpindel.* is silent$/);
 });
 
 test("the cellar's screen charts the temperature, target and gravity of each tank", async (t) => {
@@ -206,7 +231,7 @@ test("the cellar's screen charts the temperature, target and gravity of each tan
 
 test("the brewer hears of a stuck fermentation", async (t) => {
   const { simulation, tank, messages } = await start(t);
-  await tank.brew("Ale", "24=9?", "black");
+  await tank.brew("Ale", "24=9?1.014", "black");
   tank.beer.finalGravity = 1.049;
   await simulation.pass("23h");
   assert.equal(messages(), "");
@@ -227,16 +252,21 @@ test("carbon dioxide starts the fan and the horn without a network, and then rea
   await simulation.until(() => /GAS_LEAK/.test(messages()), "3m");
 });
 
-test("a batch's report has its notes, its readings by hand and its figures", async (t) => {
+test("each batch gets a report with its notes, its readings by hand and its figures", async (t) => {
   const { simulation, site, tank } = await start(t);
   const save = (note: object) => site.request("notes/save", { device: "fv-1", ...note });
   await tank.brew("Ale", "18=5", "red");
-  await save({ note: "b1", text: "Ale", isPeriod: true });
   await simulation.pass("1h");
   await save({ text: "Dry hops added" });
   await save({ metric: "gravity", value: 1.049 });
   await simulation.pass("1m");
-  const report = await site.request("notes/report", { device: "fv-1", note: "b1" });
+  await tank.set({ mode: "empty" });
+  await simulation.pass("10m");
+  type Note = { note: string; text: string; fromMs: number; toMs: number };
+  const period = (await site.request<{ notes: Note[] }>("notes", { device: "fv-1" })).notes.at(-1);
+  assert.equal(period?.text, "Ale");
+  assert.equal(Math.round((period.toMs - period.fromMs) / 60_000), 61);
+  const report = await site.request("notes/report", { device: "fv-1", note: period.note });
   assert.partialDeepStrictEqual(report, { notes: [{ text: "Dry hops added" }], series: [{ metric: "abv" }] });
   assert.partialDeepStrictEqual(report, { notes: [{ value: 1.049 }], series: [{ metric: "gravity" }] });
 });

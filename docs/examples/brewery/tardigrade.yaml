@@ -11,17 +11,19 @@ mqtt:
 prometheus:
   readings: ["fv-*/*", "*/sg", air/co2]
 
-# Set the hydrometers to specific gravity.
+# Set the hydrometers to specific gravity, and let them report every 15 minutes.
 plain:
   rules:
     - family: ispindel # An iSpindel posts all its values at once by HTTP.
       topic: ispindel/{device}
+      silentSeconds: 40m
       fields: [{ path: gravity, metric: sg, unit: SG }, { path: battery, metric: voltage, unit: V }]
     - family: ispindel # By MQTT, it has a topic for each value.
       topic: ispindel/{device}/gravity
       fields: [{ metric: sg, unit: SG }]
     - family: tilt
       topic: tiltbridge/{tilt}
+      silentSeconds: 40m
       fields: [{ path: Color, as: device }, { path: SG, metric: sg, unit: SG }]
 
 modbus:
@@ -40,21 +42,11 @@ modbus:
         - { name: pump, address: 2, type: bit, bit: 0, writable: true }
 
 variables:
-  - { name: hydrometer, tag: tank, initial: none, choices: [none, red, green, black], label: Hydrometer }
   - { name: og, tag: tank, initial: 1.05, min: 1.01, max: 1.15, step: 0.001, label: Original gravity }
-  - { name: goal, tag: tank, initial: 1.014, min: 0.99, max: 1.1, step: 0.001, label: Step on at gravity }
 
 computed:
-  # A tank keeps its own history of gravity when a hydrometer moves on. Add a line for each one that you own.
-  - name: gravity
-    tag: tank
-    unit: SG
-    formula: >-
-      mode == "empty" ? null :
-      hydrometer == "red" ? device("ispindel-red").sg :
-      hydrometer == "green" ? device("ispindel-green").sg :
-      hydrometer == "black" ? device("tilt-black").sg :
-      null
+  # A tank keeps its own history of gravity when a hydrometer moves on.
+  - { name: gravity, tag: tank, formula: 'mode == "empty" ? null : inside("hydrometer").sg', unit: SG }
   - { name: attenuation, tag: tank, formula: "round(100 * (og - gravity) / (og - 1), 1)", unit: "%" }
   - { name: abv, tag: tank, formula: "round((og - gravity) * 131.25, 1)", unit: "%" }
 
@@ -65,23 +57,35 @@ meanings:
 outputs:
   - { name: glycol-pump, device: chiller, state: pump, while: any(tag("tank").cooling), ifUnknown: true }
 
-# The board ends each step when its time is up. This ends a step with "?" earlier.
-# A hydrometer that was left in water shows an attenuation of 100 %, and must not end it.
 automations:
+  - name: batch record
+    tag: tank
+    change: mode != "empty"
+    lateSeconds: 1d
+    whileRunning: queue
+    steps:
+      - { if: trigger.to, startPeriod: "{{ batch }}" }
+      - { else: true, endPeriod: true }
+  # The board ends each step when its time is up. This ends a step that has a goal earlier.
+  # A hydrometer that was left in water shows an attenuation of 100 %, and must not end it.
   - name: fermented
     tag: tank
     when: >-
-      mode == "profile" and phase == "ferment" and attenuation < 95 and
+      online() and goal > 0 and since(step) > 5m and attenuation < 95 and
       (gravity <= goal or attenuation >= 60 and movingMax(gravity, 48h) - movingMin(gravity, 48h) < 0.002)
     forSeconds: 1h
     steps:
       - { command: finish, args: { step: "{{ step }}" } }
+      - note: "A step has ended at a gravity of {{ gravity }}."
 
 # Carbon dioxide, dead probes and silent tanks need no rule.
 alerts:
   receivers:
     - { name: brewer, type: ntfy, urlEnv: BREWER_NTFY }
     - { name: owner, type: ntfy, urlEnv: OWNER_NTFY, afterMinutes: 30 }
+  ignore:
+    - { tag: tank, unless: mode != "empty" }
+    - { tag: hydrometer, unless: around("tank").mode != "empty" }
   rules:
     - name: off target
       tag: tank
@@ -90,7 +94,7 @@ alerts:
       advice: Check the chiller, the pump and the tank's valve.
     - name: stuck fermentation
       tag: tank
-      when: mode != "empty" and day > 1 and attenuation < 60 and abs(change(gravity, 24h)) < 0.002
+      when: mode != "empty" and day > 1 and attenuation < 60 and movingMax(gravity, 24h) - gravity < 0.002
       forSeconds: 1h
       advice: Take a sample. Rouse the yeast, or raise the temperature.
 
@@ -135,12 +139,13 @@ dashboards:
             items:
               - { kind: value, name: batch }
               - { kind: value, name: step }
-              - { kind: value, name: phase }
+              - { kind: value, name: daysLeft }
               - { kind: value, name: attenuation }
               - { kind: value, name: abv }
               - { kind: command, name: start }
               - { kind: control, name: mode }
-              - { kind: control, name: profile }
-              - { kind: control, name: hydrometer }
+              - { kind: control, name: profileFerment }
+              - { kind: control, name: profileCondition }
               - { kind: control, name: og }
-              - { kind: control, name: goal }
+      - title: Hydrometers
+        cards: [{ tag: hydrometer }]

@@ -22,11 +22,11 @@ export function loseDevice(
   site: Site,
   device: SiteDevice,
   kind: "power" | "network",
-  { withinMs = 5 * MINUTE, repair = (): void => undefined } = {},
+  { code = "DEVICE_SILENT", withinMs = 5 * MINUTE, repair = (): void => undefined } = {},
 ): Promise<void> {
   const { name, life, everybody } = site;
   const set = site.fault(kind === "power" ? "power cut" : "network outage", { at: device });
-  const duty = { codes: ["DEVICE_SILENT"], hiddenBy: "BOX_GONE", withinMs, to: everybody };
+  const duty = { codes: [code], hiddenBy: "BOX_GONE", withinMs, to: everybody };
   const fact = {
     site: name,
     device: device.id,
@@ -145,7 +145,7 @@ export const DISTURBANCES: Events = {
   "edit of the rules": async (site) => {
     const alerts: { rules: { name: string; metric?: string }[] } = site.config.alerts;
     const own = alerts.rules.filter(({ name }) => name !== "added");
-    const { metric = "" } = own.find((rule) => rule.metric) ?? {};
+    const { metric = "temperature" } = own.find((rule) => rule.metric) ?? {};
     const added =
       own.length < alerts.rules.length
         ? []

@@ -1,8 +1,10 @@
 /** Draws the events of an installation's life from a seed, and compares its reports with the truth. */
 
+import { isDeepStrictEqual } from "node:util";
 import type { DeviceSummary, ShadowView } from "../../../host/exports/gateway.ts";
 import type { FleetServer, ReportPage, ReportQuery } from "../../../host/exports/testing.ts";
 import type { Amounts } from "./amounts.ts";
+import { brewery } from "./brewery.ts";
 import { coldChain } from "./cold-chain.ts";
 import { energy } from "./energy.ts";
 import type { Events } from "./events.ts";
@@ -13,14 +15,16 @@ import type { Samples } from "./samples.ts";
 import type { Site } from "./site.ts";
 import { DAY, dayOf, HOUR, MINUTE } from "./time.ts";
 
-export const INSTALLATIONS = { "cold-chain": coldChain, irrigation, energy };
+export const INSTALLATIONS = { brewery, "cold-chain": coldChain, irrigation, energy };
 
 /** The episodes of a long run are spread out, so that it has about this many. */
 const EPISODES = 100;
 /** Growth is judged over a stretch without restarts, which begins when 90 days of minutes are stored. */
 const STEADY_DAYS = { from: 120, to: 180 };
 
-type Dashboards = { dashboards: { tiles: { device: string; name: string }[] }[] };
+type Dashboards = {
+  dashboards: { id: string; sections?: unknown; tiles: { device: string; name: string }[] }[];
+};
 
 export interface Installation {
   readonly sites: readonly Site[];
@@ -141,8 +145,12 @@ class Story {
 
   async #checkDashboards(): Promise<void> {
     for (const site of this.#installation.sites) {
-      const { tiles = [] } = (await site.simulated.request<Dashboards>("dashboards", {})).dashboards[0] ?? {};
-      this.#life.ledger.expect("the number of tiles", tiles.length, site.config.dashboards[0].tiles.length);
+      const [declared] = site.config.dashboards;
+      const { dashboards } = await site.simulated.request<Dashboards>("dashboards", {});
+      const { tiles = [], sections = [] } = dashboards.find(({ id }) => id === declared.id) ?? {};
+      if (!isDeepStrictEqual(sections, declared.sections ?? []))
+        this.#life.ledger.fail(`The dashboard ${declared.id} has other sections than its settings.`);
+      this.#life.ledger.expect("the number of tiles", tiles.length, declared.tiles?.length ?? 0);
       for (const { device, name } of tiles) {
         const { metrics } = await site.simulated.request<DeviceSummary>("device", { device });
         const { reported } = await site.simulated.request<ShadowView>("shadow/get", { device });

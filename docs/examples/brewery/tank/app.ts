@@ -15,33 +15,38 @@ import {
   round,
   Ssd1306,
   setting,
+  settingGroup,
   state,
   stored,
   twoPointControl,
 } from "tardigrade/app";
-import { DAY_MINUTES, parseProfile, targetAt } from "./profile";
+import { DAY_MINUTES, parseSteps, targetAt } from "./profile";
 
 const MINUTE_MS = 60_000;
-const OPEN_MINUTES_MIN = 3;
 /** This is more than the minutes of the longest step. */
 const STEP_SPAN = 100_000;
 
 const probe = new Ds18b20(new OneWire(22));
-const valve = new Relay(7, { offLevel: "high", minOffMs: 5 * MINUTE_MS });
+const valve = new Relay(7, { offLevel: "high", minOnMs: 3 * MINUTE_MS, minOffMs: 5 * MINUTE_MS });
 const display = new Ssd1306(new I2c(8, 9));
 const knob = new RotaryEncoder(10, 11);
 const button = new Button(12);
 
 const mode = setting("mode", "empty", { choices: ["empty", "profile", "manual"], label: "Mode" });
 const batch = setting("batch", "", { label: "Batch" });
-const profile = setting("profile", "18=5? 21/1 21=2 2/2 2=4", { parse: parseProfile, label: "Profile" });
+const profile = settingGroup(
+  "profile",
+  {
+    ferment: { initial: "18=5?1.014 21/1 21=2", parse: parseSteps, label: "Fermentation" },
+    condition: { initial: "2/2 2=4", parse: parseSteps, label: "Conditioning" },
+  },
+  { check: ({ ferment }) => ferment.at(0)?.isRamp === false },
+);
 const setPoint = setting("setPoint", 18, { min: 0, max: 35, step: 0.5, unit: "Cel", label: "Manual target" });
-const phase = state("phase", "none", {
-  choices: ["none", "ferment", "hold", "ramp", "done"],
-  label: "Phase",
-});
 const step = state("step", 0, { label: "Step" });
 const day = state("day", 0, { label: "Day" });
+const daysLeft = state("daysLeft", 0, { label: "Days left" });
+const goal = state("goal", 0, { label: "Step ends at gravity" });
 const cooling = state("cooling", false, { label: "Cooling" });
 const temperature = metric("temperature", "Cel", { filters: [round(1)], sendEveryMs: 5 * MINUTE_MS });
 const target = metric("target", "Cel", { filters: [round(1)], sendOnChange: 0.5 });
@@ -52,33 +57,29 @@ const ageMinutes = stored("age", 0);
 const stepIndex = () => Math.floor(place.value / STEP_SPAN);
 const stepMinutes = () => place.value % STEP_SPAN;
 const beginNextStep = () => place.set((stepIndex() + 1) * STEP_SPAN);
-let openMinutes = 0;
+const steps = () => [...profile.value.ferment, ...profile.value.condition];
 
 function showProgress() {
   const isEmpty = mode.value === "empty";
-  step.set(isEmpty ? 0 : Math.min(stepIndex() + 1, profile.value.length));
+  const all = steps();
+  const minutesLeft = all.slice(stepIndex()).reduce((sum, { minutes }) => sum + minutes, -stepMinutes());
+  step.set(isEmpty ? 0 : Math.min(stepIndex() + 1, all.length));
   day.set(isEmpty ? 0 : Math.floor(ageMinutes.value / DAY_MINUTES) + 1);
-  phase.set(isEmpty ? "none" : (profile.value.at(stepIndex())?.phase ?? "done"));
-  if (mode.value === "profile") target.record(targetAt(profile.value, stepIndex(), stepMinutes()));
+  daysLeft.set(isEmpty ? 0 : Math.ceil(Math.max(minutesLeft, 0) / DAY_MINUTES));
+  goal.set(mode.value === "profile" ? (all.at(stepIndex())?.goal ?? 0) : 0);
+  if (mode.value === "profile") target.record(targetAt(all, stepIndex(), stepMinutes()));
   else target.record(isEmpty ? undefined : setPoint.value);
 }
 
 async function passMinute() {
-  const present = profile.value.at(stepIndex());
+  const present = steps().at(stepIndex());
   if (mode.value !== "empty") ageMinutes.add(1);
   if (mode.value === "profile" && present !== undefined) {
     place.add(1);
     if (stepMinutes() >= present.minutes) beginNextStep();
   }
-  openMinutes = valve.isOn ? openMinutes + 1 : 0;
   showProgress();
   temperature.record((await probe.measure())?.celsius);
-}
-
-/** Keeps the valve open for its minimum time, unless the probe has failed or the tank is empty. */
-function switchValve(isWanted: boolean) {
-  const canCool = temperature.value !== undefined && target.value !== undefined;
-  valve.write(isWanted || (canCool && valve.isOn && openMinutes < OPEN_MINUTES_MIN));
   cooling.set(valve.isOn);
 }
 
@@ -98,17 +99,15 @@ function turn(direction: number) {
 
 export function setup() {
   keepOffline();
-  command("start", { name: { type: "string" }, profile: { type: "string", isOptional: true } }, (given) => {
+  command("start", { name: { type: "string" } }, (given) => {
     if (mode.value !== "empty") throw new CommandError("The tank is in use. Set its mode to empty first.");
-    if (given.profile !== undefined && !profile.set(given.profile))
-      throw new CommandError("The profile is not valid. Write it like 18=5? 2/2 2=4.");
     batch.set(given.name);
     place.set(0);
     ageMinutes.set(0);
     mode.set("profile");
   });
   // The command names its step, so that a late one cannot end the following step too.
-  command("finish", { step: { type: "number", min: 1, max: 12 } }, (given) => {
+  command("finish", { step: { type: "number", min: 1, max: 24 } }, (given) => {
     if (given.step === stepIndex() + 1) beginNextStep();
     showProgress();
   });
@@ -116,15 +115,22 @@ export function setup() {
   button.onClick(() => {
     if (mode.value === "manual") mode.set("profile");
   });
-  mode.onChange(showProgress);
+  mode.onChange((value) => {
+    // Somebody may switch an empty tank off at once, and its last report must not keep the pump running.
+    if (value === "empty") valve.write(false, true);
+    cooling.set(valve.isOn);
+    showProgress();
+  });
   profile.onChange(showProgress);
   setPoint.onChange(showProgress);
   onAnyChange(draw);
-  twoPointControl(
-    temperature,
-    { write: switchValve },
-    { target: () => target.value, effect: "lowers", below: 0.3, above: 0.3, timeoutMs: 3 * MINUTE_MS },
-  );
+  twoPointControl(temperature, valve, {
+    target: () => target.value,
+    effect: "lowers",
+    below: 0.3,
+    above: 0.3,
+    timeoutMs: 3 * MINUTE_MS,
+  });
   showProgress();
   every(MINUTE_MS, passMinute);
 }
