@@ -33,6 +33,12 @@ export default async function brewery(simulation: Simulation) {
     await tank.brew(...recipe);
     tanks.push(tank);
   }
+  for (const number of [4, 5, 6]) {
+    const topic = `ispindel/${number}/gravity`;
+    const hydrometer = addHydrometer(simulation, cellar.site, `ispindel-${number}`, (sg) => [topic, sg]);
+    await simulation.pass("20s");
+    await hydrometer.put(`FV ${number}`, tanks[number - 1]?.beer);
+  }
   await cellar.addAir();
   return { ...cellar, tanks };
 }

@@ -108,6 +108,9 @@ devices:
   - { id: ispindel-red, label: Red iSpindel, tags: [hydrometer] }
   - { id: ispindel-green, label: Green iSpindel, tags: [hydrometer] }
   - { id: tilt-black, label: Black Tilt, tags: [hydrometer] }
+  - { id: ispindel-4, label: iSpindel 4, tags: [hydrometer] }
+  - { id: ispindel-5, label: iSpindel 5, tags: [hydrometer] }
+  - { id: ispindel-6, label: iSpindel 6, tags: [hydrometer] }
   - { id: chiller, label: Chiller }
   - { id: air, label: Cellar air }
 

@@ -1,13 +1,13 @@
 /** One tank of the brewery: the brewer's routine, and the judges of its target, alarms and records. */
 import type { addCellar } from "../../../docs/examples/brewery/simulation.mts";
 import { displayText } from "../../../host/exports/testing.ts";
-import type { Note } from "../../../host/gateway/features/notes/schemas.ts";
 import { BatchProgress, PROFILE } from "./batch-progress.ts";
 import type { Site } from "./site.ts";
 import { DAY, HOUR, MINUTE } from "./time.ts";
 
 export type Cellar = Awaited<ReturnType<typeof addCellar>>;
 type Tank = Awaited<ReturnType<Cellar["addTank"]>>;
+type Note = { text?: string; fromMs: number; toMs?: number };
 type Color = keyof Cellar["hydrometers"];
 
 /** The yeast of every third batch gives up at this gravity. */

@@ -1,4 +1,4 @@
-/** The steps `note`, `startPeriod` and `endPeriod`. A note's id follows from its step, so a repeat adds none. */
+/** The steps `note`, `startPeriod` and `endPeriod`. A note has its step's id, so a repeat adds none. */
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { NOTE_CHARS_MAX, type NoteService } from "../../notes/schemas.ts";
 import type { Step } from "../types.ts";
