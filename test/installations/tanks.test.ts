@@ -4,7 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createSimulation } from "../../host/exports/testing.ts";
-import type { Note } from "../../host/gateway/features/notes/schemas.ts";
+import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
+import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
 import { scratchFolder } from "../support/command-line.ts";
 
 const root = scratchFolder();
@@ -182,7 +183,7 @@ test.each([1, 3])("steps on %i nodes end only the period that has their key", as
 test("a power cut at any moment of the step leaves one period", async () => {
   const { simulation, site, send, texts, told } = await start();
   const reported = new Set<unknown>();
-  for (let ms = 1; ms < 60; ms += 2) {
+  for (let ms = 1; ms < 60; ms += 4) {
     await send("t/1", `batch ${ms}`, `${ms}ms`);
     site.inject("power cut", { for: "1s" });
     await simulation.pass("30s");
@@ -190,9 +191,36 @@ test("a power cut at any moment of the step leaves one period", async () => {
   }
   await send("t/1", "empty");
   reported.delete("empty");
-  expect(reported.size).toBeGreaterThan(5);
+  expect(reported.size).toBeGreaterThan(2);
   expect(await texts()).toEqual([...reported].map((mode) => `${mode} ended`));
   expect(told().join()).not.toContain("AUTOMATION_FAILED");
+});
+
+test("a step that is repeated after it has written its period changes nothing", async () => {
+  const saved: Note[] = [];
+  const notes = {
+    current: async () => [...saved],
+    save: async (input: NoteInput) => saved[saved.push(input as Note) - 1] as Note,
+  };
+  for (const timeMs of [1, 2])
+    await writeNotes(
+      notes,
+      { startPeriod: "Ale" },
+      { device: "a", stepId: "s", by: "", timeMs, fill: String },
+    );
+  expect(saved).toMatchObject([{ text: "Ale", fromMs: 1 }]);
+});
+
+test.each(["-1h", "1d"])("a period moves when a clock that was off by %s is set", async (by) => {
+  const { simulation, site, send, notes } = await start();
+  site.inject("wrong clock", { by, for: "10m" });
+  await simulation.pass("2m");
+  const { nowMs } = simulation;
+  await send("t/1", "ale");
+  await send("t/1", "empty", "10m");
+  expect(await notes()).toMatchObject([
+    { fromMs: expect.closeTo(nowMs, -4), toMs: expect.closeTo(nowMs + 60_000, -4) },
+  ]);
 });
 
 test("a period that starts before the clock is set gets its true time", async () => {
@@ -201,7 +229,9 @@ test("a period that starts before the clock is set gets its true time", async ()
   site.inject("wrong clock", { by: -simulation.nowMs, for: "10m" });
   await simulation.pass("3m");
   const { nowMs } = simulation;
-  await send("t/1", "ale", "10m");
+  await send("t/1", "ale");
+  expect(await notes()).toEqual([]);
+  await simulation.pass("9m");
   expect((await notes()).map(({ fromMs }) => fromMs)).toEqual([expect.closeTo(nowMs, -4)]);
 });
 

@@ -110,4 +110,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "this.#seenMoveMs = 0",
     test: TANKS,
   },
+  {
+    name: "tanks: a period keeps the times of a wrong clock",
+    file: "host/gateway/features/notes/own-times.ts",
+    find: "+= Math.round(stepMs)",
+    replace: "+= 0",
+    test: TANKS,
+  },
 ];

@@ -9,6 +9,7 @@ import type { AlertView } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { periodFigures } from "../reports/gateway-report.ts";
 import { type Entry, NoteBook } from "./note-book.ts";
+import { OwnTimes } from "./own-times.ts";
 import {
   NOTES_MAX,
   type Note,
@@ -18,6 +19,7 @@ import {
   type OfNote,
   type PeriodAlert,
   type PeriodReport,
+  type TimeField,
 } from "./schemas.ts";
 
 const UPKEEP_MS = 60_000;
@@ -41,6 +43,7 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
         // A failing disk or store has an alert of its own.
         void book
           .followStore()
+          .then(() => service.followClock())
           .then(() => service.keepAlerts())
           .catch(() => undefined)
           .then(() => {
@@ -55,10 +58,12 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
 class Notes implements NoteService {
   readonly #host: GatewayHost;
   readonly #book: NoteBook;
+  readonly #ownTimes: OwnTimes;
 
   constructor(host: GatewayHost, book: NoteBook) {
     this.#host = host;
     this.#book = book;
+    this.#ownTimes = new OwnTimes(host);
   }
 
   async list({ device, ...range }: NoteQuery): Promise<Note[]> {
@@ -72,7 +77,7 @@ class Notes implements NoteService {
     return contentsOf(await this.#current(device));
   }
 
-  async save(input: NoteInput, by: string): Promise<Note> {
+  async save(input: NoteInput, by: string, ownTime?: TimeField): Promise<Note> {
     const { clock, random, time } = this.#host;
     const {
       device,
@@ -93,7 +98,17 @@ class Notes implements NoteService {
     const note = checked({ ...input, ...authors, note: id, version: version + 1, fromMs }, row);
     if (note.isPeriod) note.inside = before?.inside ?? this.#devicesInside(row);
     await this.#write(note, { version: note.version, content: note });
+    if (ownTime !== undefined || givenMs === undefined) this.#ownTimes.add(note, ownTime ?? "fromMs");
     return note;
+  }
+
+  followClock(): Promise<void> {
+    return this.#ownTimes.correct(async (which, change) => {
+      const note = (await this.#current(which.device)).get(which.note)?.content;
+      if (note === undefined) return;
+      const version = note.version + 1;
+      await this.#write(which, { version, content: { ...change(note), version } });
+    });
   }
 
   async remove(which: OfNote): Promise<void> {

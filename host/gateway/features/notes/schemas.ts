@@ -68,6 +68,7 @@ export const PeriodReport = Type.Object({
 export type Note = Static<typeof Note>;
 export type NoteInput = Static<typeof NoteInput>;
 export type NoteQuery = Static<typeof NoteQuery>;
+export type TimeField = "fromMs" | "toMs";
 export type OfNote = Static<typeof OfNote>;
 export type PeriodAlert = Static<typeof PeriodAlert>;
 export type PeriodReport = Omit<Static<typeof PeriodReport>, "series"> & {
@@ -78,7 +79,8 @@ export interface NoteService {
   list(query: NoteQuery): Promise<Note[]>;
   /** Returns all notes of a device. Unlike list(), it rejects without a majority. */
   current(device: string): Promise<Note[]>;
-  save(input: NoteInput, by: string): Promise<Note>;
+  /** `ownTime` names a time of the input that comes from this gateway's clock. */
+  save(input: NoteInput, by: string, ownTime?: TimeField): Promise<Note>;
   remove(which: OfNote): Promise<void>;
   report(which: OfNote, signal?: AbortSignal): Promise<PeriodReport>;
 }

@@ -16,7 +16,11 @@ export function isAboutNotes({ note, startPeriod, endPeriod }: Step): boolean {
   return (note ?? startPeriod ?? endPeriod) !== undefined;
 }
 
-export async function writeNotes(notes: NoteService, step: Step, writing: Writing): Promise<void> {
+export async function writeNotes(
+  notes: Pick<NoteService, "current" | "save">,
+  step: Step,
+  writing: Writing,
+): Promise<void> {
   const { device, stepId, by, timeMs, fill } = writing;
   const prefix = `step-${digestOf(fill(step.key ?? "", NOTE_CHARS_MAX))}-`;
   const id = prefix + digestOf(stepId);
@@ -25,11 +29,11 @@ export async function writeNotes(notes: NoteService, step: Step, writing: Writin
   const isPeriod = step.note === undefined;
   for (const one of isPeriod ? all : [])
     if (one.isPeriod && one.toMs === undefined && one.note.startsWith(prefix))
-      await notes.save({ ...one, toMs: Math.max(timeMs, one.fromMs + 1) }, by);
+      await notes.save({ ...one, toMs: Math.max(timeMs, one.fromMs + 1) }, by, "toMs");
   const template = step.note ?? step.startPeriod;
   if (template === undefined) return;
   const text = fill(template, NOTE_CHARS_MAX).trim() || "Untitled";
-  await notes.save({ device, note: id, text, fromMs: timeMs, ...(isPeriod && { isPeriod }) }, by);
+  await notes.save({ device, note: id, text, fromMs: timeMs, ...(isPeriod && { isPeriod }) }, by, "fromMs");
 }
 
 function digestOf(text: string): string {
