@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createSimulation } from "../../host/exports/testing.ts";
+import { createSimulation, type Duration } from "../../host/exports/testing.ts";
 import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
 import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
 import { scratchFolder } from "../support/command-line.ts";
@@ -46,7 +46,7 @@ async function start(settings = SETTINGS, nodes = 1) {
   writeFileSync(join(root, "tardigrade.yaml"), settings);
   const site = await simulation.addSite(join(root, "tardigrade.yaml"), { nodes });
   const radio = site.addMqttDevice("radio");
-  const send = (topic: string, value: string | number, wait = "1m") => {
+  const send = (topic: string, value: string | number, wait: Duration = "1m") => {
     radio.publish(topic, String(value));
     return simulation.pass(wait);
   };
@@ -211,7 +211,7 @@ test("a step that is repeated after it has written its period changes nothing", 
   expect(saved).toMatchObject([{ text: "Ale", fromMs: 1 }]);
 });
 
-test.each(["-1h", "1d"])("a period moves when a clock that was off by %s is set", async (by) => {
+test.each(["-1h", "1d"] as const)("a period moves when a clock that was off by %s is set", async (by) => {
   const { simulation, site, send, notes } = await start();
   site.inject("wrong clock", { by, for: "10m" });
   await simulation.pass("2m");
