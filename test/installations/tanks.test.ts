@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createSimulation, type Duration } from "../../host/exports/testing.ts";
+import { createSimulation, type Ds18b20, type Duration } from "../../host/exports/testing.ts";
 import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
 import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
 import { scratchFolder } from "../support/command-line.ts";
@@ -256,4 +256,18 @@ test("a board that reports every five minutes is missed soon after the gateway's
   expect(site.notifications.map(({ alert }) => `${alert.code} ${alert.devices}`)).toContain(
     "DEVICE_SILENT air",
   );
+}, 120_000);
+
+test("a sensor that died before a start in 1970 is missed as soon as the clock is set", async () => {
+  await using simulation = createSimulation({ seed: 1 });
+  const site = await simulation.addSite("docs/examples/brewery/tardigrade.yaml");
+  const tank = await site.addBoard<{ probe: Ds18b20 }>("fv-1", "docs/examples/brewery/tank/app.ts");
+  await simulation.pass("1m");
+  await site.request("command", { device: "fv-1", name: "start", args: { name: "Ale" } });
+  await simulation.pass("1h");
+  tank.unplug(tank.parts.probe);
+  site.inject("power cut", { for: "30m" });
+  site.inject("wrong clock", { by: -simulation.nowMs, for: "37m" });
+  await simulation.pass("39m");
+  expect(site.notifications.map(({ alert }) => alert.code)).toContain("READING_STALE");
 }, 120_000);

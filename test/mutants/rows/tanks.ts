@@ -117,4 +117,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "+= 0",
     test: TANKS,
   },
+  {
+    name: "tanks: a dead probe keeps the age that a wrong clock gave it",
+    file: "host/gateway/features/alerts/watches/sensors.ts",
+    find: "isInferred: true",
+    replace: "isInferred: false",
+    test: TANKS,
+  },
 ];

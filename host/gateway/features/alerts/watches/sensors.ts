@@ -18,6 +18,8 @@ interface Sensor {
   goodMs: number;
   /** A good reading has arrived since the last look. */
   isFresh: boolean;
+  /** No reading has arrived since the start, so `goodMs` follows from the wall clock. */
+  isInferred: boolean;
   evidence?: Evidence;
 }
 
@@ -32,6 +34,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
   const { host, findings, alerting } = parts;
   const { clock } = host;
   const devices = new PerDevice<Watched>(() => ({ sensors: new Map(), presentSinceMs: clock.monotonicMs() }));
+  const takeStep = host.time.follow();
   let reads = 0;
 
   const sensorOf = (row: DeviceRow, { sensors }: Watched, metric: string): Sensor => {
@@ -39,7 +42,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
     if (known !== undefined) return known;
     const lastMs = row.values[metric]?.timeMs ?? bootOf(row)?.originMs ?? clock.wallMs();
     const goodMs = clock.monotonicMs() - Math.max(clock.wallMs() - lastMs, 0);
-    const sensor = { check: checkOf(row, metric), goodMs, isFresh: false };
+    const sensor = { check: checkOf(row, metric), goodMs, isFresh: false, isInferred: true };
     sensors.set(metric, sensor);
     return sensor;
   };
@@ -56,6 +59,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
         if (Number.isNaN(value)) continue;
         sensor.goodMs = nowMs;
         sensor.isFresh = true;
+        sensor.isInferred = false;
       }
     }
   };
@@ -91,10 +95,16 @@ export function sensorsWatch(parts: WatchParts): Watch {
       if (!alerting.site.records.isLoaded) return;
       const [nowMs, troubled] = [clock.monotonicMs(), findings.devices()];
       reads = 0;
+      if (takeStep().hasMoved) for (const { id } of served) forgetInferred(devices.of(id));
       for (const row of served) lookAt(row, nowMs, troubled.has(row.id));
       clearUndeclared(parts);
     },
   };
+}
+
+/** A clock that was behind has made an old reading look new, so its age is worked out again. */
+function forgetInferred({ sensors }: Watched): void {
+  for (const [metric, { isInferred }] of sensors) if (isInferred) sensors.delete(metric);
 }
 
 function bootOf({ boots, helloBoot }: DeviceRow): DeviceRow["boots"][number] | undefined {
