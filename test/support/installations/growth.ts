@@ -39,7 +39,7 @@ export async function measureSizes(life: Life, { sites, office }: Installation) 
       sizes.stateBytes += stateBytes;
       sizes.timers += timers;
       sizes.metrics += site.simulated.gateway.devices().flatMap(({ metrics }) => metrics).length;
-      const { retentionMb, segmentMb } = site.config.store;
+      const { retentionMb = 1024, segmentMb = 1 } = site.config.store;
       for (const [name, bytes] of Object.entries(fileBytes)) {
         sizes.fileBytes += bytes;
         if (bytes > (name === "log" ? retentionMb + 3 * segmentMb : (OTHER_MB[name] ?? FEATURE_MB)) * MB)
