@@ -3,11 +3,13 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { Serving } from "../../declaration.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
+import { isInside } from "../../state/places.ts";
 import { ucumOf } from "../../units.ts";
 import type { AlertView } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { periodFigures } from "../reports/gateway-report.ts";
 import { type Entry, NoteBook } from "./note-book.ts";
+import { OwnTimes } from "./own-times.ts";
 import {
   NOTES_MAX,
   type Note,
@@ -17,6 +19,7 @@ import {
   type OfNote,
   type PeriodAlert,
   type PeriodReport,
+  type TimeField,
 } from "./schemas.ts";
 
 const UPKEEP_MS = 60_000;
@@ -40,6 +43,7 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
         // A failing disk or store has an alert of its own.
         void book
           .followStore()
+          .then(() => service.followClock())
           .then(() => service.keepAlerts())
           .catch(() => undefined)
           .then(() => {
@@ -54,10 +58,12 @@ export function openNotes(shared: Store | undefined): Serving<NoteService> {
 class Notes implements NoteService {
   readonly #host: GatewayHost;
   readonly #book: NoteBook;
+  readonly #ownTimes: OwnTimes;
 
   constructor(host: GatewayHost, book: NoteBook) {
     this.#host = host;
     this.#book = book;
+    this.#ownTimes = new OwnTimes(host);
   }
 
   async list({ device, ...range }: NoteQuery): Promise<Note[]> {
@@ -67,7 +73,11 @@ class Notes implements NoteService {
       .sort((a, b) => b.fromMs - a.fromMs);
   }
 
-  async save(input: NoteInput, by: string): Promise<Note> {
+  async current(device: string): Promise<Note[]> {
+    return contentsOf(await this.#current(device));
+  }
+
+  async save(input: NoteInput, by: string, ownTime?: TimeField): Promise<Note> {
     const { clock, random, time } = this.#host;
     const {
       device,
@@ -86,9 +96,19 @@ class Notes implements NoteService {
     const fromMs = givenMs ?? Math.floor(clock.wallMs());
     const authors = before === undefined ? { by } : { by: before.by, changedBy: by };
     const note = checked({ ...input, ...authors, note: id, version: version + 1, fromMs }, row);
-    if (note.isPeriod) note.inside = before?.inside ?? this.#devicesInside(device);
+    if (note.isPeriod) note.inside = before?.inside ?? this.#devicesInside(row);
     await this.#write(note, { version: note.version, content: note });
+    if (ownTime !== undefined || givenMs === undefined) this.#ownTimes.add(note, ownTime ?? "fromMs");
     return note;
+  }
+
+  followClock(): Promise<void> {
+    return this.#ownTimes.correct(async (which, change) => {
+      const note = (await this.#current(which.device)).get(which.note)?.content;
+      if (note === undefined) return;
+      const version = note.version + 1;
+      await this.#write(which, { version, content: { ...change(note), version } });
+    });
   }
 
   async remove(which: OfNote): Promise<void> {
@@ -140,13 +160,9 @@ class Notes implements NoteService {
   }
 
   /** A hydrometer moves on to another tank, so a period remembers it. */
-  #devicesInside(device: string): string[] {
-    const { projection, queries } = this.#host;
-    const names = [device, (queries.device(device)?.label ?? device).toLowerCase()];
-    return [...projection.rows.values()]
-      .filter(
-        ({ id, place = "", isRemoved }) => id !== device && !isRemoved && names.includes(place.toLowerCase()),
-      )
+  #devicesInside(outer: DeviceRow): string[] {
+    return [...this.#host.projection.rows.values()]
+      .filter((row) => !row.isRemoved && isInside(row, outer))
       .slice(0, INSIDE_MAX)
       .map(({ id }) => id);
   }
