@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Config } from "../config/load.ts";
 import { checkedRequest } from "../gateway/bridge/requests.ts";
+import { headlineOf } from "../gateway/features/alerts/headline.ts";
 import type { Notification } from "../gateway/features/alerts/settings.ts";
 import type { InputOf, OutputOf, Verb } from "../gateway/operations/table.ts";
 import type { Gateway } from "../gateway/options.ts";
@@ -220,7 +221,8 @@ export class SimulatedSite implements Site, FaultySite {
     if (this.outages.receivers.isActive) throw new Error("The receiver cannot be reached.");
     const sent = { ...structuredClone(notification), receiver, timeMs: this.world.nowMs };
     const { code, summary, message } = sent.alert;
-    this.world.note(`${this.name} tells ${receiver}: ${sent.status} ${code}: ${summary ?? message}`);
+    const text = code === "CONDITION" ? headlineOf(sent.alert) : (summary ?? message);
+    this.world.note(`${this.name} tells ${receiver}: ${sent.status} ${code}: ${text}`);
     this.notifications.push(sent);
     // The gateway would take an error of the listener for the receiver's.
     this.world.after(0, () => this.onNotification(sent));

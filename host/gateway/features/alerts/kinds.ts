@@ -201,7 +201,8 @@ export const KINDS = {
     severity: "warning",
     when: "an output has changed unseen, a timed decision was cut short, or a backup was restored",
     cause: "The gateway does not know all that was decided.",
-    advice: "Set the output to the value that it should have, which ends this alert.",
+    advice:
+      "Set the output to the value that it should have, which ends this alert. If it follows a condition, the alert ends at its next switch, or after a day.",
   },
   RULE_IDLE: {
     severity: "warning",

@@ -88,11 +88,18 @@ export function conditionCheck(
 }
 
 export function shownInputs(inputs: Readonly<Record<string, Value | null>>): string {
-  const shown = (value: Value): string =>
-    typeof value === "number" ? quantity(value, "") : shownValue(value);
+  const shown = (text: string, value: Value): string => {
+    if (typeof value !== "number") return shownValue(value);
+    return /^(?:hour|sunrise|sunset)\(\)$/.test(text) ? timeOfDay(value) : quantity(value, "");
+  };
   return Object.entries(inputs)
-    .map(([text, value]) => `${text} is ${value === null ? "unknown" : shown(value)}`)
+    .map(([text, value]) => `${text} is ${value === null ? "unknown" : shown(text, value)}`)
     .join(", ");
+}
+
+function timeOfDay(hours: number): string {
+  const minutes = Math.floor(Math.round(hours * 3600) / 60);
+  return [Math.floor(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, "0")).join(":");
 }
 
 type RuleCheck = Omit<Check, "version">;
