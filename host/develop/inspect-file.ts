@@ -8,7 +8,7 @@ import { type Inspectable, type Inspection, inspect } from "../../boards/toolcha
 import { pictureOf } from "../../boards/toolchain/inspect/picture.ts";
 import { checkIsApp } from "../../boards/toolchain/inspect/reach.ts";
 import { rehearse } from "../../boards/toolchain/rehearsal/rehearse.ts";
-import { readRelease } from "../../boards/toolchain/release/file.ts";
+import { isRelease, readRelease } from "../../boards/toolchain/release/file.ts";
 import { watchedForm } from "../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
@@ -37,8 +37,7 @@ async function appIn(path: string): Promise<Inspectable> {
       "ARGUMENT",
       `${path} is not WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm from \`tardi build --out\`.`,
     );
-  if (WebAssembly.Module.customSections(new WebAssembly.Module(wasm), "tardigrade.release").length > 0)
-    return readRelease(wasm).app;
+  if (isRelease(wasm)) return readRelease(wasm).app;
   checkIsApp(decode(wasm));
   const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
   const { arenaBytes } = await rehearse({

@@ -6,8 +6,8 @@
  *   tardigrade.carried.BOARD    what a gateway cannot compile: a chip's base, a virtual board's watched app
  *   tardigrade.signature        public key, and its signature of all bytes before that signature
  *
- * If the file would be too large, the first three are compressed, and their names begin with
- * tardigrade.deflated. Other releases stay readable for older gateways.
+ * For a large app in TypeScript, or if the file would be too large, the first three are compressed, and
+ * their names begin with tardigrade.deflated. Other releases stay readable for gateways before 0.4.0.
  *
  * A signed file begins with "\0asm" and a signed manifest with CBOR's array, so neither passes for the other.
  */
@@ -59,6 +59,8 @@ const SIGNATURE_SECTION = "tardigrade.signature";
 const SIGNATURE_BYTES = 64;
 const TAIL_BYTES = 32 + SIGNATURE_BYTES;
 const INFLATED_BYTES_MAX = 4 * RELEASE_BYTES_MAX;
+/** The source map of such an app takes most of its release, and a gateway keeps all releases in memory. */
+const LARGE_APP_BYTES = 32 * 1024;
 const BOARDS_MAX = 16;
 const ARENA_BYTES_MAX = appMemoryBytes("large");
 
@@ -95,10 +97,15 @@ export function writeRelease(
       ]),
     );
   let file = joined(sections);
-  if (file.length > RELEASE_BYTES_MAX)
+  const isLarge = manifest.language === "typescript" && wasm.length > LARGE_APP_BYTES;
+  if (isLarge || file.length > RELEASE_BYTES_MAX)
     file = joined(sections.map(([name, content]) => [`deflated.${name}`, deflateRawSync(content)]));
   file.set(key.sign(file.subarray(0, -SIGNATURE_BYTES)), file.length - SIGNATURE_BYTES);
   return file;
+}
+
+export function isRelease(wasm: Uint8Array<ArrayBuffer>): boolean {
+  return WebAssembly.Module.customSections(new WebAssembly.Module(wasm), SIGNATURE_SECTION).length > 0;
 }
 
 /** Throws RELEASE_INVALID, UPDATE_SIGNATURE or UPDATE_ABI. Nothing is parsed before the signature holds. */

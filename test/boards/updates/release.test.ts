@@ -1,13 +1,20 @@
 /** Keys, the release file, and what a gateway refuses before it sends a byte. */
+
 import { generateKeyPairSync, hash } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decode, encode } from "cbor-x";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { type ReleasedApp, readRelease, writeRelease } from "../../../boards/toolchain/release/file.ts";
+import {
+  isRelease,
+  type ReleasedApp,
+  readRelease,
+  writeRelease,
+} from "../../../boards/toolchain/release/file.ts";
 import { isSignedBy, readPublicKey, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { customSection } from "../../../boards/toolchain/watched/edit.ts";
 import { buildCommand } from "../../../host/cli/boards/build-command.ts";
 import { keyNewCommand } from "../../../host/cli/release/key-command.ts";
 import { releaseCommand } from "../../../host/cli/release/release-command.ts";
@@ -91,4 +98,14 @@ test("key new, build --trust and release agree on the key; no key is overwritten
   expect(() => readSigningKey(trust)).toThrow(/not a private/);
   writeFileSync(trust, generateKeyPairSync("x25519").publicKey.export({ type: "spki", format: "pem" }));
   expect(() => readPublicKey(trust)).toThrow(/not an Ed25519/);
+});
+
+test("the release of a large app in TypeScript is compressed, and is still known as a release", () => {
+  const wasm = new Uint8Array(Buffer.concat([app.wasm, customSection("filler", new Uint8Array(40_000))]));
+  const names = new Array(10_000).fill("a function's name");
+  const plain = changed({ wasm, names });
+  const packed = changed({ wasm, names, manifest: { ...app.manifest, language: "typescript" } });
+  expect(packed.length).toBeLessThan(plain.length - 190_000);
+  expect(readRelease(packed).app).toEqual(readRelease(plain).app);
+  expect([packed, plain, wasm].map((one) => isRelease(new Uint8Array(one)))).toEqual([true, true, false]);
 });

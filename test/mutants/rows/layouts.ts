@@ -25,4 +25,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "name",
     test,
   },
+  {
+    name: "layouts: the release of a large app is not compressed",
+    file: "boards/toolchain/release/file.ts",
+    find: "if (isLarge || ",
+    replace: "if (",
+    test: "test/boards/updates/release.test.ts",
+  },
 ];
