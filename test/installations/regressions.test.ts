@@ -57,6 +57,22 @@ test("a sleeper without a last will is not called silent after a restart of the 
   expect(told("DEVICE_SILENT")).toEqual([]);
 });
 
+test.each([false, true])(
+  "a sleeper's outage soon after a start does not hide its next one, with a restart between: %s",
+  async (restarts) => {
+    const { site, board, pass, restart, told } = await rig("irrigation", "soil");
+    await pass(3 * HOUR);
+    await restart();
+    await pass(30 * MINUTE);
+    site.inject("power cut", { at: board, for: "160m" });
+    await pass(225 * MINUTE);
+    site.inject("power cut", { at: board });
+    if (restarts) await restart();
+    await pass(80 * MINUTE);
+    expect(told("DEVICE_SILENT")).toHaveLength(2);
+  },
+);
+
 test("a dead sensor is missed although its gateway restarts more often than the sensor must report", async () => {
   const { bridge, pass, restart, told } = await rig("cold-chain", "freezer");
   bridge.publish("zigbee2mqtt/floor/availability", "online", { retain: true });

@@ -24,6 +24,16 @@ const PUNCTUAL = 1.25;
 export const NO_RHYTHM_MS = 25 * 3_600_000;
 /** Longest by shortest pause of what keeps time all the same. */
 const STEADY = 2;
+/** A pause of this length does not lie within one waking. */
+const SLEEP_MS_MIN = 240_000;
+
+/**
+ * Returns whether a sleeper's longest pause was an outage, which shows even among a few pauses. If the others
+ * are short, they may all lie within one waking, and the longest may be its sleep.
+ */
+export function isLoneOutage(longestMs = 0, secondLongestMs = 0): boolean {
+  return secondLongestMs >= SLEEP_MS_MIN && longestMs > PATIENCE * secondLongestMs;
+}
 
 export class Rhythm {
   readonly #pausesMs: number[] = [];
@@ -51,6 +61,7 @@ export class Rhythm {
     const sorted = this.#pausesMs.toSorted((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1] as number;
     const isPunctual = sorted.length === PAUSES_KEPT && Number(sorted.at(-2)) <= PUNCTUAL * Number(sorted[0]);
+    if (isLoneOutage(longestMs, sorted.at(-2))) sorted.pop();
     const usualMs = sorted.findLast(
       (pauseMs) => pauseMs <= medianMs * (isPunctual ? PUNCTUAL : OUTAGE),
     ) as number;

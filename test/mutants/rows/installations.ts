@@ -412,4 +412,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "DEVICE_MISSED_MS = 0",
     test: "test/host/simulation/site.test.ts",
   },
+  {
+    name: "installations: a sleeper's outage after a start is learnt as its rhythm",
+    file: "host/gateway/runtime/presence-rhythm.ts",
+    find: "return secondLongestMs >= SLEEP_MS_MIN &&",
+    replace: "return false &&",
+    test: "test/installations/regressions.test.ts",
+  },
 ];

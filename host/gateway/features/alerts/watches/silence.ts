@@ -5,7 +5,7 @@
 
 import { hasOutputAtRisk } from "../../../arbiter/arbiter.ts";
 import { AWAKE_MS, type Heard } from "../../../runtime/presence.ts";
-import { NO_RHYTHM_MS } from "../../../runtime/presence-rhythm.ts";
+import { isLoneOutage, NO_RHYTHM_MS } from "../../../runtime/presence-rhythm.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import type { Patience } from "../records.ts";
 import { quantity } from "../wording.ts";
@@ -236,7 +236,9 @@ function learntPatience(habit: Habit, { hasRhythm, limitMs }: Heard): Patience |
 
 /** The longest, but for the one or two outages that a longer record may hold. */
 function usualMs(someMs: number[], { pausesMs }: Habit): number {
-  return someMs.sort((a, b) => b - a)[Math.min(pausesMs.length >> 3, 2)] ?? 0;
+  const sorted = someMs.sort((a, b) => b - a);
+  const outages = Math.min(pausesMs.length >> 3, 2) || Number(isLoneOutage(sorted[0], sorted[1]));
+  return sorted[outages] ?? 0;
 }
 
 function isFar(a: number, b: number): boolean {
