@@ -117,7 +117,10 @@ export function decide(output: Output, proposal: Proposal, nowMs: number, later?
     (proposal.outcome ?? proposal.giveUpMs ?? proposal.isUncertain) === undefined &&
     ordinaryWinnerOf(next)?.id === decision.id;
   if (rank === "condition") return withoutDoubt(next, nowMs);
-  return isFirm ? settled(next, nowMs) : next;
+  // The backup may lack a later decision than a change that the device made before the restore.
+  const { doubt } = output;
+  const precedesRestore = doubt?.reason === "restored" && atMs < doubt.atMs && doubt.atMs <= nowMs;
+  return isFirm && !precedesRestore ? settled(next, nowMs) : next;
 }
 
 /** Stores a decision with the order that it has. */

@@ -490,4 +490,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "",
     test: "test/host/gateway/outputs/guarantees.test.ts",
   },
+  {
+    name: "decisions: a press from before a restore ends the doubt",
+    file: "host/gateway/arbiter/arbiter.ts",
+    find: "isFirm && !precedesRestore",
+    replace: "isFirm",
+    test: "test/host/gateway/outputs/arbiter.test.ts",
+  },
+  {
+    name: "decisions: an undelivered decision ends the alert about a restore",
+    file: "host/gateway/features/outputs/output-alerts.ts",
+    find: "yield { ...uncertain, isDue: false };",
+    replace: "return;",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
 ];

@@ -85,16 +85,21 @@ function* problemsOf(
       cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
       isDue: true,
     };
-  const { reason, atMs = 0 } = output.doubt ?? {};
-  if (reason === undefined) return;
-  // The day also has to pass by the monotonic clock, because the wall clock may just have been set.
-  if (Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs) > DOUBT_MS)
-    device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
-  yield {
+  if (output.doubt === undefined) return;
+  const { reason, atMs, revision } = output.doubt;
+  const uncertain = {
     code: "OUTPUT_UNCERTAIN",
     summary: `${subject} is ${word}, which may not be what was last decided`,
     ofMany: "have an output that may not be as last decided",
-    cause: DOUBTS[reason],
-    isDue: !delivery.mayUndo(now),
-  };
+  } as const;
+  if (reason === undefined) {
+    // A new decision has ended the doubt, but the output is as before until the device answers.
+    if (delivery.differsSinceMs !== undefined && (output.seen?.revision ?? 0) < revision)
+      yield { ...uncertain, isDue: false };
+    return;
+  }
+  // The day also has to pass by the monotonic clock, because the wall clock may just have been set.
+  if (Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs) > DOUBT_MS)
+    device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
+  yield { ...uncertain, cause: DOUBTS[reason], isDue: !delivery.mayUndo(now) };
 }

@@ -107,6 +107,17 @@ test("a change that nobody saw does not end the doubt after a restore", () => {
   expect(decide(restored, person(true, 6), 7).doubt?.reason).toBeUndefined();
 });
 
+test("only a press after a restore ends the doubt, even if the clock was set back since", () => {
+  const restored = afterRestore(play(person(false, 1)), 50);
+  const doubtAfter = (atMs: number, nowMs: number) =>
+    decide(restored, step("device", true, atMs, { source: "device" }), nowMs).doubt?.reason;
+  expect([doubtAfter(40, 60), doubtAfter(55, 60), doubtAfter(20, 20)]).toEqual([
+    "restored",
+    undefined,
+    undefined,
+  ]);
+});
+
 test("a start in 1970 cuts a running decision short, but not an old one whose end a node lacks", () => {
   const running = play(timed("a", 1e9, 100));
   expect(withoutUntimable(running, 1).doubt?.reason).toBe("cut-short");

@@ -221,6 +221,20 @@ describe("a board", () => {
     },
   );
 
+  test("stays named after a restore until it has taken the next decision", async () => {
+    const { site, desire, alerts } = await board();
+    await desire({ running: false });
+    await site.node.restore(await site.node.backUp());
+    await site.pass(90);
+    const reconnect = site.inject("network outage", { at: "pump" });
+    await desire({ running: true });
+    await site.pass(40);
+    expect(alerts()).toEqual([expect.stringContaining("OUTPUT_UNCERTAIN")]);
+    reconnect();
+    await site.pass(90);
+    expect(alerts()).toEqual([]);
+  });
+
   test("obeys an interlock although it has connected again while the disk is full", async () => {
     const { site, relay, wet, heat, desire } = await board({
       interlocks: [{ ...LEAK, device: "pump", state: "running" }],
