@@ -504,4 +504,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "return;",
     test: "test/host/gateway/outputs/guarantees.test.ts",
   },
+  {
+    name: "decisions: a board's default takes the place of a run's overdue end",
+    file: "host/gateway/features/outputs/caution.ts",
+    find: "output.decisions.some((one) => deadlineOf(one) <= nowMs)",
+    replace: "deadlineOf(winner) <= nowMs",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
 ];

@@ -77,7 +77,8 @@ export function withoutRevival(
     reported === undefined ||
     isEqualAnswer(value, reported) ||
     !needsReport(winner, isWitnessed) ||
-    deadlineOf(winner) <= nowMs
+    // Just after a start, an overdue end still waits for its run, and may become the winner.
+    output.decisions.some((one) => deadlineOf(one) <= nowMs)
   )
     return output;
   if (isRunning(winner)) return withoutRevival(cutShort(output, winner, nowMs), reported, isWitnessed, nowMs);

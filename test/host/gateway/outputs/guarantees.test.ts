@@ -187,6 +187,19 @@ describe("a board", () => {
     expect(site.gateway.outputs("pump")).toMatchObject([{ decision: { value: false }, status: "confirmed" }]);
   });
 
+  test("gets the end of a run that was due in a power cut, although its button was pressed before", async () => {
+    const { site, wet, press, alerts } = await board(WATER);
+    await wet(true, 10);
+    await press();
+    await press();
+    site.inject("power cut", { for: "20m" });
+    await site.pass(1260);
+    expect(site.gateway.outputs("pump")).toMatchObject([
+      { decision: { value: false, source: "automation" } },
+    ]);
+    expect(alerts()).toEqual([]);
+  });
+
   test("is not switched on by an automation's decision in a backup", async () => {
     const { site, relay, wet, desire, alerts } = await board(
       whenWet({ device: "pump", set: { running: true } }),
