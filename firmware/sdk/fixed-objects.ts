@@ -2,6 +2,7 @@
  * Creates the objects that the SDK has in every app. The smallest form of an app in TypeScript keeps them in
  * static memory, so that it needs no code to allocate them.
  */
+/// <reference path="../runtime/settings.d.ts" />
 
 /** Returns the only object of a class without fields. */
 export function onlyObject<Class>(): Class {

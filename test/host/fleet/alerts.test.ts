@@ -125,7 +125,10 @@ test("an alert that began and ended while its site was cut off is sent once", as
 test("a site's notices are sent in order, in its time zone and without an end", async () => {
   await using hook = await startHook();
   await using fleet = await startFleet(
-    { database: await postgres.create(), alerts: { receivers: [hook.receiver("all")] } },
+    {
+      database: await postgres.create(),
+      alerts: { receivers: [hook.receiver("all", { noticeEnds: "none" })] },
+    },
     { clock },
   );
   await fleet.deliver("north", [health({ timeZone: "Asia/Tokyo" })]);

@@ -207,7 +207,7 @@ test.each([
   ['{ notify: a, key: "door {{ open }}" }, { withdraw: "gate {{ open }}" }', "no notice has the key gate"],
   ['{ notify: a, title: "{{ opn }}" }', "opn"],
   ["{ notify: a, link: /doors }", "must begin with https://"],
-  ["{ publish: a, key: b }", "needs notify beside it"],
+  ["{ publish: a, key: b }", "needs notify or startPeriod or endPeriod beside it"],
 ])("the mistake in %s is named", async (steps, message) => {
   const site = `automations: [{ name: x, device: a, when: open, steps: [${steps}] }]`;
   const { failure, warnings } = await playScenario(site, DOORS, ["delay: 1s"]);
