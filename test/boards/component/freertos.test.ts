@@ -59,7 +59,9 @@ describe.concurrent.each([100, 1000])("at a tick of %i Hz", { timeout: 600_000 }
     expect(await gateway.updateDevice("pot", await prepareUpdate(release, "cortex-m3"))).toEqual({
       outcome: "confirmed",
     });
-    expect([gateway.device("pot")?.version, await standings()]).toEqual(["1.1.0", ["accepted"]]);
+    // The outcome comes straight from the board, but its new hello counts only when that is on disk.
+    await until("it shows its new version", () => gateway.device("pot")?.version === "1.1.0", PATIENCE);
+    expect(await standings()).toEqual(["accepted"]);
     expect(await gateway.command("pot", { name: "starts" })).toMatchObject({ result: CUTS + 2 });
     const numbers = new Set(stored());
     expect(saved.filter((number) => !numbers.has(number))).toEqual([]);
