@@ -455,4 +455,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "deadlineOf(winner) <= nowMs",
     test: "test/host/gateway/outputs/guarantees.test.ts",
   },
+  {
+    name: "decisions: a later override lets an offline press beat an enforced value",
+    file: "host/gateway/features/outputs/delivery.ts",
+    find: "below !== undefined && isHeld(below)",
+    replace: "false",
+    test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
 ];

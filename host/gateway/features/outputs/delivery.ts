@@ -397,6 +397,9 @@ export class Delivery {
     const proposal = { ...BY_DEVICE, value, atMs, ...(isUncertain && { isUncertain }) };
     const next = decide(output, proposal, wallMs, change?.later);
     const won = winnerOf(next) as Decision;
+    // A change from before an override has met the decision below that override, which may undo it.
+    const below = won.rank === "override" ? winnerOf(withdraw(output, won.id, wallMs)) : undefined;
+    if (below !== undefined && isHeld(below)) return withSeen(output, seen, wallMs);
     if (won.id !== SLOTS.device) return withSeen(next, seen, wallMs);
     if (boot === undefined) this.#undo = { output, monotonicMs };
     const answered = withSeen(

@@ -200,6 +200,21 @@ describe("a board", () => {
     expect(alerts()).toEqual([]);
   });
 
+  test.each([true, false])(
+    "returns from an override to an earlier offline press, unless enforce: %s",
+    async (enforce) => {
+      const { site, relay, press } = await board();
+      await site.settle(site.gateway.setDesired("pump", { running: false }, { enforce }));
+      await site.pass(5);
+      site.inject("network outage", { at: "pump", for: "3m" });
+      await press();
+      const override = { device: "pump", values: { running: false }, forSeconds: 400 };
+      await site.settle(site.request("output/override", override));
+      await site.pass(420);
+      expect(relay.isOn).toBe(!enforce);
+    },
+  );
+
   test("is not switched on by an automation's decision in a backup", async () => {
     const { site, relay, wet, desire, alerts } = await board(
       whenWet({ device: "pump", set: { running: true } }),
