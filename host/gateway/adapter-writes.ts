@@ -5,8 +5,8 @@ export interface Observation {
   readonly states: Readonly<Record<string, Value>>;
   /** How long ago the device started, if the message says so. */
   readonly uptimeMs?: number | undefined;
-  /** The device was asked, so a change may be as old as the answer before. */
-  readonly isPolled?: boolean;
+  /** Asks a polled device again. A change at such a device may be as old as the answer before. */
+  readonly pollNow?: () => void;
 }
 
 /** One attempt at setting a state. Only the reconciler (features/outputs) repeats it. */

@@ -437,8 +437,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "decisions: a polled change overrules a decision that was made after it",
     file: "host/gateway/links/modbus/modbus-device.ts",
-    find: "isPolled: true",
-    replace: "isPolled: false",
+    find: ", pollNow: () => this.#pollNow()",
+    replace: "",
     test: UNSEEN,
   },
   {
@@ -461,5 +461,12 @@ export const ROWS: readonly Mutant[] = [
     find: "below !== undefined && isHeld(below)",
     replace: "false",
     test: "test/host/gateway/outputs/guarantees.test.ts",
+  },
+  {
+    name: "decisions: a polled change loses to an earlier decision that was never sent",
+    file: "host/gateway/features/outputs/adapter-channel.ts",
+    find: "this.pollNow?.();",
+    replace: "",
+    test: "test/host/gateway/outputs/unseen-changes.test.ts",
   },
 ];

@@ -3,7 +3,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { WriteOutcome } from "../../adapter-writes.ts";
-import { decisionIn, presentValue, put, winnerOf } from "../../arbiter/arbiter.ts";
+import { decisionIn, deliveryName, isHeld, presentValue, put, winnerOf } from "../../arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../arbiter/decisions.ts";
 import { codeOf } from "../../ports.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
@@ -38,11 +38,15 @@ interface Device {
 }
 
 export class AdapterChannel {
+  /** Present if the device is polled. */
+  pollNow: (() => void) | undefined;
   readonly #host: GatewayHost;
   readonly #store: DesiredStore;
   readonly #device: Device;
   /** The desired version that the adapter has been told to report. */
   #version = 0;
+  /** For each state, the last decision that has caused a poll. */
+  readonly #polledFor = new Map<string, string>();
 
   constructor(host: GatewayHost, store: DesiredStore, device: Device) {
     this.#host = host;
@@ -52,6 +56,21 @@ export class AdapterChannel {
 
   greeted(): void {
     this.#version = 0;
+  }
+
+  /**
+   * A step under an override is not written, and neither is the end of a run while another run goes on. Only
+   * a poll can show whether a change at the device came before such a decision or after it.
+   */
+  pollIfOverruled(state: string, output: Output): void {
+    const winner = this.pollNow && winnerOf(output);
+    if (winner === undefined || isHeld(winner)) return;
+    const overruled = output.decisions.find(
+      ({ order, outcome, hasYielded }) => order > winner.order && outcome !== "withdrawn" && !hasYielded,
+    );
+    if (overruled === undefined || this.#polledFor.get(state) === deliveryName(overruled)) return;
+    this.#polledFor.set(state, deliveryName(overruled));
+    this.pollNow?.();
   }
 
   /** Returns when to call it again. `isComplete` says that nothing is held back. */

@@ -227,8 +227,10 @@ export class DeviceReconciler {
     return { uptimeMs, atMs, later: book.get(this.id, state).decisions.findLast(isLater) };
   }
 
-  takeObservation({ states, uptimeMs, isPolled = false }: Observation): void {
+  takeObservation({ states, uptimeMs, pollNow }: Observation): void {
     const before = this.outputs;
+    const isPolled = pollNow !== undefined;
+    this.#adapter.pollNow = pollNow;
     for (const state of Object.keys(before)) {
       if (uptimeMs !== undefined)
         this.change(state, (output) => this.deliveryOf(state).started(output, uptimeMs, this.now));
@@ -349,6 +351,7 @@ export class DeviceReconciler {
       return mayJudge ? withoutRevival(before, delivery.reported, isWitnessed, nowMs) : before;
     });
     delivery.aim(output);
+    this.#adapter.pollIfOverruled(state, output);
     const winner = winnerOf(output);
     // A value may have been decided before its state became read-only.
     const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);

@@ -47,7 +47,8 @@ export class ModbusDevice {
   #reported: string | undefined;
   /** Present while it polls. */
   #leaveLine: Dispose | undefined;
-  #cancelPoll: Dispose = () => {};
+  /** Present between two polls. */
+  #cancelPoll: Dispose | undefined;
   #failures = 0;
   #hasWarnedOfPace = false;
   /** The registers with `expect` that have not shown their value. */
@@ -95,7 +96,8 @@ export class ModbusDevice {
 
   /** Ends the polls, but keeps the alerts, because a gateway that stops has not solved their causes. */
   close(): void {
-    this.#cancelPoll();
+    this.#cancelPoll?.();
+    this.#cancelPoll = undefined;
     this.#leaveLine?.();
     this.#leaveLine = undefined;
   }
@@ -107,7 +109,15 @@ export class ModbusDevice {
     this.#alerts.clear();
   }
 
+  /** A device that has failed keeps its pause, so that it does not hold up its line. */
+  #pollNow(): void {
+    if (this.#cancelPoll === undefined || this.#failures > 0) return;
+    this.#cancelPoll();
+    void this.#poll();
+  }
+
   async #poll(): Promise<void> {
+    this.#cancelPoll = undefined;
     const { binding, host } = this.#parts;
     const run = this.#leaveLine;
     const beganMs = host.clock.monotonicMs();
@@ -193,7 +203,7 @@ export class ModbusDevice {
     for (const { register, value } of values)
       if (value !== undefined && isState(register) && !this.#setter.isWriting(register))
         states[register.name] = value;
-    this.#port.observed?.({ states, isPolled: true });
+    this.#port.observed?.({ states, pollNow: () => this.#pollNow() });
   }
 
   #report(): void {

@@ -125,6 +125,45 @@ test("a change that a poll finds counts from the poll before", async () => {
   expect([by, Math.ceil((changedMs - atMs) / POLL_MS)]).toEqual(["the device", 1]);
 });
 
+test.each([
+  [58, "automation short"],
+  [62, "the device"],
+])("a polled change after %i s is ordered against the unsent end of a shared run", async (seconds, by) => {
+  const run = (name: string, waitSeconds: number) => ({
+    name,
+    device: "room",
+    when: "wet",
+    steps: [
+      { device: "drive", set: { run: true } },
+      { waitSeconds },
+      { device: "drive", set: { run: false } },
+    ],
+  });
+  const { site, wet } = await rig({
+    modbus: DEVICE_SETTINGS.modbus,
+    automations: [run("short", 60), run("long", 600)],
+  });
+  const drive = { coil: 0, reads: 0 };
+  site.addModbusDevice("drive", {
+    read: () => {
+      drive.reads += 1;
+      return [drive.coil];
+    },
+    write: ({ values: [value] }) => {
+      drive.coil = Number(value);
+    },
+  });
+  await site.pass(60);
+  // The short run ends halfway between two regular polls.
+  for (drive.reads = 0; drive.reads === 0; ) await site.pass(0.5);
+  await site.pass(POLL_MS / 2000);
+  await wet(true, seconds);
+  expect(drive.coil).toBe(1);
+  drive.coil = 0;
+  await site.pass(15);
+  expect(site.gateway.outputs("drive")[0]?.decision).toMatchObject({ by, value: false });
+});
+
 test("a decision needs a new report after an override that the device may have obeyed", async () => {
   const site = new AutomatedSite({});
   site.addTasmotaPlug("plug");
