@@ -238,6 +238,8 @@ test("a wrong clock does not bring the alert of a stopped rollout back", async (
   }
   await restart(MINUTE - life.nowMs);
   await pass(10 * MINUTE);
+  setClock(node, 0);
+  await pass(10 * MINUTE);
   expect(told("ROLLOUT_STOPPED")).toHaveLength(1);
 });
 

@@ -419,4 +419,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "return false &&",
     test: "test/installations/regressions.test.ts",
   },
+  {
+    name: "installations: a restart brings an expired rollout's alert back",
+    file: "host/gateway/features/rollouts/rollouts.ts",
+    find: "clearedMs - sinceMs >= ALERT_MS",
+    replace: "clearedMs < 0",
+    test: "test/installations/regressions.test.ts",
+  },
 ];

@@ -1,6 +1,7 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
+import type { AlertView } from "../alerts/types.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
 import { LIST_KEY, parseList, type Rollout } from "./records.ts";
@@ -81,19 +82,25 @@ function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
   const { monitor, clock } = host;
   let raised: readonly string[] = [];
   const expired = new Set<Rollout["id"]>();
+  const storedAlertsOf = (id: Rollout["id"]): readonly AlertView[] =>
+    host.queries.alerts().filter((one) => one.id === `rollout ${id}`);
   // A clock that is set back, or that starts in 1970, must not bring an old alert back.
   const isRecent = ({ id, sinceMs }: Rollout): boolean => {
+    if (expired.has(id)) return false;
     const ageMs = clock.wallMs() - sinceMs;
-    if (ageMs >= ALERT_MS) expired.add(id);
+    // After a restart, only the stored alert shows that its day had passed.
+    const stored = raised.includes(`rollout ${id}`) ? [] : storedAlertsOf(id);
+    if (ageMs >= ALERT_MS || stored.some(({ clearedMs = 0 }) => clearedMs - sinceMs >= ALERT_MS))
+      expired.add(id);
     if (ageMs > -ALERT_MS) return !expired.has(id);
-    return host.queries.alerts().some((one) => one.id === `rollout ${id}` && one.clearedMs === undefined);
+    return storedAlertsOf(id).some(({ clearedMs }) => clearedMs === undefined);
   };
   return (list) => {
     const alarming = list.filter(
       (one) =>
         one.isAlarming &&
-        (isOpen(one) || isRecent(one)) &&
-        list.find(({ target }) => target === one.target) === one,
+        list.find(({ target }) => target === one.target) === one &&
+        (isOpen(one) || isRecent(one)),
     );
     const ids = alarming.map(({ id }) => `rollout ${id}`);
     for (const id of raised) if (!ids.includes(id)) monitor.clear(id);
