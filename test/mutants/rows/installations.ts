@@ -219,8 +219,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "installations: a wrong clock brings an old rollout's alert back",
     file: "host/gateway/features/rollouts/rollouts.ts",
-    find: "if (ageMs > -ALERT_MS) return",
-    replace: "if (ageMs < ALERT_MS) return true;\n    if (ageMs > 0) return",
+    find: "if (expired.has(id)) return false;",
+    replace: "if (clock.wallMs() - sinceMs < ALERT_MS) return true;",
     test: REGRESSIONS,
   },
   {
