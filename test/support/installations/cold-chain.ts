@@ -165,6 +165,8 @@ async function leak(shop: Shop): Promise<void> {
   if (plug.isOn && !life.ledger.wasDisturbed(site.name, [floor.id], life.nowMs - MINUTE))
     life.ledger.fail(`The ice maker of ${site.name} is still on, 30 seconds into a leak.`);
   await wet;
+  // The button of a plug without power does nothing.
+  while (!plug.hasPower) await life.pass(MINUTE);
   plug.switch(true);
 }
 
