@@ -380,4 +380,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "new Set<string>()",
     test: "test/host/testing/site-scenario.test.ts",
   },
+  {
+    name: "automations: a step of the clock skips a run that waits for its duration",
+    file: "host/gateway/features/automations/triggers/condition.ts",
+    find: " && !waiting?.has(this.#name)",
+    replace: "",
+    test: "test/host/gateway/automations/runs.test.ts",
+  },
 ];

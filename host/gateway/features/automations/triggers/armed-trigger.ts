@@ -30,6 +30,7 @@ export interface Arming {
   /** A clock was set shortly before or since the last coordinator stopped. */
   readonly wasClockSet?: boolean;
   readonly newEvents?: TriggerParts["newEvents"];
+  readonly waiting?: TriggerParts["waiting"];
 }
 
 /** Returns a trigger for each of the settings' triggers. `onChange` gets its position. */
@@ -76,6 +77,7 @@ export function armTriggers(
       memory,
       fromMs: arming.fromMs,
       newEvents: arming.newEvents,
+      waiting: arming.waiting,
       forMs: () => {
         const seconds = presentSeconds(forSeconds, sources, options) ?? Number.POSITIVE_INFINITY;
         if (seconds > DAY_SECONDS)

@@ -58,6 +58,15 @@ export class ConditionTrigger implements Trigger {
     );
   }
 
+  get waitingCondition(): string | undefined {
+    const isWaiting = this.#last.value === true && this.#memory.latch === undefined && !this.#needsSample;
+    return isWaiting ? this.#name : undefined;
+  }
+
+  get #name(): string {
+    return `${this.#parts.device} ${triggerText(this.#parts.settings)}`;
+  }
+
   look(): number {
     const [{ formula }, { clock }] = [this, this.#parts.sources.host];
     const [changedMs, nowMs, { stepMs }] = [formula.takeChanged(), formula.presentMs(), formula];
@@ -92,9 +101,11 @@ export class ConditionTrigger implements Trigger {
   /** Distrusts the stored samples after a step of a clock, and reports a rise that the step may hide. */
   #doubtHistory(nowMs: number): void {
     const { formula } = this;
-    const { clockStep } = this.#parts;
+    const { clockStep, waiting } = this.#parts;
     const isAhead = formula.sources.some((source) => source.isAhead);
-    this.#needsSample = isAhead || (clockStep !== undefined && formula.sources.some((one) => !one.isState));
+    // A condition that was true just before the step need not wait for a slow sensor to say so again.
+    const isDoubtful = clockStep !== undefined && !waiting?.has(this.#name);
+    this.#needsSample = isAhead || (isDoubtful && formula.sources.some((one) => !one.isState));
     if (!isAhead && clockStep !== "unwatched") return;
     const { samples } = finish(formula.samples(this.#replayFromMs, nowMs));
     const rises = samples.filter(

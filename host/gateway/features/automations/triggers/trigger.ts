@@ -60,6 +60,8 @@ export interface TriggerParts {
   readonly clockStep: "watched" | "unwatched" | undefined;
   /** The only stored events that nobody has looked at, by eventKey(). It is absent if that is unknown. */
   readonly newEvents?: ReadonlySet<string> | undefined;
+  /** The `waitingCondition` of each trigger just before the rest that has now ended. */
+  readonly waiting?: ReadonlySet<string> | undefined;
   readonly emit: (memory: Memory, firing?: Firing) => void;
   /** Asks for a call of look(). */
   readonly onChange: () => void;
@@ -67,6 +69,8 @@ export interface TriggerParts {
 
 export interface Trigger {
   readonly formulas: readonly Formula[];
+  /** Names its condition while that is known to be true, but has not lasted long enough. */
+  readonly waitingCondition?: string | undefined;
   /** It is called every ten seconds, and returns in how many milliseconds it needs another call. */
   look(): number;
   event?(event: Extract<Applied, { readonly severity: string }>): void;

@@ -32,6 +32,7 @@ interface Rest {
   readonly stepMs: number | undefined;
   /** The events since the rest began. It is undefined unless the triggers have seen all earlier ones. */
   events: Set<string> | undefined;
+  readonly waiting: Arming["waiting"];
   readonly stop: Dispose;
 }
 
@@ -135,8 +136,10 @@ export class Triggers {
   rest(stepMs?: number): void {
     const [{ clock }, before] = [this.#sources.host, this.#rest];
     const hasSeenAll = this.#armed.size > 0 && this.#stopSlice === undefined;
+    const waiting = [...this.#armed.values()].flat().flatMap(({ trigger }) => trigger.waitingCondition ?? []);
     this.close();
     this.#rest = {
+      waiting: hasSeenAll ? new Set(waiting) : before?.waiting,
       events: hasSeenAll ? new Set() : before?.events,
       sinceMs: before?.sinceMs ?? passedMs(clock) - MARGIN_MS,
       stepMs: stepMs === undefined ? before?.stepMs : stepMs + (before?.stepMs ?? 0),
@@ -156,8 +159,9 @@ export class Triggers {
     if (rest === undefined || !this.#isSteady()) return;
     this.#rest = undefined;
     const fromMs = Math.floor(clock.wallMs() - (passedMs(clock) - rest.sinceMs));
+    const { stepMs, events: newEvents, waiting } = rest;
     for (const runner of this.#runners()) {
-      this.arm(runner, { fromMs, armedMs: fromMs, stepMs: rest.stepMs, newEvents: rest.events });
+      this.arm(runner, { fromMs, armedMs: fromMs, stepMs, newEvents, waiting });
       if (runner.record.run ?? runner.record.lastStartMs) runner.touch();
     }
     this.look();
