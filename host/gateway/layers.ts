@@ -228,7 +228,7 @@ export function layersOf(
     devicesMax: limits.devicesMax,
     isShared: () => ownership.isShared,
     serves: (device) => ownership.serves(device),
-    heard: (device) => presence.heard(device),
+    heard: (device, isFromApp) => presence.heard(device, isFromApp),
     alive: (device) => presence.alive(device),
     sampling: (device) => tracer?.sampling(device),
     opened: (device) => {

@@ -37,6 +37,15 @@ test.each([false, true])(
   },
 );
 
+test("a sleeper that wakes just when it is asked for a sign of life is not taken to stay awake", async () => {
+  const { site, pass, told } = await rig("irrigation", "soil");
+  await pass(3 * HOUR);
+  // The gateway returns five minutes before the board wakes, and asks after that time.
+  site.inject("power cut", { for: "114m" });
+  await pass(150 * MINUTE);
+  expect(told("DEVICE_SILENT")).toEqual([]);
+});
+
 test("a dead sensor is missed although its gateway restarts more often than the sensor must report", async () => {
   const { bridge, pass, restart, told } = await rig("cold-chain", "freezer");
   bridge.publish("zigbee2mqtt/floor/availability", "online", { retain: true });

@@ -43,8 +43,8 @@ export interface IngestOptions extends UnsequencedParts {
   readonly serves: (device: string) => boolean;
   /** Sends a message to the device's `down` topic. */
   readonly send: (device: string, message: Message) => void;
-  /** Is called for each valid message of a device. */
-  readonly heard: (device: string) => void;
+  /** Is called for each valid message of a device. `isFromApp` is true for a numbered one. */
+  readonly heard: (device: string, isFromApp: boolean) => void;
   /** The system of a board has sent something by itself. */
   readonly alive?: (device: string) => void;
   /** Returns whether an adapter in the gateway makes the device's messages. */

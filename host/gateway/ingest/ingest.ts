@@ -188,7 +188,7 @@ export class Ingest {
   #sequenced(device: string, message: Numbered, payload: Uint8Array, notes?: AdapterNotes): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
-    this.#heard(device);
+    this.#heard(device, true);
     if (this.#unheard.holds(session, message, payload)) return;
     switch (judge(session, message)) {
       case "accept":
@@ -368,8 +368,8 @@ export class Ingest {
     this.#unsequenced(device, report.shadow, undefined, report);
   }
 
-  #heard(device: string): void {
-    if (!this.#options.isProxied(device)) this.#options.heard(device);
+  #heard(device: string, isFromApp = false): void {
+    if (!this.#options.isProxied(device)) this.#options.heard(device, isFromApp);
   }
 
   #unsequenced(

@@ -14,8 +14,10 @@ interface Presence {
   aliveMs?: number;
   /** When that last happened long after a message of its app, at a time when a sleeper would be asleep. */
   awakeMs?: number;
-  /** When it was last asked for a sign of life. An answer shows that it is awake, too. */
+  /** When it was last asked for a sign of life. */
   askedMs?: number;
+  /** When it last answered that, which also shows that it is awake. */
+  answeredMs?: number;
   /** It said that it goes, or its connection ended, and nothing came since. */
   isGone: boolean;
   /** Its state before its bridge went offline, for as long as nothing else is known against it. */
@@ -86,7 +88,8 @@ export class PresenceBoard {
     return this.#devices.get(device)?.state ?? "unknown";
   }
 
-  heard(device: string): void {
+  /** `isFromApp` is true for a reading or another message that the gateway cannot ask for. */
+  heard(device: string, isFromApp = false): void {
     const presence = this.#devices.get(device);
     const nowMs = this.#clock.monotonicMs();
     if (presence === undefined)
@@ -94,7 +97,9 @@ export class PresenceBoard {
     else {
       const [pauseMs, isAnswer] = [nowMs - presence.heardMs, nowMs - (presence.askedMs ?? NEVER) < ANSWER_MS];
       if (!presence.isGone) presence.rhythm.add(isAnswer ? Math.min(pauseMs, ASKED_PAUSE_MS_MAX) : pauseMs);
-      if (isAnswer) presence.awakeMs = nowMs;
+      // A sleeper may wake by itself just when it is asked, and its app then sends something.
+      if (isAnswer) presence.answeredMs = isFromApp ? NEVER : nowMs;
+      if (isFromApp) presence.askedMs = NEVER;
       presence.heardMs = nowMs;
       presence.isGone = false;
       presence.beforeCutOff = undefined;
@@ -216,6 +221,6 @@ export class PresenceBoard {
   }
 }
 
-function isAwake({ awakeMs = NEVER, heardMs }: Presence): boolean {
-  return awakeMs > heardMs - AWAKE_MS.within;
+function isAwake({ awakeMs = NEVER, answeredMs = NEVER, heardMs }: Presence): boolean {
+  return Math.max(awakeMs, answeredMs) > heardMs - AWAKE_MS.within;
 }

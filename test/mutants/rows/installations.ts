@@ -426,4 +426,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "clearedMs < 0",
     test: "test/installations/regressions.test.ts",
   },
+  {
+    name: "installations: a sleeper's own waking counts as an answer",
+    file: "host/gateway/runtime/presence.ts",
+    find: "isFromApp ? NEVER : nowMs",
+    replace: "nowMs",
+    test: "test/installations/regressions.test.ts",
+  },
 ];
