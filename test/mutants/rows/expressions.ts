@@ -135,4 +135,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "true",
     test: "test/page/clauses.test.ts",
   },
+  {
+    name: "rules: a new series is searched for in a week of history",
+    file: "host/gateway/features/alerts/rules/watched-series.ts",
+    find: "isStoredMetric && !hasReadings(host, this, span)",
+    replace: "false",
+    test: "test/host/gateway/alerts/new-series.test.ts",
+  },
+  {
+    name: "rules: a slow series is taken for a new one",
+    file: "host/gateway/features/alerts/rules/watched-series.ts",
+    find: " && !hasReadings(host, this, span)",
+    replace: "",
+    test: "test/host/gateway/alerts/new-series.test.ts",
+  },
 ];

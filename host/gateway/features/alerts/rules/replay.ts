@@ -4,6 +4,7 @@
  */
 
 import { finish, STEP_ITEMS, type Steps } from "../../../../core/steps.ts";
+import type { Span } from "../../../../store/history/streams.ts";
 import type { Sample } from "../../expressions/sample.ts";
 import type { Stored } from "../../expressions/stored-samples.ts";
 import { type Check, METRIC_CALM_MS } from "./checks.ts";
@@ -22,11 +23,16 @@ export interface Replayed {
 export class Replay {
   readonly #read: (fromMs: number) => Steps<Stored>;
   readonly #fromMs: number;
+  readonly #isEmpty: ((span: Span) => boolean) | undefined;
   readonly #attempts: Stored[] = [];
   #range: readonly [low: number, high: number] | undefined;
 
-  /** The verdicts will be right from `fromMs` on. `read` returns the samples since a time. */
-  constructor(read: (fromMs: number) => Steps<Stored>, fromMs: number) {
+  /**
+   * The verdicts will be right from `fromMs` on. `read` returns the samples since a time. `isEmpty` says that
+   * a span has none, which spares a new series the longer attempts.
+   */
+  constructor(read: (fromMs: number) => Steps<Stored>, fromMs: number, isEmpty?: (span: Span) => boolean) {
+    this.#isEmpty = isEmpty;
     this.#read = read;
     this.#fromMs = fromMs;
   }
@@ -96,7 +102,16 @@ export class Replay {
   }
 
   *#load(attempt: number): Steps<Stored> {
+    const [first] = this.#attempts;
+    if (first !== undefined && attempt === 1 && this.#attempts.length === 1 && this.#beginsIn(first))
+      this.#attempts.push(...LOOK_BACK_MS.slice(1).map(() => first));
     this.#attempts[attempt] ??= yield* this.#read(this.#fromMs - (LOOK_BACK_MS[attempt] ?? 0));
     return this.#attempts[attempt];
+  }
+
+  /** Returns whether no further attempt would find more than the first. */
+  #beginsIn({ samples: [oldest] }: Stored): boolean {
+    const span = { fromMs: this.#fromMs - Math.max(...LOOK_BACK_MS), toMs: this.#fromMs - LOOK_BACK_MS[0] };
+    return (oldest?.timeMs ?? 0) >= this.#fromMs - METRIC_CALM_MS && this.#isEmpty?.(span) === true;
   }
 }

@@ -8,7 +8,12 @@ import { AHEAD_MS_MAX, type DeviceRow } from "../../../state/device-row.ts";
 import { extraMs, type ReportLag } from "../../expressions/report-lag.ts";
 import type { Sample, Subject } from "../../expressions/sample.ts";
 import type { Source } from "../../expressions/source.ts";
-import { readStoredSamples, type SeriesName, type Stored } from "../../expressions/stored-samples.ts";
+import {
+  hasReadings,
+  readStoredSamples,
+  type SeriesName,
+  type Stored,
+} from "../../expressions/stored-samples.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
 import type { Condition } from "../records.ts";
@@ -126,7 +131,12 @@ export class WatchedSeries implements SeriesName {
       Math.max(Math.min(nowMs, this.#arrivedFromMs, ...timesMs), nowMs - REPORTED_MS);
     const endsMs = Array.from(open.values(), (breach) => breach?.endedMs ?? NEVER);
     const startMs = earliest([...unjudged.map(({ fromMs }) => fromMs), ...endsMs]);
-    const replay = new Replay((fromMs) => this.#read(fromMs, nowMs), startMs);
+    const isStoredMetric = this.subject === "metric" && this.#parts.read === undefined;
+    const replay = new Replay(
+      (fromMs) => this.#read(fromMs, nowMs),
+      startMs,
+      (span) => isStoredMetric && !hasReadings(host, this, span),
+    );
     this.#givenUntilMs = startMs;
     this.#tracks = undefined;
     for (const check of this.plan.checks) {
