@@ -95,7 +95,8 @@ alerts:
     - name: stuck fermentation
       tag: tank
       when: mode != "empty" and day > 1 and attenuation < 60 and movingMax(gravity, 24h) - gravity < 0.002
-      forSeconds: 1h
+      # Two readings must agree. A gap in yesterday's readings can add an hour to this.
+      forSeconds: 20m
       advice: Take a sample. Rouse the yeast, or raise the temperature.
 
 devices:
