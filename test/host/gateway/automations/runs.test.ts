@@ -128,18 +128,21 @@ test.each([
   ["24h", 2],
   ["-1h", 2],
   ["10m", 0],
-])("a slow sensor's duration outlasts a clock that was off by %s, then reads %i", async (by, level) => {
-  const { site, sensor, seen, problems } = await rig({ when: "level > 0", forSeconds: 600 });
-  sensor.telemetry([2]);
-  await site.pass(60);
-  site.inject("wrong clock", { by, for: "2m" });
-  await site.pass(121);
-  if (level === 0) sensor.telemetry([level]);
-  await site.pass(400);
-  expect(seen.doses).toBe(0);
-  await site.pass(60);
-  expect([seen.doses, problems()]).toEqual([Math.sign(level), ""]);
-});
+] as const)(
+  "a slow sensor's duration outlasts a clock that was off by %s, then reads %i",
+  async (by, level) => {
+    const { site, sensor, seen, problems } = await rig({ when: "level > 0", forSeconds: 600 });
+    sensor.telemetry([2]);
+    await site.pass(60);
+    site.inject("wrong clock", { by, for: "2m" });
+    await site.pass(121);
+    if (level === 0) sensor.telemetry([level]);
+    await site.pass(400);
+    expect(seen.doses).toBe(0);
+    await site.pass(60);
+    expect([seen.doses, problems()]).toEqual([Math.sign(level), ""]);
+  },
+);
 
 test("a late step is skipped with an alert, and a step with always still runs", async () => {
   const { site, pump, seen, wet, runs, problems } = await rig({
