@@ -139,6 +139,17 @@ test("a rain gauge that reaches yesterday's value in one step has not had a glit
   expect(periods.map(({ amount }) => amount)).toEqual([0.3, 0.3, undefined]);
 });
 
+test.each([0, 30])(
+  "a counter that regains its value within an hour of a reset counts both, %i days later",
+  async (days) => {
+    const run = Array.from({ length: 55 }, (_, minute) => 20 * minute);
+    const { periods } = (await meter(spaced(MINUTE, [...run, ...run]), {}, "UTC", days * DAY))({
+      from: "2026-01-10",
+    });
+    expect(periods[0]).toMatchObject({ amount: 2 * 1080, resets: 1 });
+  },
+);
+
 test("a gap is spread evenly and marked, as are the first and the last day", async () => {
   const readings = Array.from(
     { length: 24 * 6 },

@@ -12,6 +12,8 @@ import type { Correction } from "./types.ts";
 const OPENED_MAX = { jitter: 600, fault: 2000 };
 /** A roll-up in which the meter has moved this many times as far as in a usual hour may hide a jump. */
 const WIDE_FACTOR = 50;
+/** A counter that grows this many times within a roll-up, as after a reset, seems to jump back from a dip. */
+const GROWTH_FACTOR = 4;
 /** The state with a total's last reset is stored within this time of the reading that came with it. */
 export const RESET_SLACK_MS = 2000;
 
@@ -91,7 +93,8 @@ export class MeterHistory {
     if (widthOf(summary, previous) > WIDE_FACTOR * this.#usualWidth || (min === 0) !== (max === 0))
       return "fault";
     const fall = isCounter ? Math.max(previous.last - min, max - last) : 0;
-    return fall > this.#usualWidth ? "fault" : fall > 0 ? "jitter" : undefined;
+    if (fall > this.#usualWidth) return "fault";
+    return fall > 0 || (isCounter && max > GROWTH_FACTOR * min) ? "jitter" : undefined;
   }
 }
 
