@@ -433,4 +433,25 @@ export const ROWS: readonly Mutant[] = [
     replace: "nowMs",
     test: "test/installations/regressions.test.ts",
   },
+  {
+    name: "consumption: a quick climb after a reset passes for the end of a glitch",
+    file: "host/gateway/features/consumption/meter-history.ts",
+    find: " || (isCounter && max > GROWTH_FACTOR * min)",
+    replace: "",
+    test: "test/host/gateway/consumption.test.ts",
+  },
+  {
+    name: "computed: a step of the clock repeats the newest result as a late one",
+    file: "host/gateway/features/automations/computed/computed-metric.ts",
+    find: "if (timeMs <= stored.timeMs) this.#align(cursor, nowMs);",
+    replace: "",
+    test: "test/host/gateway/automations/computed-clock-steps.test.ts",
+  },
+  {
+    name: "computed: results that a step of the clock has moved are replaced by late ones",
+    file: "host/gateway/features/automations/computed/result-store.ts",
+    find: "atStoredTimes(computed, stored, stepMs);",
+    replace: "computed;",
+    test: "test/host/gateway/automations/computed-clock-steps.test.ts",
+  },
 ];

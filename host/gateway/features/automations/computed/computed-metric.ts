@@ -131,6 +131,10 @@ export class ComputedMetric {
     if (this.#recomputing?.steps.next().done) this.#recomputing = undefined;
   }
 
+  #results(): Results {
+    return new Results(this.#host, this.entry, this.formula);
+  }
+
   #noteLate({ fromMs, newsFromMs }: Change): void {
     this.#late = {
       fromMs: Math.min(this.#late.fromMs, fromMs),
@@ -160,11 +164,25 @@ export class ComputedMetric {
     const doubtfulMs = stored.timeMs - 2 * CATCH_UP_MS.most;
     this.#recallChanges(({ fromMs, storedMs }) => storedMs >= doubtfulMs && fromMs <= stored.timeMs);
     if (this.formula.sources.some(({ series }) => (series?.row.laggedMs ?? 0) >= doubtfulMs)) {
-      const fromMs = this.#store.storedSince(doubtfulMs - LATE_MS, stored.timeMs);
+      const sinceMs = this.#store.storedSince(doubtfulMs - LATE_MS, stored.timeMs);
+      const fromMs = sinceMs - (sinceMs % this.#results().stepMs);
       this.#noteLate({ fromMs, newsFromMs: fromMs });
     }
     const timeMs = Math.max(Math.floor(stored.timeMs), oldestResultMs(this.#host));
-    return { timeMs, isKnown: Number.isFinite(stored.value), total };
+    const cursor = { timeMs, isKnown: Number.isFinite(stored.value), total };
+    if (timeMs <= stored.timeMs) this.#align(cursor, nowMs);
+    return cursor;
+  }
+
+  /**
+   * A step of the clock moves the newest result to between two times for results. The next of these must not
+   * repeat it, because the repetition would be late, and a late value switches nothing.
+   */
+  #align(cursor: Cursor, nowMs: number): void {
+    const results = this.#results();
+    const nextMs = results.stepMs * Math.ceil(cursor.timeMs / results.stepMs);
+    if (nextMs === cursor.timeMs || nextMs > nowMs) return;
+    if (this.formula.times(cursor.timeMs, nextMs, 1).length === 0) results.moveTo(cursor, nextMs);
   }
 
   /** Notes the late data and the edits that the devices' rows remember, if they may not have been used. */
@@ -239,7 +257,7 @@ export class ComputedMetric {
       isLast = cursor.timeMs >= Math.max(untilMs, this.#pagedUntilMs);
       if (isLast && cursor.timeMs < live.timeMs) {
         // The first cursor has gone on during this page.
-        const results = new Results(host, this.entry, this.formula);
+        const results = this.#results();
         points.push(
           ...results.times(cursor.timeMs, live.timeMs).flatMap((ms) => results.next(cursor, ms) ?? []),
         );
@@ -254,7 +272,7 @@ export class ComputedMetric {
 
   #correct(correction: Correction): void {
     const { offset } = this.#store;
-    if (!this.#store.correct(correction)) {
+    if (!this.#store.correct(correction, this.#results().stepMs)) {
       this.#wrongFromMs = Math.min(this.#wrongFromMs, correction.range.fromMs);
       if (this.entry.integrateOver === undefined) this.#store.fillGaps(correction);
     }
@@ -263,7 +281,7 @@ export class ComputedMetric {
 
   #advance(cursor: Cursor): Progress {
     const { formula } = this;
-    const results = new Results(this.#host, this.entry, formula);
+    const results = this.#results();
     const { stepMs } = results;
     const nowMs = stepMs > 1 ? this.#host.clock.wallMs() - WAIT_MS.always : formula.presentMs();
     const count = Math.ceil(READS_MAX / (formula.sources.length + 1));

@@ -77,7 +77,7 @@ export class ResultStore {
    * Makes the points the only results in the range, and writes only what that takes. Returns false if stored
    * results are wrong, and an older node keeps the site from replacing them.
    */
-  correct({ range, points, isNews }: Correction): boolean {
+  correct({ range, points: computed, isNews }: Correction, stepMs: number): boolean {
     const { state, clock, history, appender } = this.#host;
     const series = seriesKey(this.#row.id, this.#metric);
     const stored = [
@@ -86,6 +86,7 @@ export class ResultStore {
         one.points.filter(({ timeMs }) => isIn(range, timeMs)).map(entryOf),
       ),
     ].sort(([a], [b]) => a - b);
+    const points = atStoredTimes(computed, stored, stepMs);
     const lacked = new Map(points.map((point) => [point.timeMs, point]));
     const wrong = stored.filter((entry) => !(isSame(entry, lacked.get(entry[0])) && lacked.delete(entry[0])));
     if (wrong.length > 0 && !appender.format.isNewest()) return false;
@@ -124,6 +125,21 @@ export class ResultStore {
 
 function entryOf({ timeMs, value }: Point): Entry {
   return [timeMs, Number.isFinite(value) ? value : null];
+}
+
+/** A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. */
+function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): readonly Point[] {
+  const byTime = new Map(points.map((point) => [point.timeMs, point]));
+  for (const entry of stored) {
+    const [timeMs] = entry;
+    if (byTime.has(timeMs)) continue;
+    const near = [Math.floor, Math.ceil].map((round) => byTime.get(stepMs * round(timeMs / stepMs)));
+    const same = near.find((point) => isSame(entry, point));
+    if (same === undefined) continue;
+    byTime.delete(same.timeMs);
+    byTime.set(timeMs, { ...same, timeMs });
+  }
+  return [...byTime.values()].sort((a, b) => a.timeMs - b.timeMs);
 }
 
 function isSame([, value, summary]: Entry, point: Point | undefined): boolean {
