@@ -271,3 +271,19 @@ test("a sensor that died before a start in 1970 is missed as soon as the clock i
   await simulation.pass("39m");
   expect(site.notifications.map(({ alert }) => alert.code)).toContain("READING_STALE");
 }, 120_000);
+
+test.each([5, 15, 25, 35, 45, 55])(
+  "a slow sensor that returns 13 min and %i s after a start gets time for its results",
+  async (seconds) => {
+    const { simulation, site, send, move, told } = await start(
+      SETTINGS.replace('inside("float").sg }', `'mode == "empty" ? null : inside("float").sg' }`),
+    );
+    await move("h-1", "t-1");
+    await send("t/1", "ale");
+    for (let count = 0; count < 6; count += 1) await send("h/1", 50, "15m");
+    site.inject("power cut", { for: "50m" });
+    await simulation.pass((63 * 60 + seconds) * 1000);
+    await send("h/1", 50, "3m");
+    expect(told().filter((one) => one.includes("VALUE_UNKNOWN"))).toEqual([]);
+  },
+);

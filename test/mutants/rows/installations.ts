@@ -454,4 +454,11 @@ export const ROWS: readonly Mutant[] = [
     replace: "computed;",
     test: "test/host/gateway/automations/computed-clock-steps.test.ts",
   },
+  {
+    name: "alerts: a result is called unknown just after its awaited sensor has reported",
+    file: "host/gateway/features/alerts/watches/blind-spots.ts",
+    find: "Math.max(patienceMs, earlierMs)",
+    replace: "patienceMs",
+    test: "test/installations/tanks.test.ts",
+  },
 ];

@@ -81,7 +81,8 @@ export class BlindSpots {
   readonly #parts: WatchParts;
   /** What is watched, such as "automation". */
   readonly #kind: string;
-  #sinceMs = new Map<string, number>();
+  /** What the last look has found, by the id of its condition. */
+  #spots = new Map<string, { readonly sinceMs: number; readonly patienceMs: number }>();
   #dueMs: number;
 
   constructor(parts: WatchParts, kind: string) {
@@ -95,15 +96,17 @@ export class BlindSpots {
     problems: () => readonly (readonly [string, string | undefined])[],
     watched: () => Iterable<Watched>,
   ): void {
-    const [{ host, findings, alerting, sources }, kind, before] = [this.#parts, this.#kind, this.#sinceMs];
+    const [{ host, findings, alerting, sources }, kind, before] = [this.#parts, this.#kind, this.#spots];
     const nowMs = host.clock.monotonicMs();
     if (nowMs < this.#dueMs || !alerting.site.records.isLoaded) return;
     this.#dueMs = nowMs + MINUTE_MS;
-    this.#sinceMs = new Map();
+    this.#spots = new Map();
     const idleId = (name: string): string => `blind ${COORDINATOR} ${kind} ${name}`;
     const found = (id: string, finding: Finding, patienceMs = PATIENCE_MS): void => {
-      this.#sinceMs.set(id, before.get(id) ?? nowMs);
-      if (nowMs - (before.get(id) ?? nowMs) >= patienceMs) findings.ofSite(id, finding);
+      const { sinceMs = nowMs, patienceMs: earlierMs = 0 } = before.get(id) ?? {};
+      this.#spots.set(id, { sinceMs, patienceMs });
+      // If an awaited device has only just reported, its results may not be computed yet.
+      if (nowMs - sinceMs >= Math.max(patienceMs, earlierMs)) findings.ofSite(id, finding);
     };
     for (const [name, cause] of host.ownership.isSpokesman ? problems() : [])
       if (cause !== undefined)
@@ -147,7 +150,7 @@ export class BlindSpots {
     }
     for (const id of findings.conditions.all().keys()) {
       const [, owner = ""] = id.split(" ", 2);
-      if (id.startsWith(`blind ${owner} ${kind} `) && !this.#sinceMs.has(id) && host.ownership.serves(owner))
+      if (id.startsWith(`blind ${owner} ${kind} `) && !this.#spots.has(id) && host.ownership.serves(owner))
         findings.clear(id);
     }
   }
