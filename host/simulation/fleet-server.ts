@@ -48,6 +48,8 @@ export async function openFleetServer(
       as 'begin return to_timestamp(pg_sequence_last_value(''simulated_ms'') / 1000.0); end';
     create function public.clock_timestamp() returns timestamptz language sql as 'select now()'`);
   await migrate(database);
+  // Otherwise the server would seem to have only just started when the first site goes silent.
+  await noteListening(database.query, true);
   return new SimulatedFleetServer(world, sites, database, config);
 }
 
