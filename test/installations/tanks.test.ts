@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { addCellar } from "../../docs/examples/brewery/simulation.mts";
 import { createSimulation, type Ds18b20, type Duration } from "../../host/exports/testing.ts";
 import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
 import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
@@ -287,3 +288,18 @@ test.each([5, 15, 25, 35, 45, 55])(
     expect(told().filter((one) => one.includes("VALUE_UNKNOWN"))).toEqual([]);
   },
 );
+
+test("an empty tank stays ignored when the clock is set back to a time at which it was full", async () => {
+  await using simulation = createSimulation({ seed: 1 });
+  const { site, addTank } = await addCellar(simulation);
+  const tank = await addTank("fv-1");
+  await tank.brew("Ale", "18=9?1.030 19=9", "black");
+  await simulation.pass("40m");
+  await tank.set({ mode: "empty" });
+  await simulation.pass("2s");
+  site.inject("power cut", { at: tank.board });
+  await simulation.pass("624s");
+  site.inject("wrong clock", { by: "1h", for: "1904s" });
+  await simulation.pass("35m");
+  expect(site.notifications.map(({ alert }) => alert.code)).not.toContain("DEVICE_SILENT");
+}, 120_000);

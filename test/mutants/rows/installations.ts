@@ -461,4 +461,18 @@ export const ROWS: readonly Mutant[] = [
     replace: "patienceMs",
     test: "test/installations/tanks.test.ts",
   },
+  {
+    name: "alerts: a step of the clock wakes the alerts of an idle device",
+    file: "host/gateway/features/alerts/idle-devices.ts",
+    find: "wasIdle && !this",
+    replace: "false && !this",
+    test: "test/installations/tanks.test.ts",
+  },
+  {
+    name: "simulation: the fleet server misses a silence that is its first alert",
+    file: "host/simulation/fleet-server.ts",
+    find: "await noteListening(database.query, true);",
+    replace: "",
+    test: "test/installations/fleet-server.test.ts",
+  },
 ];

@@ -19,9 +19,12 @@ export class IdleDevices {
   }
 
   /** An unknown result ignores nothing, so that a mistake in the expression cannot hide an alert. */
-  isIdle({ id: device, tags = [], place = "" }: DeviceRow, code: string): boolean {
+  isIdle({ id: device, tags = [], place = "" }: DeviceRow, code: string, wasIdle = false): boolean {
     return this.#settings().ignore.some((entry) => {
       if (entry.unless === undefined || !matches(entry, { code, device, tags, place })) return false;
+      // Until the stored times have followed a step of the clock, the formula would read another time.
+      if (wasIdle && !this.#sources.host.time.isSettled()) return true;
+      this.#sources.followClock();
       const formula = this.#formulaOf(device, entry.unless);
       const result = formula.resultAt(formula.presentMs());
       return result === false || result === null;

@@ -121,7 +121,9 @@ export class Findings {
     return {
       ...(row.tags && { tags: row.tags }),
       ...(row.place && { place: row.place }),
-      ...((row.isOutOfService || staysIdle || this.#idle?.isIdle(row, code)) && { isOutOfService: true }),
+      ...((row.isOutOfService || staysIdle || this.#idle?.isIdle(row, code, wasIdle)) && {
+        isOutOfService: true,
+      }),
     };
   }
 
