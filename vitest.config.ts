@@ -6,7 +6,7 @@ import { LongFirst } from "./test/support/long-first.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
 import { V8_FLAGS } from "./test/support/v8-flags.ts";
 
-const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", TARDIGRADE_TIER, NODE_V8_COVERAGE } = process.env;
+const { TARDIGRADE_FILES, TARDIGRADE_TESTS_WITHOUT = "", NODE_V8_COVERAGE } = process.env;
 // The tests leave the user's home folder alone.
 process.env.TARDIGRADE_CACHE ??= `${import.meta.dirname}/build/firmware-cache`;
 // No test may reach the gateway at which the user has logged in.
@@ -36,20 +36,11 @@ export default defineConfig({
     projects: [
       { extends: true, test: { ...IN_ONE_PROCESS, name: "together", include: pathsOf(false) } },
       { extends: true, test: { name: "alone", include: pathsOf(true), exclude } },
-      ...(TARDIGRADE_TIER === "deep" ? ["low", "high"] : []).map((place) => ({
-        extends: true as const,
-        test: {
-          ...IN_ONE_PROCESS,
-          name: `checked-${place}`,
-          include: files.filter(({ tags }) => tags.includes("checked")).map(({ path }) => path),
-          // The checking build is slow, so it runs the short form of each test.
-          env: { TARDIGRADE_CHECK_INFERENCE: place, TARDIGRADE_TIER: "all" },
-        },
-      })),
     ],
     tags: Object.entries(TAGS).map(([name, description]) => ({ name, description })),
     globalSetup: ["test/support/global-setup.ts"],
     setupFiles: [
+      "test/support/cpu-meter.ts",
       "test/support/property-seed.ts",
       "test/support/named-programs.ts",
       ...(NODE_V8_COVERAGE === undefined ? [] : ["test/support/flush-coverage.ts"]),

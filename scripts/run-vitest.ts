@@ -20,8 +20,18 @@ import type { Plan } from "./test-plan.ts";
 export const NOT_RUN: Counts = { passed: 0, failed: 1, skipped: 0 };
 const LAST_LINES = 40;
 
-/** `name` is a part of the log's file name. */
-export function runVitest(plan: Plan, files: readonly TestFile[], name: string): Counts {
+export const COSTS = "build/test-costs.txt";
+
+/** These settings save CPU time in the hundreds of processes that the tests start. */
+export const ECONOMY = {
+  NODE_COMPILE_CACHE: join(ROOT, "build/compile-cache"),
+  // tsc and esbuild end soon, and need not collect as often.
+  GOGC: "400",
+  // Page faults are expensive in a virtual machine, so malloc takes large pages and keeps what was freed.
+  GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
+};
+
+export function runVitest(plan: Plan, files: readonly TestFile[]): Counts {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-run-"));
   const filesPath = join(folder, "files.json");
   const countsPath = join(folder, "counts.json");
@@ -29,7 +39,7 @@ export function runVitest(plan: Plan, files: readonly TestFile[], name: string):
   // A reporter on the command line replaces those of the configuration.
   const hasReporter = plan.vitestArgs.some((arg) => arg.startsWith("--reporter"));
   const summary = hasReporter ? ["--reporter=./test/support/run-summary.ts"] : [];
-  const logPath = join(ROOT, `build/test-${name}.log`);
+  const logPath = join(ROOT, `build/test-${plan.tier}.log`);
   mkdirSync(dirname(logPath), { recursive: true });
   const log = plan.hasPaths || hasReporter ? undefined : openSync(logPath, "w");
   const args = ["node_modules/vitest/vitest.mjs", "run", ...plan.vitestArgs, ...summary];
@@ -41,7 +51,7 @@ export function runVitest(plan: Plan, files: readonly TestFile[], name: string):
       ...process.env,
       // Otherwise Vitest saves a token in the user's home.
       XDG_DATA_HOME: join(ROOT, "build"),
-      TARDIGRADE_TIER: plan.tier,
+      TARDIGRADE_COSTS: join(ROOT, COSTS),
       TARDIGRADE_FILES: filesPath,
       TARDIGRADE_COUNTS: countsPath,
       ...(log !== undefined && { TARDIGRADE_PROGRESS_FD: "3", NO_COLOR: "1" }),

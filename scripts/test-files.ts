@@ -9,11 +9,12 @@ import { PROGRAMS, type Program } from "./test-programs.ts";
 const ROOT = join(import.meta.dirname, "..");
 
 export const TAGS = {
-  slow: "It takes more than about two seconds.",
-  long: "It takes more than about twenty seconds, so it starts first.",
-  variants: "It tries further cases of a guarantee that another file of `npm test` checks.",
+  slow: "It takes more than about two CPU seconds, so only `--all` runs it.",
+  long: "It takes more than about twenty seconds, so only `--all` runs it, and starts it first.",
+  hunt: "It tries long variants or other systems, so only the hunt runs it.",
+  "main-job": "It runs the main job with real processes. `npm test` starts it first.",
   "own-process": "It mocks modules, changes global state or measures its own process.",
-  checked: "The deep tier runs it again in the compiler's checking build.",
+  checked: "The hunt also runs it in the compiler's checking build.",
 } as const;
 
 export type Tag = keyof typeof TAGS;
@@ -27,12 +28,12 @@ export interface TestFile {
   readonly declaredTests: number;
 }
 
+/** Each tier contains the one before it. */
 const TIERS = {
-  quick: ({ tags, needs }) =>
-    needs.length === 0 && tags.every((tag) => tag === "own-process" || tag === "checked"),
-  standard: ({ tags, needs }) => needs.length === 0 && !tags.includes("variants"),
-  all: () => true,
-  deep: () => true,
+  standard: ({ tags, needs }) =>
+    needs.length === 0 && !tags.some((tag) => tag === "slow" || tag === "long" || tag === "hunt"),
+  all: ({ tags }) => !tags.includes("hunt"),
+  hunt: () => true,
 } as const satisfies Record<string, (file: TestFile) => boolean>;
 
 export type Tier = keyof typeof TIERS;
@@ -70,11 +71,6 @@ export const PARTS: Readonly<Record<string, readonly string[]>> = {
   linux: ["test/environments/linux.*"],
 };
 
-export function tierNamed(name: string): Tier {
-  if (Object.hasOwn(TIERS, name)) return name as Tier;
-  throw new Error(`There is no tier "${name}". The tiers are: ${Object.keys(TIERS).join(", ")}.`);
-}
-
 export function testFiles(tier: Tier): readonly TestFile[] {
   return globSync(["test/**/*.test.ts", "firmware/apps/*/*.test.ts"], { cwd: ROOT })
     .map((path) => path.replaceAll("\\", "/"))
@@ -109,5 +105,4 @@ export function partOf(path: string): string | undefined {
 if (import.meta.main) {
   const beyondStandard = testFiles("all").filter((file) => !TIERS.standard(file));
   console.log(`all=${JSON.stringify([...new Set(beyondStandard.map(({ path }) => partOf(path)))])}`);
-  console.log(`deep=${JSON.stringify(Object.keys(PARTS))}`);
 }

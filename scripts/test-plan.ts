@@ -7,7 +7,7 @@ import type { Program } from "./test-programs.ts";
 const OWN_FLAGS = ["--all", "--install", "--list", "--help"];
 
 export interface Plan {
-  readonly tier: Tier;
+  readonly tier: Exclude<Tier, "hunt">;
   readonly files: readonly TestFile[];
   /** The arguments name folders or files, so Vitest's own output is shown. */
   readonly hasPaths: boolean;
@@ -17,19 +17,20 @@ export interface Plan {
 }
 
 /** Parts and paths come first. The first flag that is not ours, and everything after it, goes to Vitest. */
-export function planOf(given: Tier, args: readonly string[]): Plan {
-  const tier = given === "standard" && args.includes("--all") ? "all" : given;
+export function planOf(args: readonly string[]): Plan {
+  const tier = args.includes("--all") ? "all" : "standard";
   const rest = args.filter((arg) => !OWN_FLAGS.includes(arg));
   const firstFlag = rest.findIndex((arg) => arg.startsWith("-"));
   const names = firstFlag === -1 ? rest : rest.slice(0, firstFlag);
   const hasPaths = names.some((name) => !Object.hasOwn(PARTS, name));
-  const candidates = testFiles(hasPaths && tier === "standard" ? "all" : tier);
+  const candidates = testFiles(hasPaths ? "hunt" : tier);
+  const named = names.length === 0 ? candidates : filesNamed(names, candidates);
   return {
     tier,
-    files:
-      names.length === 0 ? candidates : [...new Set(names.flatMap((name) => filesNamed(name, candidates)))],
+    // A folder stands for its files of `--all`. A file of the hunt runs only if it is named in full.
+    files: named.filter(({ path, tags }) => !tags.includes("hunt") || names.map(fromRoot).includes(path)),
     hasPaths,
-    hasChecks: rest.length === 0 && (tier === "standard" || tier === "all"),
+    hasChecks: rest.length === 0,
     vitestArgs: rest.slice(names.length),
   };
 }
@@ -65,9 +66,18 @@ export function withoutMissing(
   };
 }
 
-function filesNamed(name: string, files: readonly TestFile[]): readonly TestFile[] {
+/** Each name is a part, or a piece of a path. A name that selects nothing is refused. */
+export function filesNamed(names: readonly string[], files: readonly TestFile[]): readonly TestFile[] {
+  return [...new Set(names.flatMap((name) => filesOf(name, files)))];
+}
+
+function fromRoot(name: string): string {
+  return relative(ROOT, resolve(ROOT, name)).replaceAll("\\", "/");
+}
+
+function filesOf(name: string, files: readonly TestFile[]): readonly TestFile[] {
   const isPart = Object.hasOwn(PARTS, name);
-  const text = relative(ROOT, resolve(ROOT, name)).replaceAll("\\", "/");
+  const text = fromRoot(name);
   const found = files.filter(({ path }) => (isPart ? partOf(path) === name : path.includes(text)));
   if (found.length > 0) return found;
   throw new Error(

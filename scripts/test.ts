@@ -1,42 +1,32 @@
 /**
- * Runs a tier of the tests (test/README.md). The first argument is the tier, and USAGE has the others. The
- * last line of a run is `N passed, N failed, N skipped`, whatever happened before it.
+ * Runs `npm test` (test/README.md). The last line of a run is `N passed, N failed, N skipped`, whatever
+ * happened before it.
  */
-import { join } from "node:path";
 import type { Counts } from "../test/support/run-summary.ts";
 import { CHECKS } from "./check.ts";
+import { COUNTS_CHILDREN, cpuSeconds } from "./cpu-time.ts";
 import { allowInstalling, offerDebianPackages } from "./debian.ts";
-import { ROOT, runSteps, type Step } from "./run-steps.ts";
-import { NOT_RUN, runVitest } from "./run-vitest.ts";
-import { PARTS, partOf, type TestFile, type Tier, testFiles, tierNamed } from "./test-files.ts";
+import { runSteps, type Step } from "./run-steps.ts";
+import { COSTS, ECONOMY, NOT_RUN, runVitest } from "./run-vitest.ts";
+import { PARTS, partOf, testFiles } from "./test-files.ts";
 import { type Plan, planOf, programsOf, withoutMissing } from "./test-plan.ts";
-import { ALL_PROGRAMS, lackOf, packagesOf } from "./test-programs.ts";
+import { lackOf, packagesOf } from "./test-programs.ts";
 
 const USAGE = `Usage: npm test -- [--all] [--install] [PART or PATH ...] [options for Vitest]
 
-  --all      adds the tests that need other programs, and further variants
+  --all      adds the slow tests, and those that need other programs
   --install  installs the missing Debian packages without asking
   --list     lists the parts, with their folders and Debian packages
 
-npm run test:quick and npm run test:deep take the same arguments. See test/README.md.`;
+npm run hunt looks for new faults on fresh seeds. See test/README.md.`;
 const CORE: Step = { name: "the core", args: ["scripts/build-wasm.ts"] };
+/** These are 5 and 25 minutes of two cores. Exceeding a budget is reported, and fails nothing. */
+const BUDGET_CPU_SECONDS = { standard: 600, all: 3000 } as const;
 
-/** These settings save CPU time in the hundreds of processes that the tests start. */
-const ECONOMY = {
-  NODE_COMPILE_CACHE: join(ROOT, "build/compile-cache"),
-  // tsc and esbuild end soon, and need not collect as often.
-  GOGC: "400",
-  // Page faults are expensive in a virtual machine, so malloc takes large pages and keeps what was freed.
-  GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
-};
-
-async function run(tier: Tier, args: readonly string[]): Promise<Counts> {
-  const plan = planOf(tier, args);
+async function run(args: readonly string[]): Promise<Counts> {
+  const plan = planOf(args);
   if (args.includes("--install")) allowInstalling();
-  if (plan.tier === "deep") {
-    // A file names only the programs of its short form.
-    if (!(await offerDebianPackages(packagesOf(ALL_PROGRAMS)))) return NOT_RUN;
-  } else if (plan.tier === "all" || args.includes("--install"))
+  if (plan.tier === "all" || args.includes("--install"))
     await offerDebianPackages(packagesOf(programsOf(plan.files)));
   const { runnable, skippedTests, reasons } = withoutMissing(plan.files, lackOf);
   if (reasons.length > 0 && process.env.CI === "true") {
@@ -44,9 +34,11 @@ async function run(tier: Tier, args: readonly string[]): Promise<Counts> {
     return NOT_RUN;
   }
   if (plan.hasChecks && !(await runSteps([CORE, ...CHECKS]))) return NOT_RUN;
-  const counts = runFiles(plan, runnable);
+  if (plan.files.length === 0) throw new Error("Only the hunt runs these files. See: npm run hunt -- --help");
+  const counts = runnable.length > 0 ? runVitest(plan, runnable) : { passed: 0, failed: 0, skipped: 0 };
   if (reasons.length > 0)
     console.log(["Files were skipped, because programs are missing.", ...reasons].join("\n  "));
+  if (plan.hasChecks) printBudget(plan);
   if (plan.hasChecks && plan.tier === "standard")
     console.log(
       `To run ${testFiles("all").length - runnable.length} more files, as CI does: npm test -- --all`,
@@ -54,26 +46,17 @@ async function run(tier: Tier, args: readonly string[]): Promise<Counts> {
   return { ...counts, skipped: counts.skipped + skippedTests };
 }
 
-/** The parts of the deep tier run one after the other. A part that fails does not stop the next. */
-function runFiles(plan: Plan, files: readonly TestFile[]): Counts {
-  const total = { passed: 0, failed: 0, skipped: 0 };
-  if (files.length === 0) return total;
-  if (plan.tier !== "deep" || plan.hasPaths) return runVitest(plan, files, plan.tier);
-  const byPart = Map.groupBy(files, ({ path }) => partOf(path));
-  const open = new Set(Object.keys(PARTS).filter((part) => byPart.has(part)));
-  for (const part of [...open]) {
-    console.log(`— the deep part ${part}`);
-    const counts = runVitest(plan, byPart.get(part) ?? [], `deep-${part}`);
-    for (const key of ["passed", "failed", "skipped"] as const) total[key] += counts[key];
-    if (counts.failed === 0) open.delete(part);
-    if (open.size > 0)
-      console.log(`To run the parts that have not passed: npm run test:deep -- ${[...open].join(" ")}`);
-  }
-  return total;
+function printBudget({ tier }: Plan): void {
+  const used = Math.round(cpuSeconds());
+  const budget = BUDGET_CPU_SECONDS[tier];
+  const took = `The run took ${Math.round(process.uptime())} s`;
+  if (COUNTS_CHILDREN) console.log(`${took}, and used ${used} CPU seconds of its budget of ${budget}.`);
+  else console.log(`${took}. Its budget is ${budget} CPU seconds, which are measured only on Linux.`);
+  if (used > budget) console.log(`That is over the budget. ${COSTS} lists the cost of each file and test.`);
 }
 
 function listParts(): void {
-  const byPart = Map.groupBy(testFiles("all"), ({ path }) => partOf(path));
+  const byPart = Map.groupBy(testFiles("hunt"), ({ path }) => partOf(path));
   for (const [part, globs] of Object.entries(PARTS)) {
     console.log(`${part.padEnd(13)}${globs.join("  ")}`);
     const names = packagesOf(programsOf(byPart.get(part) ?? [])).map(({ name }) => name);
@@ -81,12 +64,12 @@ function listParts(): void {
   }
 }
 
-const [tier = "standard", ...args] = process.argv.slice(2);
+const args = process.argv.slice(2);
 Object.assign(process.env, ECONOMY);
 if (args.includes("--help")) console.log(USAGE);
 else if (args.includes("--list")) listParts();
 else {
-  const { passed, failed, skipped } = await run(tierNamed(tier), args).catch((error: Error) => {
+  const { passed, failed, skipped } = await run(args).catch((error: Error) => {
     console.error(error.message);
     return NOT_RUN;
   });

@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";

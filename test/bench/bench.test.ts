@@ -33,10 +33,10 @@ import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 /** Suites that start whole sites, fleets or pools are long however little they measure. */
-const long = test.runIf(IS_DEEP);
+const long = test.runIf(IS_HUNT);
 
 let folder = "";
 let options: SuiteOptions;

@@ -8,9 +8,9 @@ import { expect, test } from "vitest";
 import { nativeSuite } from "../../bench/native.ts";
 import { formatRows } from "../../bench/rows.ts";
 import { expectRows } from "../support/bench-rows.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "native: AssemblyScript, TypeScript and C compute the same on the emulated M0+",
   async () => {
     const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });

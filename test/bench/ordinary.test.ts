@@ -9,7 +9,7 @@ import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
 import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const LONG = { timeout: 900_000 };
 
@@ -22,7 +22,7 @@ test("counting under string keys gives C's result in at most 3 times its cycles"
   expect(ours.cycles).toBeLessThan(3 * peer.cycles);
 });
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "TypeScript, C and MicroPython compute the same, and all goals are met",
   LONG,
   async () => {

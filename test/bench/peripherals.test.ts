@@ -3,9 +3,9 @@
 import { expect, test } from "vitest";
 import { peripheralsSuite } from "../../bench/peripherals.ts";
 import { expectRows } from "../support/bench-rows.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "peripherals: SPI and a sensor at 500 Hz meet their goals",
   async () => {
     const rows = await peripheralsSuite({ rounds: 1, scale: 0.01, folder: "", say: () => {} });

@@ -7,7 +7,7 @@ import { ERRORS, LIMITS } from "../../protocols/table.ts";
 import { type ScriptedConnection, scriptedClient } from "../support/mqtt/scripted-broker.ts";
 import { byTier } from "../support/tier.ts";
 
-const RUNS = { numRuns: byTier({ short: 300, deep: 10_000 }) };
+const RUNS = { numRuns: byTier({ short: 300, hunt: 10_000 }) };
 const DOWN = "tardi/home/pot/down";
 const BROKERS = "tardi/home/bridge/brokers";
 const LONGEST_NAME = "n".repeat(31);

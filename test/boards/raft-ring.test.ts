@@ -8,11 +8,11 @@ import { hostedBoards } from "../support/raft-ring/hosted.ts";
 import { LEADING, readJournal } from "../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../support/raft-ring/ring.ts";
 import { storm } from "../support/raft-ring/storm.ts";
-import { byTier, IS_DEEP } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 
-const STORMS = byTier({ short: 8, deep: 3000 });
-const CUT_EVERY = byTier({ short: 17, deep: 1 });
+const STORMS = byTier({ short: 8, hunt: 3000 });
+const CUT_EVERY = byTier({ short: 17, hunt: 1 });
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 
@@ -127,7 +127,7 @@ test(`${STORMS} storms of power cuts, flash cuts and cut wires`, {
   timeout: timeoutFor(STORMS, 3000),
 }, () => {
   const lives = { powerCuts: 0, flashCuts: 0, wireCuts: 0 };
-  const first = 1 + (IS_DEEP ? process.pid * 10_000 : 0);
+  const first = 1 + (IS_HUNT ? process.pid * 10_000 : 0);
   for (let seed = first; seed < first + STORMS; seed += 1) {
     const ring = new Ring(boards, seed);
     const did = storm(ring, 30_000);

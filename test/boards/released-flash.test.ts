@@ -21,7 +21,7 @@ import { UpdateWorld } from "../support/updates/update-world.ts";
 const SECTOR_BYTES = 4096;
 const BOARDS = ["pico", "pico2"] as const;
 /** An emulated board needs seconds to check an update's signature. */
-const UPDATED_BOARDS = BOARDS.slice(0, byTier({ short: 1, deep: 2 }));
+const UPDATED_BOARDS = BOARDS.slice(0, byTier({ short: 1, hunt: 2 }));
 const released = (name: string): Buffer => gunzipSync(readFileSync(join(IMAGES, name)));
 
 async function expectStorage(world: UpdateWorld): Promise<void> {

@@ -181,7 +181,7 @@ const isDrift = (message: Message) => message.kind === "error" && message.code =
 
 test("cause is below effect, and no stamp leads the highest wall clock of all, in any run", async () => {
   const counts = { records: 0, ofDevices: 0, heard: 0, after: 0, kills: 0, refused: 0, drifts: 0 };
-  for (let seed = 1; seed <= byTier({ short: 20, deep: 200 }); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 20, hunt: 200 }); seed += 1) {
     const { site, records } = await run(seed);
     const bound = (wallMsMax: number) =>
       wallMsMax + (site.kills > 0 ? AHEAD_MS : 0) + site.kills * COUNT_MS + 1;

@@ -3,7 +3,7 @@
 /** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See run.ts. */
 import { randomInt } from "node:crypto";
 import { test } from "vitest";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { expectCleanRun } from "./expect-clean-run.ts";
 import type { ScenarioName } from "./scenarios.ts";
 
@@ -11,7 +11,7 @@ const OPTIONS = { timeout: 900_000 };
 
 test("through a short random schedule of faults", OPTIONS, () => expectCleanRun("random-short"));
 
-if (IS_DEEP) {
+if (IS_HUNT) {
   test.each<ScenarioName>([
     "partition",
     "one-way-partition",

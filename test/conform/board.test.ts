@@ -6,7 +6,7 @@
 import { picoTarget } from "../support/boards/pico-target.ts";
 import { serialTarget } from "../support/boards/serial-target.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";
 import { busSuite } from "./bus-suite.ts";
 import { driverSuite } from "./driver-suite.ts";
@@ -40,7 +40,7 @@ const harsh: BoardSuite = {
   open: (options) => picoTarget({ ...options, harsh: true }),
   canCutPower: true,
 };
-if (IS_DEEP) {
+if (IS_HUNT) {
   busSuite(harsh);
   driverSuite(harsh);
 }

@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /** The images of both Picos, booted by the chips' real ROMs on an emulator that we did not write. */
 import { describe, expect, test } from "vitest";
 import { PICO_BOARDS } from "../../boards/definitions/definition.ts";
@@ -9,7 +8,7 @@ import { StreamRig } from "../support/boards/stream-rig.ts";
 import { RealRomBoard } from "../support/real-rom/board.ts";
 import { CHIP_ID } from "../support/real-rom/spi-flash.ts";
 import { realRomTarget } from "../support/real-rom/target.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { flipped, updateOf } from "../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../support/updates/update-world.ts";
 import { type BoardSuite, boardSuite, CONFORM_APP } from "./board-suite.ts";
@@ -36,7 +35,7 @@ describe.for(PICO_BOARDS)("the real ROM of a %s", (board) => {
     expect(target.pico.readWord(QMI_M0_TIMING) & 0xff, "the divider of the flash's clock").toBe(3);
   });
 
-  test.for(IS_DEEP ? [0, 1, 2, 6] : [2])(
+  test.for(IS_HUNT ? [0, 1, 2, 6] : [2])(
     "shows its drive if page %i of the loader is missing",
     async (page) => {
       const flash = flashOf(PICOS[board], await firstBuild(board)).fill(0xff, 256 * page, 256 * (page + 1));
@@ -53,8 +52,8 @@ describe.for(PICO_BOARDS)("the real ROM of a %s", (board) => {
     open: (options) => realRomTarget(board, options),
     canCutPower: true,
   };
-  if (IS_DEEP || board === "pico2") boardSuite(suite);
-  if (!IS_DEEP) return;
+  if (IS_HUNT || board === "pico2") boardSuite(suite);
+  if (!IS_HUNT) return;
   for (const run of [stampSuite, laterSuite, serviceSuite]) run(suite);
 
   test("lets the loader repair an app, take an update, and roll a bad one back", async () => {

@@ -1,11 +1,11 @@
-// @module-tag slow
+// @module-tag hunt
 /** The installed package works on 64-bit Arm Linux, as far as QEMU can show that. */
 import { describe } from "vitest";
 import { installArm } from "../support/environments/arm.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-describe.runIf(IS_DEEP)("64-bit Arm Linux under QEMU", () => {
+describe.runIf(IS_HUNT)("64-bit Arm Linux under QEMU", () => {
   testEnvironment(installArm, [
     "images equal those that are built on x64 Linux",
     "the library runs policies, actors and tasks",

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The installed package in AWS's Lambda runtime client and in Google's Functions Framework. The clouds set
  * the variables by which the gateway recognises a function, so here function-host.ts sets them.
@@ -14,7 +14,7 @@ import { packedTarball } from "../support/environments/tarball.ts";
 import { isolated } from "../support/namespaces.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { needDebianPackages } from "../support/programs.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const PROJECT = JSON.stringify({
   type: "module",
@@ -37,7 +37,7 @@ const EMBEDDED_GATEWAY = `
   }
   export const google = async (request, response) => response.json(await aws());`;
 
-describe.runIf(IS_DEEP)("in a function runtime", () => {
+describe.runIf(IS_HUNT)("in a function runtime", () => {
   let project: string;
 
   beforeAll(async () => {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The files of docs/deploy under real Kubernetes, Docker and systemd, each in a fresh QEMU guest. A meter
  * outside the guest records what the gateway acknowledges. The tests of one guest build on each other.
@@ -11,9 +11,9 @@ import { Guest } from "../support/environments/guest.ts";
 import { DEPLOY, guestDisks } from "../support/environments/guest-disks.ts";
 import { Cluster } from "../support/environments/kubernetes.ts";
 import { EXPORT, METER_RULE, Meter, PASSWORD } from "../support/environments/meter.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-const deep = describe.runIf(IS_DEEP);
+const deep = describe.runIf(IS_HUNT);
 const timeout = 3_600_000;
 const ADD_ADMIN = "user add admin --role admin --password-stdin";
 

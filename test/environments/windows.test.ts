@@ -1,11 +1,11 @@
-// @module-tag slow
+// @module-tag hunt
 /** The installed package works with the Windows build of Node.js, as far as Wine can show that. */
 import { describe } from "vitest";
 import { SCENARIOS, type Scenario } from "../support/environments/scenarios.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
 import { installWindows } from "../support/environments/windows.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-describe.runIf(IS_DEEP)("Windows under Wine", () => {
+describe.runIf(IS_HUNT)("Windows under Wine", () => {
   testEnvironment(installWindows, Object.keys(SCENARIOS) as Scenario[]);
 });

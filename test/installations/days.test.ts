@@ -20,7 +20,7 @@ const SHORT = [
 const YEARS = [1, 2, 3, 4, 5].flatMap((seed) => SHORT.map(({ name }) => ({ name, days: 365, seed })));
 
 // Each run has a process of its own, because it measures the heap.
-test.each(byTier({ short: SHORT, deep: YEARS }))(
+test.each(byTier({ short: SHORT, hunt: YEARS }))(
   "$name runs for $days days with seed $seed",
   { timeout: 3 * 3_600_000 },
   async ({ name, days, seed }) => {

@@ -13,7 +13,7 @@ import {
 } from "../../host/library/channels/shared-queues.ts";
 import { byTier } from "../support/tier.ts";
 
-const STEPS = byTier({ short: 4, deep: 6 });
+const STEPS = byTier({ short: 4, hunt: 6 });
 const THREADS = [1, 2, 3];
 
 interface Wait {

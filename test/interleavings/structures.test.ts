@@ -5,7 +5,7 @@
  * planted in their sources, each of which must be found.
  */
 import { describe, expect, test } from "vitest";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { CASES, type Case } from "./cases.ts";
 import { compileShared } from "./compile.ts";
 import { explore, type Found } from "./explore.ts";
@@ -40,7 +40,7 @@ describe("a thread parked for ever before any of its accesses: the others end, a
       const violations: string[] = [];
       accesses.forEach((count, thread) => {
         // The long ones of growth: four places each, unless there is time.
-        const stride = count > 40 && !IS_DEEP ? Math.ceil(count / 4) : 1;
+        const stride = count > 40 && !IS_HUNT ? Math.ceil(count / 4) : 1;
         for (let at = 0; at < count; at += stride) {
           const { violation } = explore({ ...search, wasm, check, sharing, park: { thread, at } });
           if (violation !== undefined) violations.push(`thread ${thread} at ${at}: ${violation.message}`);

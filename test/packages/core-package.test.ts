@@ -26,7 +26,7 @@ import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/core
 import { installPacked } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { install, oldestNode } from "../support/runtimes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 /** What cockatiel 4.0.0 installs. */
 const BYTES_MAX = 262_000;
@@ -39,7 +39,7 @@ const RUNTIMES: Readonly<Record<string, () => Promise<readonly string[]>>> = {
   "this Node": async () => [process.execPath],
   "the oldest Node": async () => [await oldestNode()],
   ...(existsSync(SYSTEM_NODE) ? { "the system's Node": async () => [SYSTEM_NODE] } : {}),
-  ...(IS_DEEP
+  ...(IS_HUNT
     ? {
         Bun: async () => [join(await install(join(folder, "bun"), "bun"), ".bin/bun")],
         Deno: async () => [join(await install(join(folder, "deno"), "deno"), ".bin/deno"), "run", "-A"],

@@ -7,7 +7,7 @@ import { freePorts } from "../../host/io/free-ports.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { outputOf } from "../support/environments/cache.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const folder = scratchFolder();
 
@@ -20,7 +20,7 @@ test("a global install of sources that npm cannot build names the remedy", async
   });
 });
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "packed from Git and installed globally, it runs the demo",
   { timeout: 1_200_000 },
   async () => {

@@ -28,7 +28,7 @@ import { installTarball, shareDependencies } from "../support/installed-package.
 import { isSourceOf, stepsInSources } from "../support/next-steps/find-steps.ts";
 import { type Printed, User } from "../support/next-steps/user.ts";
 import { parse } from "../support/parse-command.ts";
-import { byTier, IS_DEEP } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { TIMEOUT_MS } from "../support/timeout.ts";
 import { until } from "../support/until.ts";
 
@@ -146,7 +146,7 @@ async function followInit(user: User, { text, steps }: Printed, { isNewApp = fal
   // The project must have the command by itself.
   env.PATH = path?.replace(globalBin + delimiter, "");
   for (const step of steps.filter((line) => !isNotRun(line))) {
-    if (/ (test|dev)$/.test(step) && user.followed.has(step) && !isNewApp && !IS_DEEP) continue;
+    if (/ (test|dev)$/.test(step) && user.followed.has(step) && !isNewApp && !IS_HUNT) continue;
     if (step.endsWith(" dev")) await (await user.start(step, "Running on")).stop();
     else if (step.endsWith(" simulate")) await user.run(step, { add: "--port 0 --for 1s" });
     else await user.run(step);
@@ -163,7 +163,7 @@ journey(
     await followInit(user, await user.run("tardi init lamp"));
     await followInit(user, await user.run("tardi init house --example energy"), { isNewApp: true });
     await followInit(user, await initFromNpx(user), { isNewApp: true });
-    for (const board of byTier({ short: ["esp32-c3"], deep: ["pico2", ...WIFI_BOARD_NAMES] }))
+    for (const board of byTier({ short: ["esp32-c3"], hunt: ["pico2", ...WIFI_BOARD_NAMES] }))
       await followInit(user, await user.run(`tardi init ${board} --board ${board}`));
 
     // This project has its own tests, and names the package without having installed it.
@@ -296,14 +296,14 @@ journey("an operator's next steps reach the same site", OPERATION, async (user) 
   const [release, update] = (await tardi("rollout")).steps;
   const RELEASE =
     /^\S+\.wasm/m.exec(
-      (await user.run(release, { add: byTier({ short: "--board virtual", deep: "" }) })).text,
+      (await user.run(release, { add: byTier({ short: "--board virtual", hunt: "" }) })).text,
     )?.[0] ?? "";
   const rollout = await user.start(atSite(update), "revert it.", { fill: { DEVICE: "board-01", RELEASE } });
   expect((await user.run(atSite(rollout.steps[0]))).text).toContain("blink");
 
   for (const running of [rollout, board, gateway]) await running.stop();
   const [mqtt, http] = await freePorts(2);
-  const size = byTier({ short: "--virtual 1 --pico 0 --no-weather", deep: "" });
+  const size = byTier({ short: "--virtual 1 --pico 0 --no-weather", hunt: "" });
   await user.run(demo, { add: `--for 1 --port ${mqtt} --http-port ${http} ${size}` });
 });
 
@@ -340,7 +340,7 @@ journey("nodes join a site, are lost, and are replaced", NODES, async (user) => 
 
 journey("a PBFT cluster runs with its new keys", ["host/cli/cluster/keys-command.ts"], async (user) => {
   const home = user.cwd;
-  for (const count of byTier({ short: [4], deep: [4, 7] })) {
+  for (const count of byTier({ short: [4], hunt: [4, 7] })) {
     user.enter(join(home, `${count}`));
     const { steps } = await user.run(`tardi cluster keys 'my keys' --nodes ${count}`);
     // The default addresses of four nodes are spelled out, and every port is replaced with a free one.

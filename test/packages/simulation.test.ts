@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag variants
 /** The simulator's guide and the examples' simulations work with an installed package outside the clone. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -10,7 +9,7 @@ import { scratchFolder } from "../support/command-line.ts";
 import { packedTarball } from "../support/environments/tarball.ts";
 import { installTarball } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { byTier, IS_DEEP } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 
 const folder = scratchFolder();
 const installed = join(folder, "node_modules/tardigrade");
@@ -36,13 +35,13 @@ test("the garden passes its own tests", LONG, async () => {
 
 test("a project from the brewery passes its own tests", LONG, async () => {
   await node(join(installed, "dist/cli.js"), "init", "cellar", "--example", "brewery");
-  const flags = byTier({ short: ["--test-skip-pattern=two days|after an update"], deep: [] });
+  const flags = byTier({ short: ["--test-skip-pattern=two days|after an update"], hunt: [] });
   const { code, stdout, stderr } = await node(...flags, "cellar/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toContain(`pass ${byTier({ short: 15, deep: 17 })}`);
+  expect(stdout).toContain(`pass ${byTier({ short: 15, hunt: 17 })}`);
 });
 
-test.runIf(IS_DEEP)("the brewery gets through a fortnight", { timeout: 3_600_000 }, async () => {
+test.runIf(IS_HUNT)("the brewery gets through a fortnight", { timeout: 3_600_000 }, async () => {
   const { code, stdout, stderr } = await node("brewery/simulation-fortnight.mts");
   expect(code, stdout + stderr).toBe(0);
 });

@@ -9,12 +9,12 @@ import { ask } from "../support/gateway/api-rig.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { pressOn, typeInto } from "../support/page/keyboard.ts";
 import { expectUsable } from "../support/page/usable.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { watchedCommand } from "../support/watched-command.ts";
 
 const write = appWriter();
 
-test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
+test.each(IS_HUNT ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
   "with %s, the button changes the display, and power and link can be cut",
   { timeout: 300_000 },
   async (board) => {

@@ -8,7 +8,7 @@ import { startPostgres } from "../support/fleet/postgres.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { saveCounters } from "../support/page/browser-coverage.ts";
 import { expectUsable } from "../support/page/usable.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
 
 const FIELDS = [
@@ -146,7 +146,7 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
     reports: ["/#/reports?target=tag:freezer", /north, Ice.*south, Ice.*west, chest/s],
   } as const;
   for (const [name, [path, text]] of Object.entries(others))
-    await open(path).then(() => sees(text, IS_DEEP ? name : undefined));
+    await open(path).then(() => sees(text, IS_HUNT ? name : undefined));
   await open("/#/desired");
   // A restore writes the row again, as this does.
   await fleet.column("update fleet.records set value = value where kind = 'database'");
@@ -156,6 +156,6 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await open(others.reports[0]).then(() => sees(others.reports[1]));
   await page.emulateMedia({ media: "print" });
   expect(await page.locator("nav:visible, form:visible").count()).toBe(0);
-  if (IS_DEEP) await page.screenshot({ path: "build/screenshots/leak-print-1440-light.png" });
+  if (IS_HUNT) await page.screenshot({ path: "build/screenshots/leak-print-1440-light.png" });
   expect(faults).toEqual([]);
 });

@@ -32,7 +32,7 @@ const DEVICES = 2000;
 /** And three greenhouses, a shed, a radiator and an Uno. */
 const FLEET = DEVICES + 6;
 /** A browser opens at most six connections to one host, so more tabs work only if they share a stream. */
-const TABS = byTier({ short: 8, deep: 20 });
+const TABS = byTier({ short: 8, hunt: 20 });
 const WAIT = { timeout: 30_000 * SLOWDOWN };
 
 let folder = "";

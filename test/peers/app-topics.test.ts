@@ -16,7 +16,7 @@ import { seededRandom } from "../../host/world/random.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { linuxBoard } from "../support/component/networked.ts";
 import { startMosquitto } from "../support/mqtt/brokers.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const TYPESCRIPT = "test/fixtures/apps/topics/app.ts";
@@ -99,7 +99,7 @@ describe.concurrent("with mosquitto and no gateway", { timeout: 300_000 }, () =>
   });
 
   // It compiles another component, which takes ten seconds.
-  if (IS_DEEP)
+  if (IS_HUNT)
     test("a C component works", async (context) => {
       const broker = await startMosquitto();
       context.onTestFinished(() => broker.close());

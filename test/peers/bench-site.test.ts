@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { copiedRows } from "../../bench/site/copied.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "a site with copies and JetStream get the same bytes, and have them all",
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));

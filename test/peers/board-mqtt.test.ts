@@ -26,7 +26,7 @@ import {
 } from "../support/gateway/tls-site.ts";
 import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { openTcpProxy } from "../support/tcp-proxy.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const authority = certificateAuthority("ours");
@@ -58,7 +58,7 @@ async function firstStatus(...given: Parameters<typeof linkTo>): Promise<MqttLin
 }
 
 // In `npm test`, the same client meets mosquitto's restarts in boards/component/mqtt.test.ts.
-test.concurrent.for(IS_DEEP ? BROKER_KINDS : (["embedded"] as const))(
+test.concurrent.for(IS_HUNT ? BROKER_KINDS : (["embedded"] as const))(
   "the greenhouse loses no reading through ten restarts of the %s broker",
   { timeout: 180_000 },
   async (kind, context) => {

@@ -19,7 +19,7 @@ const LONG = { timeout: 900_000 };
 const PATIENT = { limitMs: 180_000 };
 const { rounds: ROUNDS, sites: SITES } = byTier({
   short: { rounds: 1, sites: ["a", "b"] },
-  deep: { rounds: 2, sites: ["a", "b", "c", "d", "e"] },
+  hunt: { rounds: 2, sites: ["a", "b", "c", "d", "e"] },
 });
 const READINGS_A_SECOND = 20 * SITES.length;
 

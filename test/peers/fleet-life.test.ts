@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connectAsync } from "mqtt";
 import { expect, test } from "vitest";
 import { openRealChain, type RealChain } from "../support/lives/real-chain.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const SECTOR_BYTES = 512;
@@ -33,7 +33,7 @@ async function outliveLog({ api, port }: RealChain): Promise<void> {
   await until("retention has deleted it", async () => (await api("info")).log.startOffset > syncedOffset);
 }
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "each reading reaches the database once, with its name and time",
   { timeout: 900_000 },
   async () => {

@@ -15,13 +15,13 @@ import { startHook } from "../support/fleet/hook.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { MAIN, ROOT } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { releaseOf } from "../support/updates/releases.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 
 const APP = "test/fixtures/apps/set-point/app.ts";
 const folder = scratchFolder();
-const poll = <T>(read: () => T) => expect.poll(read, { timeout: IS_DEEP ? 240_000 : 90_000, interval: 250 });
+const poll = <T>(read: () => T) => expect.poll(read, { timeout: IS_HUNT ? 240_000 : 90_000, interval: 250 });
 
 test("a spare board gets the wanted release and settings, and a killed site is reported once", {
   timeout: 600_000,
@@ -112,7 +112,7 @@ test("a spare board gets the wanted release and settings, and a killed site is r
   await gateway.kill();
   await poll(async () => {
     // The deep tier waits the three minutes.
-    if (!IS_DEEP)
+    if (!IS_HUNT)
       await one.column(
         "with aged as (update fleet.chores set done = 'epoch' where name = 'deaf') update fleet.sites set last_seen = 'epoch'",
       );

@@ -105,7 +105,7 @@ function expectedOf(
 
 // Adelaide's days also begin at half past the hour. In October, it has a day of 23 hours, and Berlin one of
 // 25.
-test.each(byTier({ short: ["Australia/Adelaide"], deep: ["Australia/Adelaide", "Europe/Berlin"] }))(
+test.each(byTier({ short: ["Australia/Adelaide"], hunt: ["Australia/Adelaide", "Europe/Berlin"] }))(
   "an October in %s equals the ledger",
   { timeout: 300_000 },
   async (timeZone) => {

@@ -11,7 +11,7 @@ import { installDebianPackages } from "../../scripts/debian.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { startFleet, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 
@@ -77,7 +77,7 @@ test("VictoriaMetrics gets again what it has acknowledged just before a restart"
   expect(new Set(store.values)).toEqual(new Set([2]));
 });
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "a real VictoriaMetrics that is killed loses no confirmed reading",
   { timeout: 600_000 },
   async () => {

@@ -11,7 +11,7 @@ import { live } from "../support/lives/disasters.ts";
 import { Installation } from "../support/lives/installation.ts";
 import { byTier } from "../support/tier.ts";
 
-const SEEDS = Array.from({ length: byTier({ short: 9, deep: 2000 }) }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: byTier({ short: 9, hunt: 2000 }) }, (_, at) => at + 1);
 const postgres = await startPostgres(["fsync=off"]);
 const database = await openPostgres(await postgres.create());
 await migrate(database);

@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag variants
 /** The package as a user gets it: packed, installed into an empty folder, run by the system's own means. */
 
 import { hash } from "node:crypto";
@@ -11,7 +10,7 @@ import { freePorts } from "../../host/io/free-ports.ts";
 import { installPacked } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { oldestNode } from "../support/runtimes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 /** What npx runs, without npm's own second. */
 const TARDI = "./node_modules/.bin/tardi";
@@ -57,7 +56,7 @@ describe("in an empty folder", () => {
     ]);
     expect(types).toMatchObject({ code: 0, stdout: "" });
     // The test of an app beside it takes seconds to compile.
-    if (IS_DEEP)
+    if (IS_HUNT)
       cpSync(join(folder, "node_modules/tardigrade/firmware/apps/light"), home, { recursive: true });
     const vitest = [
       join(ROOT, "node_modules/vitest/vitest.mjs"),
@@ -68,7 +67,7 @@ describe("in an empty folder", () => {
     ];
     const ran = await run(process.execPath, vitest, { cwd: home });
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-    expect(ran.stdout).toMatch(IS_DEEP ? /5 passed/ : /2 passed/);
+    expect(ran.stdout).toMatch(IS_HUNT ? /5 passed/ : /2 passed/);
   });
   test("the built command makes a plugin and runs it in its threads", async () => {
     const cli = join(ROOT, "dist/cli.js");

@@ -5,7 +5,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ROOT, run } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 import { firstPages } from "../support/tutorials/first-pages.ts";
 import { matchShown } from "../support/tutorials/shown-output.ts";
@@ -17,7 +17,7 @@ const FOLDER = join(ROOT, "docs/tutorials");
  * steps of the third that need no ESP32 repeat what other tests cover. The fourth starts four servers.
  */
 const LONG = ["signed-update.md", "three-nodes.md", "esp32-c3.md", "cold-chain.md"];
-const pages = readdirSync(FOLDER).filter((page) => IS_DEEP || !LONG.includes(page));
+const pages = readdirSync(FOLDER).filter((page) => IS_HUNT || !LONG.includes(page));
 const tutorials = [
   // The first page installs the package, which pack.test.ts covers.
   {

@@ -12,12 +12,12 @@ import { freePorts } from "../../host/io/free-ports.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { MAIN } from "../support/processes.ts";
-import { byTier, IS_DEEP } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { asFiles, SITE } from "../support/uplink/site.ts";
 
-const KILLS = byTier({ short: 2, deep: 20 });
+const KILLS = byTier({ short: 2, hunt: 20 });
 const PATIENT = { limitMs: 120_000 };
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-uplink-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -56,7 +56,7 @@ const LONG_CASES: readonly Case[] = [
   ["nats", "the gateway", {}],
 ];
 
-test.concurrent.each([...CASES, ...(IS_DEEP ? LONG_CASES : [])])(
+test.concurrent.each([...CASES, ...(IS_HUNT ? LONG_CASES : [])])(
   "%s, killing %s, with %j",
   { timeout: 900_000 },
   async (name, victims, settings) => {
@@ -120,7 +120,7 @@ test.concurrent.each([...CASES, ...(IS_DEEP ? LONG_CASES : [])])(
       for (const timer of timers) clearInterval(timer);
       await Promise.all([close(), subscriber.endAsync(true)]);
     }
-    if (IS_DEEP)
+    if (IS_HUNT)
       process.stdout.write(
         `${name} ${victims} ${JSON.stringify(settings)}: ${values.length} of ${produced} readings, ${repeated} repeats\n`,
       );

@@ -9,7 +9,7 @@ import { scratchFolder } from "../support/command-line.ts";
 import type { RadioFrame } from "../support/mqtt/zigbee-radio.ts";
 import { installedFixture } from "../support/npm-fixture.ts";
 import { MAIN } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const folder = scratchFolder();
 const WAIT = { timeout: 90_000, interval: 200 };
@@ -69,7 +69,7 @@ async function startBridge(cwd: string, aired: unknown[]): Promise<ChildProcess>
   return child;
 }
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "a lamp can be switched after every restart, and nothing is stored or raised twice",
   { timeout: 600_000 },
   async () => {

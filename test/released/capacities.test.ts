@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../host/exports/testing.ts";
 import { appWriter } from "../support/boards/written-app.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { CAPACITY_APPS, capacityApp } from "./capacity-apps.ts";
 
 type Name = keyof typeof CAPACITY_APPS;
@@ -58,7 +58,7 @@ async function expectCapacity(name: Name, board: "virtual" | "pico" | "pico2"): 
   expect(steps).toBe(pinned);
 }
 
-test.each(IS_DEEP ? (Object.keys(CAPACITIES) as Name[]) : SHORT_TIER)(
+test.each(IS_HUNT ? (Object.keys(CAPACITIES) as Name[]) : SHORT_TIER)(
   "the virtual board holds as many %s as before",
   LONG,
   (name) => expectCapacity(name, "virtual"),

@@ -11,7 +11,7 @@ import { newKeyPem } from "../../boards/toolchain/release/keys.ts";
 import { writeRelease } from "../../host/develop/release/release-file.ts";
 import { firmwareOf } from "../../host/testing/firmware.ts";
 import { appWriter } from "../support/boards/written-app.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { capacityApp } from "./capacity-apps.ts";
 import { SIZE_APPS } from "./size-apps.ts";
 
@@ -40,7 +40,7 @@ const write = appWriter();
 const MANIFEST = { language: "typescript", capabilities: ["commands", "log"] };
 const LONG = { timeout: 240_000 };
 
-test.each(IS_DEEP ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
+test.each(IS_HUNT ? (Object.keys(SIZES) as Name[]) : SHORT_TIER)(
   "an app with %s is no larger than with any released version",
   LONG,
   async (name) => {

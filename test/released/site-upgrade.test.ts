@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { lacks, programOf, quickProgramOf, removePrograms } from "./programs.ts";
 import { FIRST_REPLICATING_COMMIT, RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
@@ -30,7 +30,7 @@ test("a small site of the last release is upgraded node by node", OPTIONS, async
   await expectCleanRun("upgrade-short", "--from", await quickProgramOf(commit));
 });
 
-describe.runIf(IS_DEEP)("a site under load", () => {
+describe.runIf(IS_HUNT)("a site under load", () => {
   const whole = { what: "in the end", lost: 0, forwardedTwice: 0 };
   test("of the first release is upgraded", OPTIONS, async () => {
     expect(await upgrade(RELEASED_COMMITS["0.1.0"], [])).toMatchObject(whole);

@@ -16,7 +16,7 @@ function write(path: string, text: string) {
 }
 
 beforeAll(() => {
-  const support = ["long-first", "run-summary", "timeout", "v8-flags"].map(
+  const support = ["cpu-meter", "long-first", "run-summary", "timeout", "v8-flags"].map(
     (name) => `test/support/${name}.ts`,
   );
   for (const path of ["scripts", "package.json", "vitest.config.ts", ...support])
@@ -34,7 +34,7 @@ beforeAll(() => {
 });
 
 function npmTest(args: string[], env = {}) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ["scripts/test.ts", "standard", ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, ["scripts/test.ts", ...args], {
     cwd: root,
     env: { PATH: join(root, "bin"), ...env },
     encoding: "utf8",

@@ -2,36 +2,30 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { PARTS, partOf, readTestFile, type Tier, testFiles } from "../../scripts/test-files.ts";
+import { PARTS, partOf, readTestFile, testFiles } from "../../scripts/test-files.ts";
 import { planOf, programsOf, withoutMissing } from "../../scripts/test-plan.ts";
 import { ALL_PROGRAMS } from "../../scripts/test-programs.ts";
-import { MUTANTS } from "../mutants/table.ts";
 import { scratchFolder } from "../support/command-line.ts";
 
 const folder = scratchFolder();
-const all = testFiles("all");
-const pathsOf = (tier: Tier, ...args: string[]) => planOf(tier, args).files.map(({ path }) => path);
+const all = testFiles("hunt");
+const pathsOf = (...args: string[]) => planOf(args).files.map(({ path }) => path);
 
 test("every file belongs to a part, and no part is empty", () => {
-  const parts = Map.groupBy(pathsOf("deep"), partOf);
+  const parts = Map.groupBy(all, ({ path }) => partOf(path));
   expect(parts.get(undefined)).toBeUndefined();
   expect([...parts.keys()].sort()).toEqual(Object.keys(PARTS).sort());
 });
 
-test("the tags of a file decide its tiers", () => {
-  const samples = ["protocols/crc", "host/store/log-crash", "peers/fleet"].map(
+test("the tags and needs of a file decide its tiers", () => {
+  const samples = ["protocols/crc", "host/store/log-crash", "peers/fleet", "environments/arm"].map(
     (name) => `test/${name}.test.ts`,
   );
   const among = (paths: string[]) => samples.filter((path) => paths.includes(path));
-  expect(among(pathsOf("quick"))).toEqual(samples.slice(0, 1));
-  expect(among(pathsOf("standard"))).toEqual(samples.slice(0, 2));
-  expect(pathsOf("standard", "--all")).toEqual(pathsOf("deep"));
-});
-
-test("npm test has the test of every listed mutant, unless that test needs another program", () => {
-  const guarding = new Set(MUTANTS.map((mutant) => mutant.test));
-  const leftOut = all.filter(({ path, tags }) => guarding.has(path) && tags.includes("variants"));
-  expect(leftOut.map(({ path }) => path)).toEqual([]);
+  expect(among(pathsOf())).toEqual(samples.slice(0, 1));
+  expect(among(pathsOf("--all"))).toEqual(samples.slice(0, 3));
+  expect(among(pathsOf("test"))).toEqual(samples.slice(0, 3));
+  expect(among(pathsOf(...samples))).toEqual(samples);
 });
 
 test("some file needs each program of the list", () => {
@@ -47,11 +41,11 @@ test("a misspelt tag is refused, also in a file with the line ends of Windows", 
 });
 
 test("parts and paths choose files, and the other arguments go to Vitest", () => {
-  const plan = planOf("standard", ["chaos", "--all", "./test/protocols/crc.test.ts", "-t", "store"]);
+  const plan = planOf(["chaos", "--all", "./test/protocols/crc.test.ts", "-t", "store"]);
   expect(plan).toMatchObject({ tier: "all", hasChecks: false, vitestArgs: ["-t", "store"] });
   expect(new Set(plan.files.map(({ path }) => partOf(path)))).toEqual(new Set(["chaos", "core"]));
-  expect(pathsOf("standard", "peers/fleet.test")).toEqual(["test/peers/fleet.test.ts"]);
-  expect(() => pathsOf("standard", "store", "stroe")).toThrow('"stroe" is neither a part nor');
+  expect(pathsOf("peers/fleet.test")).toEqual(["test/peers/fleet.test.ts"]);
+  expect(() => pathsOf("store", "stroe")).toThrow('"stroe" is neither a part nor');
 });
 
 test("a missing program skips only the files that name it, and their tests are counted", () => {

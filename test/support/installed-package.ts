@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { outputOf } from "./environments/cache.ts";
 import { ROOT } from "./processes.ts";
 import { install } from "./runtimes.ts";
-import { IS_DEEP } from "./tier.ts";
+import { IS_HUNT } from "./tier.ts";
 
 interface Locked {
   readonly name?: string;
@@ -36,7 +36,7 @@ export function installTarball(file: string, project: string, built = ROOT): Pro
   const { name } = readJson(join(built, "package.json"));
   const user = { name: "user", private: true, type: "module", dependencies: { [name]: `file:${file}` } };
   writeFileSync(join(project, "package.json"), JSON.stringify(user));
-  if (!IS_DEEP) shareDependencies(file, project, built);
+  if (!IS_HUNT) shareDependencies(file, project, built);
   return install(project);
 }
 

@@ -18,6 +18,6 @@ function rankOf({ moduleId }: TestSpecification): number {
   const { tags, needs } = readTestFile(moduleId);
   // A worker is kept only while the next file shares processes too, so the others must not come between.
   if (tags.includes("own-process")) return 0;
-  if (tags.includes("long")) return 1;
+  if (tags.includes("long") || tags.includes("main-job")) return 1;
   return tags.length + needs.length > 0 ? 2 : 3;
 }

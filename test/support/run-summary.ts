@@ -1,14 +1,16 @@
 /**
- * Prints the slowest files and the reasons that tests gave for skipping. For scripts/run-vitest.ts, it writes
- * the counts to the file TARDIGRADE_COUNTS, and prints progress to the descriptor TARDIGRADE_PROGRESS_FD.
+ * Prints the dearest files and the reasons that tests gave for skipping. For scripts/run-vitest.ts, it writes
+ * the counts to the file TARDIGRADE_COUNTS and the CPU times to the file TARDIGRADE_COSTS, and prints progress
+ * to the descriptor TARDIGRADE_PROGRESS_FD.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";
-import type { Reporter, TestModule } from "vitest/node";
+import type { Reporter, TestCase, TestModule } from "vitest/node";
 
-const SLOWEST = 5;
+const DEAREST = 10;
+const LISTED_SECONDS_MIN = 0.3;
 const PROGRESS_MS = 30_000;
-const { TARDIGRADE_PROGRESS_FD } = process.env;
+const { TARDIGRADE_COSTS, TARDIGRADE_PROGRESS_FD } = process.env;
 
 export type Counts = Readonly<Record<"passed" | "failed" | "skipped", number>>;
 
@@ -49,7 +51,7 @@ export default class RunSummary implements Reporter {
     }
     const file = process.env.TARDIGRADE_COUNTS;
     if (file !== undefined) writeFileSync(file, JSON.stringify(counts));
-    if (modules.length > SLOWEST) printSlowest(modules);
+    reportCosts(modules);
     for (const reason of reasons) print(`Tests were skipped: ${reason}`);
   }
 }
@@ -59,14 +61,30 @@ function print(line: string): void {
   else console.log(line);
 }
 
-function printSlowest(modules: readonly TestModule[]): void {
-  print("slowest files, in seconds:");
-  for (const module of modules.toSorted((a, b) => secondsOf(b) - secondsOf(a)).slice(0, SLOWEST))
-    print(`${secondsOf(module).toFixed(1).padStart(7)}  ${relative(process.cwd(), module.moduleId)}`);
+/** Prints the dearest files, or the dearest tests of a single file. The list of all costs goes into a file. */
+function reportCosts(modules: readonly TestModule[]): void {
+  const files = dearestFirst(modules).map((module) => ({
+    line: costLine(module, relative(process.cwd(), module.moduleId)),
+    tests: dearestFirst([...module.children.allTests()])
+      .filter((test) => cpuSecondsOf(test) >= LISTED_SECONDS_MIN)
+      .map((test) => costLine(test, `  ${test.fullName}`)),
+  }));
+  const lines = files.flatMap(({ line, tests }) => [line, ...tests]);
+  if (TARDIGRADE_COSTS !== undefined) writeFileSync(TARDIGRADE_COSTS, `${lines.join("\n")}\n`);
+  print("The dearest files, in CPU seconds:");
+  for (const line of (files.length === 1 ? lines : files.map(({ line }) => line)).slice(0, DEAREST))
+    print(line);
 }
 
-/** The time includes the file's imports and set-up. */
-function secondsOf(module: TestModule): number {
-  const { collectDuration, duration, setupDuration, prepareDuration } = module.diagnostic();
-  return (collectDuration + duration + setupDuration + prepareDuration) / 1000;
+function dearestFirst<T extends TestModule | TestCase>(tasks: readonly T[]): readonly T[] {
+  return tasks.toSorted((a, b) => cpuSecondsOf(b) - cpuSecondsOf(a));
+}
+
+function costLine(task: TestModule | TestCase, name: string): string {
+  return `${cpuSecondsOf(task).toFixed(1).padStart(7)}  ${name}`;
+}
+
+/** cpu-meter.ts has measured this. */
+function cpuSecondsOf(task: TestModule | TestCase): number {
+  return (task.meta() as { readonly cpuSeconds?: number }).cpuSeconds ?? 0;
 }

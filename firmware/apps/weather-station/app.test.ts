@@ -38,7 +38,7 @@ test("a missing sensor is one error record and no reading, until it is back", as
   expect(gateway.values("temperature")).toEqual([expect.closeTo(20, 1)]);
 });
 
-const HOURS = process.env.TARDIGRADE_TIER === "deep" ? 24 : 1;
+const HOURS = process.env.TARDIGRADE_TIER === "hunt" ? 24 : 1;
 
 test(`${HOURS} h of link cuts and resets lose no reading`, { timeout: 120_000 }, async () => {
   const { board, clock, parts, gateway } = await app.start();

@@ -8,7 +8,7 @@ import { FLAGS, GossipMachine } from "../../../host/core/gossip.ts";
 import { planted } from "../../host/world/planted-hunt.ts";
 import { Group } from "../../support/gossip/group.ts";
 import { openGossipStage } from "../../support/gossip/player.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { testTranscripts } from "../../support/transcripts.ts";
 import { run } from "../../support/worlds/gossip.ts";
 import { huntInGossip, PLANTED_GOSSIP } from "../../support/worlds/planted-gossip.ts";
@@ -18,13 +18,13 @@ const LONG = { timeout: 1_800_000 };
 testTranscripts(import.meta.dirname, 7, openGossipStage);
 
 test("worlds with all faults hold the invariants", LONG, () => {
-  for (let seed = 1; seed <= byTier({ short: 400, deep: 5000 }); seed += 1)
+  for (let seed = 1; seed <= byTier({ short: 400, hunt: 5000 }); seed += 1)
     expect(run(seed).violation, `seed ${seed}`).toBeUndefined();
 });
 
-test(`each planted bug ${IS_DEEP ? "is found" : "has its place"}`, LONG, async () => {
+test(`each planted bug ${IS_HUNT ? "is found" : "has its place"}`, LONG, async () => {
   for (const bug of PLANTED_GOSSIP)
-    expect(IS_DEEP ? await huntInGossip(bug, 1000) : planted(bug), bug.name).toBeDefined();
+    expect(IS_HUNT ? await huntInGossip(bug, 1000) : planted(bug), bug.name).toBeDefined();
 });
 
 test("Lifeguard spares healthy members where some are slow", () => {
@@ -78,7 +78,7 @@ test("damaged packets neither trap nor make a packet that is too long", () => {
   group.clock.advanceSync(3000);
   const sizes = { recordsMax: 64, periodMs: 100, forgetMs: 6000, seed: 1 };
   const machine = new GossipMachine(wasm, { name: "m0", address: "h0", flags: FLAGS.push | 7, ...sizes });
-  for (let nowMs = 0; nowMs < byTier({ short: 10_000, deep: 1e6 }); nowMs += 1) {
+  for (let nowMs = 0; nowMs < byTier({ short: 10_000, hunt: 1e6 }); nowMs += 1) {
     const whole = packets[random.below(packets.length)] as Uint8Array;
     const packet = whole.slice(0, random.chance(0.2) ? random.below(whole.length) : undefined);
     packet[random.below(packet.length + 1)] = random.below(random.chance(0.5) ? 11 : 256);

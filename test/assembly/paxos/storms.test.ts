@@ -7,10 +7,10 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
-const SEEDS = byTier({ short: 30, deep: 5000 });
+const SEEDS = byTier({ short: 30, hunt: 5000 });
 /** A decided value that a restart left uncommitted; a change of the members that collides in a fast round. */
 const FOUND = [331, 1563, 1318];
 
@@ -31,7 +31,7 @@ describe.each(["paxos", "fast-paxos"] as const)("%s", (name) => {
     expect(sums.fast > SEEDS).toBe(isFast);
   });
 
-  test.runIf(IS_DEEP).each(PLANTED_PAXOS[name])(
+  test.runIf(IS_HUNT).each(PLANTED_PAXOS[name])(
     "a planted bug is found: $name",
     async (bug) => expect(await huntPaxos(bug, isFast, 5000)).toMatch(/^seed/),
     600_000,

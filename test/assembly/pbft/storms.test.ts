@@ -8,7 +8,7 @@ import { storm } from "../../support/pbft/storm.ts";
 import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
-const SEEDS = byTier({ short: 48, deep: 5000 });
+const SEEDS = byTier({ short: 48, hunt: 5000 });
 
 test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 1000) }, () => {
   let [slots, views] = [0, 0];

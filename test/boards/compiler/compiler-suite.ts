@@ -8,7 +8,7 @@ import { tunedWithRareArms } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
 import { byTier } from "../../support/tier.ts";
 
-const MODULES = byTier({ short: 15, deep: 600 });
+const MODULES = byTier({ short: 15, hunt: 600 });
 const ARENA_BYTES = 1000;
 
 /** A function that holds `tooManyWords` at once is a little too large for the processor. */

@@ -105,6 +105,6 @@ test("a copy is right for every overlap, alignment and length", () => {
 });
 
 test("the quick routines for doubles round as V8 does", { timeout: 600_000 }, () => {
-  const rounds = byTier({ short: 300, deep: 12_000 });
+  const rounds = byTier({ short: 300, hunt: 12_000 });
   expect(floatDifferences((wasm, arenaBytes) => loadModule(tuned(wasm), arenaBytes), rounds)).toEqual([]);
 });

@@ -12,7 +12,7 @@ import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 type Compiler = readonly [string, ...string[]];
@@ -27,7 +27,7 @@ const RECKLESS = [
 ];
 const COMPILERS: readonly Compiler[] = [
   ["gcc", ...RECKLESS],
-  ...(IS_DEEP
+  ...(IS_HUNT
     ? ([
         ["gcc", "-O0"],
         ["gcc", "-Os", "-fshort-enums", "-std=c2x"],

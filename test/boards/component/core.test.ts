@@ -7,7 +7,7 @@ import type { ComponentFiles } from "../../../boards/toolchain/component/files.t
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { qemuBoard } from "../../support/boards/qemu-board.ts";
 import { hostProgram, MACHINES, type Machine, machineImage } from "../../support/component/programs.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const CHECKS = ["core-policies.c", "core-raft.c", "core-shared.c"];
@@ -32,12 +32,12 @@ beforeAll(async () => {
 });
 
 test("gives the known answers, keeps Raft's history, and passes a million items between threads", async () => {
-  expect(await onHost(byTier({ short: 3, deep: 60 }))).toMatch(
+  expect(await onHost(byTier({ short: 3, hunt: 60 }))).toMatch(
     /^raft \d+\nring 1000000\nqueue 1000000\nshared 20000\n$/,
   );
 });
 
-test.for<Machine>(IS_DEEP ? ["cortex-m3", "rv32imc"] : ["rv32imc"])(
+test.for<Machine>(IS_HUNT ? ["cortex-m3", "rv32imc"] : ["rv32imc"])(
   "decides the same on %s, and its lock-free structures lose and tear nothing under interrupts",
   async (name) => {
     const image = await machineImage(name, files, [...CHECKS, "core-interrupts.c"]);

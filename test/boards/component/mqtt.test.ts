@@ -24,11 +24,11 @@ import {
   startTlsSite,
 } from "../../support/gateway/tls-site.ts";
 import { openTcpProxy } from "../../support/tcp-proxy.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 /** `test:deep` runs both processors with both brokers. mixed-fleet.test.ts always connects both. */
-const MACHINES: readonly NetworkedMachine[] = IS_DEEP ? ["cortex-m3", "rv32imc"] : ["rv32imc"];
+const MACHINES: readonly NetworkedMachine[] = IS_HUNT ? ["cortex-m3", "rv32imc"] : ["rv32imc"];
 const PATIENCE = { limitMs: 120_000 };
 const SLOW = { timeout: 600_000 };
 const authority = certificateAuthority("ours");
@@ -56,7 +56,7 @@ describe.concurrent.each(MACHINES)("on %s with lwIP", (machine) => {
   const boardAt = (port: number, settings: Partial<NetworkSettings> = {}) =>
     emulatedBoard(machine, { ...GOOD, brokers: `mqtts://${QEMU_BROKER}:${port}`, ...settings }, port);
 
-  test.for(IS_DEEP ? BROKER_KINDS : (["mosquitto"] as const))(
+  test.for(IS_HUNT ? BROKER_KINDS : (["mosquitto"] as const))(
     "the greenhouse gets an address, and loses no reading through ten restarts of the %s broker",
     SLOW,
     async (kind, context) => {

@@ -20,7 +20,7 @@ import {
   picoProgram,
   picoSdkBoard,
 } from "../../support/component/pico-sdk.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { BROKEN_APP, KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 import { UpdateSender } from "../../support/updates/sender.ts";
 
@@ -173,7 +173,7 @@ test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", 
   expect(later.of("telemetry")[1]?.readings).toMatchObject([{ value: 2 }]);
 });
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "a pico2 takes a signed update, and runs it from its flash",
   { timeout: 900_000 },
   async () => {

@@ -13,7 +13,7 @@ import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { FIXTURES, STRICT } from "../../support/component/programs.ts";
 import { condaForge } from "../../support/programs.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
@@ -108,7 +108,7 @@ async function firstReadings(rig: StreamRig) {
   return readings().slice(0, READINGS);
 }
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "on Renode's nRF52840 the greenhouse sends the readings that a virtual board sends",
   { timeout: 900_000 },
   async () => {

@@ -21,7 +21,7 @@ import {
   sealedRecord,
   UpdatedHost,
 } from "../../support/component/hosted.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import {
   BROKEN_APP,
   flipped,
@@ -36,7 +36,7 @@ const SLOW = { timeout: 3_600_000 };
 
 const folder = createAppFolder("updates");
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const programs = Array.from({ length: byTier({ short: 1, deep: 10 }) }, (_, seed) =>
+const programs = Array.from({ length: byTier({ short: 1, hunt: 10 }) }, (_, seed) =>
   writePrograms(folder, seed + 1),
 );
 
@@ -47,8 +47,8 @@ function withHeaderWord(update: PreparedUpdate, index: number, word: number): Pr
   return withParts(update, { app });
 }
 
-describe.each(IS_DEEP ? PROCESSOR_NAMES : (["cortex-m4f", "rv32imc"] as const))("on %s", (machine) => {
-  if (IS_DEEP)
+describe.each(IS_HUNT ? PROCESSOR_NAMES : (["cortex-m4f", "rv32imc"] as const))("on %s", (machine) => {
+  if (IS_HUNT)
     boardSuite({
       name: machine,
       open: (options) => hostedTarget(machine, options),
@@ -139,7 +139,7 @@ test(
   },
 );
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "a program that is flashed with another key runs its own app, and trusts that key",
   SLOW,
   async () => {
@@ -152,7 +152,7 @@ test.runIf(IS_DEEP)(
   },
 );
 
-test.for(IS_DEEP ? (["cortex-m3", "rv32imc"] as const) : (["rv32imc"] as const))(
+test.for(IS_HUNT ? (["cortex-m3", "rv32imc"] as const) : (["rv32imc"] as const))(
   "on %s, a power cut before or in any flash operation leaves a whole app",
   SLOW,
   async (machine) => {
@@ -176,16 +176,16 @@ test.for(IS_DEEP ? (["cortex-m3", "rv32imc"] as const) : (["rv32imc"] as const))
       const torn = Buffer.from(flash);
       for (const [at, byte] of bytes.entries())
         (torn[offset + at] as number) ^= ((flash[offset + at] as number) ^ byte) & random.u32();
-      for (const cut of IS_DEEP ? [flash, torn] : index % 47 === 0 ? [torn] : [])
+      for (const cut of IS_HUNT ? [flash, torn] : index % 47 === 0 ? [torn] : [])
         expect([story[step - 1]?.version, story[step]?.version], `at operation ${index}`).toContain(
           await host.bootFrom(cut),
         );
-      if (index % (IS_DEEP ? 13 : 47 * 8) === 0) {
+      if (index % (IS_HUNT ? 13 : 47 * 8) === 0) {
         await host.settled();
         expect(await host.update(newest), `after operation ${index}`).toBe("1.9.0");
       }
       flash.set(bytes, offset);
     }
-    if (IS_DEEP) console.log(`${machine}: ${writes.length} flash operations`);
+    if (IS_HUNT) console.log(`${machine}: ${writes.length} flash operations`);
   },
 );

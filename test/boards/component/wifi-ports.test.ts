@@ -120,7 +120,7 @@ describe.each(PORTS)("the port of the board %s", (port) => {
   });
 
   test("is back in time after random faults", async () => {
-    for (let seed = 1; seed <= byTier({ short: 25, deep: 500 }); seed += 1) {
+    for (let seed = 1; seed <= byTier({ short: 25, hunt: 500 }); seed += 1) {
       const random = seededRandom(seed);
       const faults = Array.from({ length: 1 + random.below(12) }, (): Fault => {
         const from = random.below(600);

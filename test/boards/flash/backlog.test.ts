@@ -12,7 +12,7 @@ import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 /** Its board records a rising count once a second. The test notes when. */
 class Logger extends FlashWorld {
@@ -210,7 +210,7 @@ test("the backlog waits for a gateway that understands it, and damage is reporte
   expect(sorted(valuesIn(messages))).toEqual([...world.times.keys()].slice(6));
 });
 
-test.each(IS_DEEP ? CUTS : (["cut-during"] as const))(
+test.each(IS_HUNT ? CUTS : (["cut-during"] as const))(
   "a %s any flash operation loses nothing that had left RAM, and repeats nothing",
   { timeout: 600_000 },
   async (when) => {
@@ -223,7 +223,7 @@ test.each(IS_DEEP ? CUTS : (["cut-during"] as const))(
       let safe = 0;
       hasCut = false;
       // The outages fill the ring more than once.
-      for (let second = 0; second < byTier({ short: 48, deep: 96 }); second += 1) {
+      for (let second = 0; second < byTier({ short: 48, hunt: 96 }); second += 1) {
         if (second % 16 === 0 || second % 16 === 13) board.setLink(second % 16 !== 0);
         await world.clock.advance(1000);
         if (!board.isPowered) {
@@ -241,7 +241,7 @@ test.each(IS_DEEP ? CUTS : (["cut-during"] as const))(
         [...times.keys()].filter((one) => !mayBeLost.has(one) || values.includes(one)),
       );
     }
-    if (IS_DEEP) console.log({ when, cuts });
+    if (IS_HUNT) console.log({ when, cuts });
     expect(cuts).toBeGreaterThan(80);
   },
 );

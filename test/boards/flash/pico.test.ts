@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /** The backlog and the key-value storage as an app in TypeScript uses them, on the emulated Pico. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -14,7 +13,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -48,7 +47,7 @@ const path = appWriter()(
 
 // The seven days are ten billion emulated instructions, which take about ten minutes on a free core.
 test("a Pico is offline through power cuts, and then delivers all that had reached flash", async () => {
-  const [cuts, offlineMs] = IS_DEEP ? [50, 7 * 86_400_000] : [3, 1_200_000];
+  const [cuts, offlineMs] = IS_HUNT ? [50, 7 * 86_400_000] : [3, 1_200_000];
   const { board, clock, gateway } = await (await buildFirmware(path, { board: "pico" })).start();
   const random = seededRandom(7);
   const moments = Array.from({ length: cuts }, () => clock.nowMs + random.unit() * offlineMs);
@@ -79,7 +78,7 @@ test("a Pico is offline through power cuts, and then delivers all that had reach
     lostMax = Math.max(lostMax, Math.floor(((ends[boot] as number) - beganMs) / 10_000) - own.length);
   }
   const { counts } = gateway.device();
-  if (IS_DEEP)
+  if (IS_HUNT)
     console.log({ ...counts, lostMax, errorMsMax, sendingS: (clock.nowMs - backMs) / 1000 }, gateway.records);
   // A cut takes at most the last minute.
   expect(lostMax).toBeLessThanOrEqual(6);
@@ -113,7 +112,7 @@ test("a Pico with the base of 0.2.0 takes the update, and keeps numbers and entr
   world.gateway.events((event) => event.type === "log" && lines.push(event.text));
   await update(5);
   for (const id of [7, 12, 1]) expect(await command("add", { id })).toMatchObject({ state: "acked" });
-  if (IS_DEEP) await update(6);
+  if (IS_HUNT) await update(6);
   world.pico.powerCut();
   world.pico.powerOn();
   await world.clock.advance(2000);

@@ -6,7 +6,7 @@ import { SITE_FAULTS } from "../../../host/simulation/delivery/types.ts";
 import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";
 import { byTier } from "../../support/tier.ts";
 
-const SEEDS = byTier({ short: 1, deep: 100 });
+const SEEDS = byTier({ short: 1, hunt: 100 });
 const firmware = await buildSiteFirmware("test/fixtures/apps/logger/app.ts", 0);
 
 test.each([

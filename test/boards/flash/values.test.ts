@@ -7,7 +7,7 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Call, CUTS, scriptedBoard } from "../../support/boards/flash-world.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const SECTORS = 16;
 const random = seededRandom(1);
@@ -59,7 +59,7 @@ test("a power cut at any flash operation leaves the old value or the new one, an
   const model = new Map<string, string | undefined>();
   const flash = new DataFlash();
   let [cuts, longest] = [0, 0];
-  for (let step = 0; step < byTier({ short: 190, deep: 1500 }); step += 1) {
+  for (let step = 0; step < byTier({ short: 190, hunt: 1500 }); step += 1) {
     // Half of the keys are written only once, so compaction has to move them.
     const key = keys[step < keys.length ? step : random.u32() % 4] as string;
     const value =
@@ -75,12 +75,12 @@ test("a power cut at any flash operation leaves the old value or the new one, an
       write(call, key, "later");
       assert.equal(read(call, key), "later");
     };
-    for (const when of IS_DEEP ? CUTS : (["cut-during"] as const))
+    for (const when of IS_HUNT ? CUTS : (["cut-during"] as const))
       for (let index = 1; ; index += 1) {
         const copy = copyOf(flash);
         if (boot(copy, (call) => write(call, key, value), [index, when])) break;
         // The recovery is cut too.
-        if (IS_DEEP) boot(copy, (call) => read(call, key), [1, "cut-during"]);
+        if (IS_HUNT) boot(copy, (call) => read(call, key), [1, "cut-during"]);
         boot(copy, check);
         [cuts, longest] = [cuts + 1, Math.max(longest, index)];
       }
@@ -88,7 +88,7 @@ test("a power cut at any flash operation leaves the old value or the new one, an
     boot(flash, (call) => write(call, key, value));
     model.set(key, value);
   }
-  if (IS_DEEP) console.log({ cuts });
+  if (IS_HUNT) console.log({ cuts });
   expect(longest).toBeGreaterThan(16);
   expect(Buffer.from(flash.range(0, 4, 4)).readUint32LE()).toBeGreaterThan(SECTORS);
 }, 600_000);

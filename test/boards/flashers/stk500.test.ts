@@ -10,12 +10,12 @@ import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.
 import { AVR_BOOT_LOADERS } from "../../../scripts/test-programs.ts";
 import { STANDARD_FIRMATA } from "../../support/boards/uno-stream.ts";
 import { MAIN, run } from "../../support/processes.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const LOADER = `${AVR_BOOT_LOADERS}/atmega/ATmegaBOOT_168_atmega328.hex`;
 const BOOT_ADDRESS = 0x7800;
 const BLINK = STANDARD_FIRMATA.replace("StandardFirmata", "Blink");
-const SKETCH = IS_DEEP ? STANDARD_FIRMATA : BLINK;
+const SKETCH = IS_HUNT ? STANDARD_FIRMATA : BLINK;
 const flashOf = (file: string) => parseIntelHex(readFileSync(file, "utf8"), FLASH_BYTES);
 const sketchIn = (flash: Uint8Array) => Buffer.from(flash.subarray(0, BOOT_ADDRESS)).toString("hex");
 
@@ -45,7 +45,7 @@ test.each([
       run(process.execPath, [
         MAIN,
         "flash",
-        IS_DEEP ? "firmata" : BLINK,
+        IS_HUNT ? "firmata" : BLINK,
         "--board",
         "uno",
         "--port",

@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /**
  * Apps run on the emulated Pico, watched at every instruction, and stay within what `inspect` says of them.
  */
@@ -19,7 +18,7 @@ import { abiEntries, baseKindOf } from "../../../boards/toolchain/native/module.
 import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const watch = { step: (_chip: RP2040): void => {} };
 // A board asks whether it sleeps before it runs, and its fast path before each instruction. This one only
@@ -46,7 +45,7 @@ beforeAll(() => {
 });
 
 /** A Pico without Wi-Fi cannot run check-wifi. */
-const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
+const SHIPPED = globSync(`firmware/apps/${IS_HUNT ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
   exclude: ["firmware/apps/check-wifi/**"],
 });
 const APPS = ["test/fixtures/apps/inspected", "test/fixtures/apps/inspected-heap", ...SHIPPED.map(dirname)];
@@ -170,7 +169,7 @@ test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
   };
   for (const share of [0, 0.9]) {
     for (const channel of [0, 1]) board.setAnalog(channel, share);
-    await clock.advance(IS_DEEP ? "16s" : "6s");
+    await clock.advance(IS_HUNT ? "16s" : "6s");
   }
   for (const [name, part] of Object.entries(parts)) if ("press" in part) await board.press(name);
   const numbers = Object.entries(gateway.shadow().reported).filter(([, value]) => typeof value === "number");

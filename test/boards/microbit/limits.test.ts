@@ -19,7 +19,7 @@ import { MICROBIT, qemuMicrobit } from "../../support/boards/microbit-target.ts"
 import { stackBounds } from "../../support/boards/stack-bound.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 const SIZES = readFileSync("firmware/system/sizes.ts", "utf8");
@@ -68,7 +68,7 @@ describe("the stack", () => {
   });
 });
 
-describe.runIf(IS_DEEP)("on QEMU", () => {
+describe.runIf(IS_HUNT)("on QEMU", () => {
   const RUN = "a-name-of-the-most-bytes";
   const [U32, LARGEST] = [0xffff_ffff, Number.MAX_SAFE_INTEGER];
   const start = async (path = "test/fixtures/apps/microbit-full/app.ts") => {

@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag variants
 /**
  * The example apps with their parts say the same on the virtual board and the emulated Pico, byte for byte
  * above the session, through faults of wires and buses, resets, and a power cut at any write to flash. The
@@ -14,7 +13,7 @@ import { type Life, STORIES } from "../../support/boards/app-stories.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const CUTS = ["cut-before", "cut-during", "cut-after"] as const;
 /** A new Pico erases a sector and writes its header first. */
@@ -122,7 +121,7 @@ describe.each(Object.keys(STORIES) as App[])("%s", (name) => {
     }
   }
 
-  if (IS_DEEP)
+  if (IS_HUNT)
     test("and with the power cut before, during and after each write to flash", {
       timeout: 900_000,
     }, async () => {

@@ -19,7 +19,7 @@ import { type BenchOptions, BenchPico } from "../../support/boards/bench-pico.ts
 import { dialogue } from "../../support/command-line.ts";
 import { PtyPair } from "../../support/pty-pair.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FIGURES = join(ROOT, "host/develop/board-check/emulated-pico.json");
@@ -226,10 +226,10 @@ describe("finds", () => {
     expect(first).toMatchObject({ id: check, state: "failed" });
     expect(first?.finding?.causes[0]).toMatch(cause);
   };
-  for (const defect of DEFECTS.filter(({ always }) => always === true || IS_DEEP))
+  for (const defect of DEFECTS.filter(({ always }) => always === true || IS_HUNT))
     test(defect.name, async () => expectFound(await checked(defect.options()), defect));
 
-  if (IS_DEEP)
+  if (IS_HUNT)
     test("slow writes to flash", async () => {
       const begin = NorFlash.prototype.begin;
       const slow = vi.spyOn(NorFlash.prototype, "begin");
@@ -277,7 +277,7 @@ if (WITH_SLOW) {
   });
 
   // The emulator must keep up with real time, which it cannot do with counters.
-  test.runIf(IS_DEEP)("the command passes at a pseudo-terminal, and its report names no path", async () => {
+  test.runIf(IS_HUNT)("the command passes at a pseudo-terminal, and its report names no path", async () => {
     const pair = new PtyPair();
     await pair.plug();
     const port = await systemSerial().open(pair.board, { baudRate: 115_200 });

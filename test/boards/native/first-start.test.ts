@@ -11,7 +11,7 @@ import { RESET_REASONS } from "../../../protocols/table.ts";
 import { BLOCK_BYTES, BootDrive } from "../../support/boards/boot-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const START_MS = 700;
@@ -62,7 +62,7 @@ test("a copy that lost a block restarts nothing, and after a power cut the board
   const { base, app } = await nativeBuild(GREENHOUSE);
   const pages = Math.ceil(base.bytes.length / 256);
   const appAt = all.length - Math.ceil(app.bytes.length / 4096) * 16;
-  for (let lost = 0; lost < all.length; lost += byTier({ short: 13, deep: 1 })) {
+  for (let lost = 0; lost < all.length; lost += byTier({ short: 13, hunt: 1 })) {
     const flash = new Uint8Array(PICO.flash.bytes).fill(0xff);
     const drive = new BootDrive(flash);
     for (const [at, block] of all.entries()) if (at !== lost) expect(drive.write(block)).toBe(false);
@@ -78,7 +78,7 @@ test("a copy that lost a block restarts nothing, and after a power cut the board
 test("a copy that is cut off over earlier firmware leaves no mixture that runs", async () => {
   const all = await blocks();
   const { base } = await nativeBuild(GREENHOUSE);
-  for (const cut of IS_DEEP ? [...all.keys()].slice(1, 112) : [1, 50, 111]) {
+  for (const cut of IS_HUNT ? [...all.keys()].slice(1, 112) : [1, 50, 111]) {
     const flash = new Uint8Array(PICO.flash.bytes).fill(0xff);
     flash.set(base.bytes.map((byte) => byte ^ 1));
     const drive = new BootDrive(flash);

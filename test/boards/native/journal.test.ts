@@ -9,7 +9,7 @@ import { LIMITS } from "../../../protocols/table.ts";
 import { CONFORM_APP } from "../../conform/board-suite.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 /** Flash of a board whose next boot, or soon after, needs a new sector. */
 let nearlyFull: Uint8Array | undefined;
@@ -89,7 +89,7 @@ test("the boot counter never goes back, wherever the power goes", async () => {
     { flash: undefined, least: 1 },
     { flash: nearlyFull as Uint8Array, least: 50 },
   ];
-  const indices = IS_DEEP ? Array.from({ length: 24 }, (_, index) => index + 1) : [1, 3, 5, 6, 9];
+  const indices = IS_HUNT ? Array.from({ length: 24 }, (_, index) => index + 1) : [1, 3, 5, 6, 9];
   for (const { flash, least } of cases) {
     for (const index of indices) {
       for (const how of ["cut-before", "cut-during", "cut-after"] as const) {

@@ -99,11 +99,11 @@ test.each(["virtual", ...PICO_BOARDS] as const)(
 );
 
 describe("updates", () => {
-  test.each(PICO_BOARDS.slice(0, byTier({ short: 1, deep: 2 })))(
+  test.each(PICO_BOARDS.slice(0, byTier({ short: 1, hunt: 2 })))(
     "a large %s takes an app that is larger than a classic slot, and rolls it back",
     async (board) => {
       const world = await largeWorld(board);
-      const characters = byTier({ short: 32_000, deep: 90_000 });
+      const characters = byTier({ short: 32_000, hunt: 90_000 });
       const release = await releaseOf(5, { boards: [board] }, tableApp(characters, { layout: "large" }));
       expect(
         await world.update(await updateOf(board, 4).then((one) => ({ ...one, board: `${board}-large` }))),

@@ -15,7 +15,7 @@ import { type Open, results, writePrograms } from "../../support/boards/program-
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { type TargetOptions, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
@@ -48,7 +48,7 @@ describe("greenhouse", () => {
   }
 
   test("says the same on virtual, pico and posix, byte for byte", { timeout: 900_000 }, async () => {
-    const seconds = byTier({ short: 200, deep: 3600 });
+    const seconds = byTier({ short: 200, hunt: 3600 });
     const virtual = await said(virtualTarget, seconds);
     expect(virtual.length).toBeGreaterThan(seconds / 2 - 5);
     expect(await said(picoTarget, seconds)).toEqual(virtual);
@@ -121,8 +121,8 @@ describe("random programs", () => {
   const folder = createAppFolder("oracle");
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  const modules = byTier({ short: 1, deep: 100 });
-  const first = byTier({ short: 1, deep: 1000 });
+  const modules = byTier({ short: 1, hunt: 100 });
+  const first = byTier({ short: 1, hunt: 1000 });
   for (let module = 0; module < modules; module += 1) {
     test(`of seed ${first + module}: thirty compute the same on the emulated Pico`, async () => {
       const app = writePrograms(folder, first + module);
@@ -134,7 +134,7 @@ describe("random programs", () => {
     });
   }
 
-  test.runIf(IS_DEEP)("on posix too", async () => {
+  test.runIf(IS_HUNT)("on posix too", async () => {
     const app = writePrograms(folder, first + modules);
     const posix = (options: TargetOptions) => posixTarget({ ...options, timeScale: 10 });
     expect(await results(posix, app)).toEqual(await results(virtualTarget, app));

@@ -10,7 +10,7 @@ import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { byTier } from "../../support/tier.ts";
 
-const POWER_ONS = byTier({ short: 40, deep: 10_000 });
+const POWER_ONS = byTier({ short: 40, hunt: 10_000 });
 const CONTACTS = 3;
 /** Shorter contacts end before there is firmware: so long the crystal takes. */
 const CONTACT_US = { min: 6000, max: 50_000 } as const;

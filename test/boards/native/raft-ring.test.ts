@@ -9,7 +9,7 @@ import { emulatedBoards } from "../../support/raft-ring/emulated.ts";
 import { LEADING, readJournal } from "../../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../../support/raft-ring/ring.ts";
 import { storm } from "../../support/raft-ring/storm.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const HOWS = ["cut-before", "cut-during", "cut-after"] as const;
@@ -49,7 +49,7 @@ test("they elect one, agree, live with a cut wire, and replace a leader whose po
 test("the power goes in the middle of an erase, of a snapshot, of a vote and of an entry", () => {
   // Flash operations to cut: erases of the first start (1, 14), term and vote, entries; and the erase of the
   // first full sector.
-  const moments = IS_DEEP ? Array.from({ length: 60 }, (_, index) => 1 + index * 5) : [14, 29, 33, 40];
+  const moments = IS_HUNT ? Array.from({ length: 60 }, (_, index) => 1 + index * 5) : [14, 29, 33, 40];
   const kinds = new Set<string>();
   for (const [index, at] of ["third erase" as const, ...moments].entries()) {
     const ring = new Ring(boards, 1 + index);
@@ -73,7 +73,7 @@ test("the power goes in the middle of an erase, of a snapshot, of a vote and of 
 });
 
 // ../raft-ring.test.ts always runs such storms on virtual boards.
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "storms of power cuts, flash cuts and cut wires",
   { timeout: timeoutFor(60, 30_000) },
   () => {

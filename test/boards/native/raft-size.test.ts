@@ -5,14 +5,14 @@ import { expect, test } from "vitest";
 import { buildRaft } from "../../../boards/toolchain/native/raft-image.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 
 test.each([
   ["the example app", "firmware/raft/counter.ts"],
   // With reads and changes of the voters, which an app links only when it calls them.
-  ...(IS_DEEP ? [["an app that uses all", "test/fixtures/raft/whole.ts"] as [string, string]] : []),
+  ...(IS_HUNT ? [["an app that uses all", "test/fixtures/raft/whole.ts"] as [string, string]] : []),
 ])("%s takes at most 24 KB of flash and 8 KB of state", async (_what, app) => {
   const image = await buildRaft(PICO, app);
   // All of the image: Raft, journal, links and app, and the port's start-up, clocks, UARTs, flash and pins.

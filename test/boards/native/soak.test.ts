@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag variants
 /**
  * The base under what a field does to it: an hour of greenhouse on the emulated Pico (a day in test:deep)
  * with cut links, resets, power cuts (some in the middle of a flash operation) and traps. Nothing is lost
@@ -11,10 +10,10 @@ import { ERRORS } from "../../../protocols/table.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const APP = "test/fixtures/apps/greenhouse-trap/app.ts";
-const HOURS = byTier({ short: 0.25, deep: 24 });
+const HOURS = byTier({ short: 0.25, hunt: 24 });
 const SAMPLE_US = 1_000_000;
 /** The boot ROM copies the second stage there. */
 const BOOT2_COPY = 0x41f00;
@@ -27,7 +26,7 @@ interface Ended {
 }
 
 test(`${HOURS} h of link cuts, resets, power cuts and traps`, async () => {
-  const random = seededRandom(IS_DEEP ? process.pid : 5);
+  const random = seededRandom(IS_HUNT ? process.pid : 5);
   let cutNext = false;
   const board = await picoTarget({
     app: APP,

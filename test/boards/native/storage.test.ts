@@ -9,7 +9,7 @@ import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { PERIPHERALS_APP, peripheralsRig } from "../../conform/peripherals-rig.ts";
 import { nativeBuild, PICO, type PicoTarget, picoTarget } from "../../support/boards/pico-target.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 /** Of a W25Q16's sector. */
 const ERASES_MAX = 100_000;
@@ -47,7 +47,7 @@ test("wear lasts ten years; while a sector changes no pulse is lost, nor a numbe
   // With all places taken, each sector begins with a tag and a value for each.
   const writesASector = writes - 2 * LIMITS.STORED_MAX;
   expect((writesASector * SECTORS * ERASES_MAX) / 3653).toBeGreaterThan(2 * LIMITS.STORED_WRITES_A_DAY_MAX);
-  if (IS_DEEP) {
+  if (IS_HUNT) {
     while (erases.length < 2 * SECTORS) await write();
     expect(erases.map(({ offset }) => (offset - PICO.flash.journal.offset) / 4096)).toEqual([
       0, 1, 2, 3, 0, 1, 2, 3,
@@ -55,7 +55,7 @@ test("wear lasts ten years; while a sector changes no pulse is lost, nor a numbe
   }
 
   const { flash, value } = before as NonNullable<typeof before>;
-  for (const index of IS_DEEP ? [0, 1, 2, 3, 4, 5] : [1, 4]) {
+  for (const index of IS_HUNT ? [0, 1, 2, 3, 4, 5] : [1, 4]) {
     for (const when of ["cut-before", "cut-during", "cut-after"] as const) {
       const cut = await picoTarget({
         app: PERIPHERALS_APP,

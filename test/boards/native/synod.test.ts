@@ -18,7 +18,7 @@ async function digests(board: TargetBoard, runs: readonly (readonly [number, num
   return told;
 }
 
-const THOUSANDS = byTier({ short: 1, deep: 5 });
+const THOUSANDS = byTier({ short: 1, hunt: 5 });
 
 test(`in ${THOUSANDS},000 storms one value that was proposed is chosen, and all learn it`, async () => {
   const runs = Array.from({ length: THOUSANDS }, (_, at) => [1000 * at + 1, 1000 * at + 1000] as const);

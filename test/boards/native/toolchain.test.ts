@@ -28,7 +28,7 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const KB = 1024;
@@ -76,7 +76,7 @@ describe("images", () => {
     const compiled = ["pico-updatable-extended", "pico-loader"];
     const { compiler } = JSON.parse(readFileSync(prebuiltPath("pico-loader.json"), "utf8"));
     const isOtherCompiler = (await armTools()).version !== compiler;
-    const files = await prebuiltFiles((image) => isOtherCompiler || (!IS_DEEP && !compiled.includes(image)));
+    const files = await prebuiltFiles((image) => isOtherCompiler || (!IS_HUNT && !compiled.includes(image)));
     expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
     const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
     expect(stale.map(([file]) => file)).toEqual([]);

@@ -5,7 +5,7 @@ import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { CONFORM, expectAllTicks } from "../../support/boards/ticks.ts";
 import { type Request, UsbHost } from "../../support/boards/usb-host.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 async function plugged({ app = CONFORM, harsh = false } = {}) {
   const uart = await picoTarget({ app, harsh });
@@ -125,7 +125,7 @@ test("the line coding is kept, and closing at 1200 baud, no other, starts the bo
   expect(pico.state).toBe("usb-boot");
 });
 
-test.each(IS_DEEP ? [false, true] : [false])(
+test.each(IS_HUNT ? [false, true] : [false])(
   "no reading is lost to a host that does not read, sleeps or is unplugged (harsh: %s)",
   async (harsh) => {
     const { pico, host, rig, open } = await plugged({ harsh });

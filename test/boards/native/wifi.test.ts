@@ -9,7 +9,7 @@ import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { CONFORM, expectAllTicks } from "../../support/boards/ticks.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const BATTERY = "test/fixtures/apps/battery/app.ts";
@@ -72,7 +72,7 @@ async function onWifi({ app = CONFORM, harsh = false, settings = encodeWifiSetti
   return { uart, module, world, rig, says };
 }
 
-test.each(IS_DEEP ? [false, true] : [false])(
+test.each(IS_HUNT ? [false, true] : [false])(
   "no reading is lost with the connection, the network or the module (harsh: %s)",
   async (harsh) => {
     const { module, world, rig, says } = await onWifi({ harsh });
@@ -96,7 +96,7 @@ test.each(IS_DEEP ? [false, true] : [false])(
 test.for([
   ["answers", 101],
   ["refuses", undefined],
-  ...(IS_DEEP ? ([["is cut short", undefined]] as const) : []),
+  ...(IS_HUNT ? ([["is cut short", undefined]] as const) : []),
 ] as const)(
   "a report never has the signal from the time of joining: the module %s",
   async ([how, reported]) => {
@@ -203,7 +203,7 @@ test("settings that were torn leave the link on the UART", async () => {
   expect(wired.hello?.board).toBe("pico");
 });
 
-test.runIf(IS_DEEP)("a line to the module that loses bytes leaves no lasting harm", async () => {
+test.runIf(IS_HUNT)("a line to the module that loses bytes leaves no lasting harm", async () => {
   const { uart, world, rig, says } = await onWifi();
   await says("online");
   for (const every of [7, 31, 101, 499]) {

@@ -9,7 +9,7 @@ import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.t
 import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
 import { packageModule } from "../../support/typescript/random-packages.ts";
@@ -45,7 +45,7 @@ test.each(CASES)("the programs about %s from seed %i", { timeout: 600_000 }, asy
 
 const FEATURES = ["packages" as const, ...BUILT_IN_TOPICS.filter((topic) => topic !== "console")];
 
-test.runIf(IS_DEEP).each(FEATURES)("the programs that use %s", { timeout: 600_000 }, async (topic) => {
+test.runIf(IS_HUNT).each(FEATURES)("the programs that use %s", { timeout: 600_000 }, async (topic) => {
   const { source, files } =
     topic === "packages" ? packageModule(71) : { source: builtInsModule(topic, 71), files: {} };
   // Without a system, there is neither a console nor a clock.
@@ -71,7 +71,7 @@ async function compareInQemu(comparison: Comparison): Promise<void> {
       expect(outputIn(Buffer.from(readArena())), processor).toBe(expected);
     }
   }
-  if (IS_DEEP) expect(await outputOfC(path), "exported C").toBe(expected);
+  if (IS_HUNT) expect(await outputOfC(path), "exported C").toBe(expected);
 }
 
 /** A board with Wi-Fi runs its first app in this form. */

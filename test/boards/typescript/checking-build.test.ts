@@ -15,7 +15,7 @@ import { flowModule } from "../../support/typescript/random-flow.ts";
 
 const write = appWriter();
 const LONG = { timeout: 600_000 };
-const PROGRAMS = byTier({ short: 3, deep: 10 });
+const PROGRAMS = byTier({ short: 3, hunt: 10 });
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -65,7 +65,7 @@ test.each(FAULTS)(
   },
 );
 
-test.each(Array.from({ length: byTier({ short: 1, deep: 30 }) }, (_, round) => round))(
+test.each(Array.from({ length: byTier({ short: 1, hunt: 30 }) }, (_, round) => round))(
   "random programs pass their assertions, in round %i",
   LONG,
   async (round) => {

@@ -10,16 +10,16 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { EditedApp, type Kept } from "../../support/typescript/edited-app.ts";
 import { editedVersions } from "../../support/typescript/random-edits.ts";
 
 const SLOW = { timeout: 300_000 };
-const { TARDIGRADE_EDIT_SEEDS = byTier({ short: "1-1", deep: "1-10" }) } = process.env;
+const { TARDIGRADE_EDIT_SEEDS = byTier({ short: "1-1", hunt: "1-10" }) } = process.env;
 const [FIRST = 0, LAST = 0] = TARDIGRADE_EDIT_SEEDS.split("-").map(Number);
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
-const EDITS = byTier({ short: 6, deep: 25 });
+const EDITS = byTier({ short: 6, hunt: 25 });
 
 /** The app logs what `part` returns. */
 async function appWith(source: string): Promise<EditedApp> {
@@ -46,7 +46,7 @@ test.each(SEEDS)("random edits give what a whole build gives, with seed %i", SLO
   expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
 });
 
-test.runIf(IS_DEEP).each(readdirSync(FIXTURES).filter((name) => name !== "show.ts"))(
+test.runIf(IS_HUNT).each(readdirSync(FIXTURES).filter((name) => name !== "show.ts"))(
   "%s shows what Node shows after an edit has switched on half of its cases",
   SLOW,
   async (name) => {

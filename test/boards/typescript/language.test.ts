@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
 import { isCheckingBuild } from "../../../boards/toolchain/typescript/checking-build.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 
@@ -15,7 +15,7 @@ import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 /** The optimizer and the Pico take most of the time, so only test:deep repeats every suite with them. */
-const ON_PICO = IS_DEEP ? SUITES : ["language.ts", "numbers.ts"];
+const ON_PICO = IS_HUNT ? SUITES : ["language.ts", "numbers.ts"];
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
 test("the cases use all supported syntax and every member of the library", () => {
@@ -60,7 +60,7 @@ test.each(ON_PICO)(
     const expected = await comparison.inNode();
     expect(await comparison.onBoard("virtual")).toEqual(expected);
     expect(await comparison.onBoard("pico")).toEqual(expected);
-    if (IS_DEEP) expect(await comparison.onBoard("pico2")).toEqual(expected);
+    if (IS_HUNT) expect(await comparison.onBoard("pico2")).toEqual(expected);
   },
 );
 

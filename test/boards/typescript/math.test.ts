@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /**
  * ECMAScript leaves the last bits of `Math.sin` and its relatives open. The guide says how far a board's
  * results can be from Node's. The fixture math.ts has the results that must be exact.

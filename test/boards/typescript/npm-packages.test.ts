@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { installedFixture } from "../../support/npm-fixture.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { LARGE, packageCase, REFUSED, VERSIONS } from "../../support/typescript/package-cases.ts";
 
@@ -26,7 +26,7 @@ test("the manual lists the packages that work and those that are refused, with t
   expect(listed("Packages that are refused")).toEqual(entries(Object.keys(REFUSED)));
 });
 
-describe.runIf(IS_DEEP)("installed from npm", { timeout: 600_000 }, () => {
+describe.runIf(IS_HUNT)("installed from npm", { timeout: 600_000 }, () => {
   let project = "";
   beforeAll(async () => {
     // Inside the repository, a package would also find the repository's own dependencies.

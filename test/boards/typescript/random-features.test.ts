@@ -2,12 +2,12 @@
 // @module-tag checked
 /** Random packages and random uses of built-ins give on a board what they give in a process of Node. */
 import { expect, test } from "vitest";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
 import { packageModule } from "../../support/typescript/random-packages.ts";
 
-const { TARDIGRADE_FEATURE_SEEDS = byTier({ short: "1-1", deep: "1-25" }) } = process.env;
+const { TARDIGRADE_FEATURE_SEEDS = byTier({ short: "1-1", hunt: "1-25" }) } = process.env;
 const [FIRST = 1, LAST = 1] = TARDIGRADE_FEATURE_SEEDS.split("-").map(Number);
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
 const LONG = { timeout: 600_000 };
@@ -18,12 +18,12 @@ async function compare(source: string, files: Record<string, string> = {}): Prom
     files,
     manifest: { layout: "large" },
     collectsAlways: true,
-    isDraft: !IS_DEEP,
+    isDraft: !IS_HUNT,
   });
   const expected = await comparison.inNode();
   expect(Object.values(expected).flat().length).toBeGreaterThan(4);
   expect(await comparison.onBoard("virtual")).toEqual(expected);
-  if (!IS_DEEP) return;
+  if (!IS_HUNT) return;
   expect(await comparison.onBoard("pico")).toEqual(expected);
   expect(await comparison.onBoard("pico2")).toEqual(expected);
 }

@@ -9,7 +9,7 @@ import { byTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { type FlowSubject, flowModule } from "../../support/typescript/random-flow.ts";
 
-const { TARDIGRADE_FLOW_ROUNDS = byTier({ short: "0-1", deep: "0-39" }) } = process.env;
+const { TARDIGRADE_FLOW_ROUNDS = byTier({ short: "0-1", hunt: "0-39" }) } = process.env;
 const [FIRST = 0, LAST = 0] = TARDIGRADE_FLOW_ROUNDS.split("-").map(Number);
 const ROUNDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
 /** One wrong type changes how a whole app is compiled, so a program that may have one runs alone. */

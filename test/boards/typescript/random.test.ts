@@ -6,7 +6,7 @@
 
 import { expect, test } from "vitest";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 import { illTypedModule, OPERATIONS } from "../../support/typescript/ill-typed.ts";
@@ -15,8 +15,8 @@ import { longRunningModule } from "../../support/typescript/random-long-running.
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
 /** Twenty programs may not fit into a Pico's flash, and are then compiled again as two modules. */
-const PROGRAMS_A_MODULE = byTier({ short: 10, deep: 20 });
-const { TARDIGRADE_PROGRAMS = byTier({ short: "41-60", deep: "1-5000" }) } = process.env;
+const PROGRAMS_A_MODULE = byTier({ short: 10, hunt: 20 });
+const { TARDIGRADE_PROGRAMS = byTier({ short: "41-60", hunt: "1-5000" }) } = process.env;
 const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
 const SEEDS = Array.from(
   { length: (LAST - FIRST + 1) / PROGRAMS_A_MODULE },
@@ -43,7 +43,7 @@ async function compare(
 }
 
 // This checks the seeds of the long run.
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "the first 2,000 programs use all supported syntax and every member of the library",
   {
     timeout: 120_000,
@@ -66,14 +66,14 @@ const LONG = { timeout: 900_000 };
 const multiples = (step: number, count: number): number[] =>
   Array.from({ length: count }, (_, at) => at * step);
 
-test.each(multiples(4, byTier({ short: 1, deep: 10 })))(
+test.each(multiples(4, byTier({ short: 1, hunt: 10 })))(
   "4 long-running programs from seed %i show the same in Node and on both boards",
   LONG,
   (seed) =>
-    compare((first, count) => longRunningModule(first, count, byTier({ short: 4, deep: 60 })), seed, 4),
+    compare((first, count) => longRunningModule(first, count, byTier({ short: 4, hunt: 60 })), seed, 4),
 );
 
-test.each(multiples(2, byTier({ short: 1, deep: 10 })))(
+test.each(multiples(2, byTier({ short: 1, hunt: 10 })))(
   "2 long-running programs from seed %i show the same in their smallest form",
   LONG,
   async (seed) => {
@@ -85,19 +85,19 @@ test.each(multiples(2, byTier({ short: 1, deep: 10 })))(
   },
 );
 
-test.each(multiples(12, byTier({ short: 1, deep: 20 })))(
+test.each(multiples(12, byTier({ short: 1, hunt: 20 })))(
   "12 long-running programs from seed %i show the same after many turns",
   LONG,
-  (seed) => compareDraft(longRunningModule(100 + seed, 12, byTier({ short: 100, deep: 3000 }))),
+  (seed) => compareDraft(longRunningModule(100 + seed, 12, byTier({ short: 100, hunt: 3000 }))),
 );
 
-test.each(multiples(1, byTier({ short: 1, deep: 50 })))(
+test.each(multiples(1, byTier({ short: 1, hunt: 50 })))(
   "every operation treats ill-typed input from seed %i as Node does",
   LONG,
   (seed) => compareDraft(illTypedModule(seed, 0, OPERATIONS.length, 25)),
 );
 
-test.each(byTier({ short: [100], deep: multiples(20, Math.ceil(OPERATIONS.length / 20)) }))(
+test.each(byTier({ short: [100], hunt: multiples(20, Math.ceil(OPERATIONS.length / 20)) }))(
   "the operations from number %i treat ill-typed input as Node does on both boards",
   LONG,
   (first) =>

@@ -6,7 +6,7 @@ import { byTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { representationModule, SUBJECT_NAMES } from "../../support/typescript/random-representations.ts";
 
-const ROUNDS = Array.from({ length: byTier({ short: 1, deep: 20 }) }, (_, round) => round);
+const ROUNDS = Array.from({ length: byTier({ short: 1, hunt: 20 }) }, (_, round) => round);
 const PROGRAMS = { integers: 30, settings: 12, elements: 40, keys: 8, texts: 12, fractions: 20 };
 const LONG = { timeout: 300_000 };
 
@@ -22,7 +22,7 @@ describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {
     }
   });
 
-  test.each(byTier({ short: subject === "integers" ? ROUNDS : [], deep: ROUNDS }))(
+  test.each(byTier({ short: subject === "integers" ? ROUNDS : [], hunt: ROUNDS }))(
     "show the same on the Pico, in round %i",
     LONG,
     async (round) => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { Button, buildFirmware, SerialDevice } from "../../../host/exports/testing.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { collectingDraft } from "../../support/typescript/drafts.ts";
 
@@ -45,7 +45,7 @@ const CALLBACKS = [
 
 describe.each(HEAPS)("with a heap of $heapBytes bytes", ({ heapBytes, fillerBytes }) => {
   const manifest = { language: "typescript", layout: "large", heapBytes };
-  const boards = IS_DEEP || heapBytes > 2 ** 17 ? ["virtual", "pico"] : ["virtual"];
+  const boards = IS_HUNT || heapBytes > 2 ** 17 ? ["virtual", "pico"] : ["virtual"];
 
   test.each(boards)("each event runs its own closure on the board %s", LONG, async (board) => {
     const path = write([filler(fillerBytes), ...CALLBACKS], manifest);
@@ -75,7 +75,7 @@ describe.each(HEAPS)("with a heap of $heapBytes bytes", ({ heapBytes, fillerByte
   // language.test.ts runs all suites in a small heap.
   const suites = byTier({
     short: heapBytes > 2 ** 17 ? ["promises.ts"] : [],
-    deep: ["arrays.ts", "classes.ts", "objects.ts", "promises.ts", "strings.ts", "typed-arrays.ts"],
+    hunt: ["arrays.ts", "classes.ts", "objects.ts", "promises.ts", "strings.ts", "typed-arrays.ts"],
   });
   test.each(suites)("%s shows what Node shows", LONG, async (name) => {
     const source = `${filler(fillerBytes)}\n${readFileSync(join(FIXTURES, name), "utf8")}`;

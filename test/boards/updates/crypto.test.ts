@@ -16,7 +16,7 @@ import { armTools } from "../../../boards/toolchain/native/tools.ts";
 import { isSignedBy } from "../../../boards/toolchain/release/keys.ts";
 import { loadModule } from "../../support/compiler/cortex-m0plus.ts";
 import { toHex } from "../../support/core/vectors.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { bytesOf, P, RFC_8032, type Signed, signedCase } from "../../support/updates/signatures.ts";
 
 const FIXTURES = join(packageRoot(), "test/fixtures/crypto");
@@ -54,7 +54,7 @@ function expectAsNode(cases: readonly Signed[], verdicts: readonly boolean[]): v
     accepted: all.filter(({ ours }) => ours).length,
     differing: all.filter(({ ours, node }) => ours !== node).length,
   }));
-  if (IS_DEEP) console.table(rows);
+  if (IS_HUNT) console.table(rows);
   expect(rows.filter(({ differing }) => differing > 0)).toEqual([]);
   expect(judged.filter(({ kind, ours }) => /^(RFC|whole)/.test(kind) && !ours)).toEqual([]);
 }
@@ -116,14 +116,14 @@ test("sums, differences and products at the carries that chance never meets", ()
 });
 
 test("Ed25519 as WebAssembly", () => {
-  const cases = casesOf(byTier({ short: 100, deep: 2000 }));
+  const cases = casesOf(byTier({ short: 100, hunt: 2000 }));
   expectAsNode(
     cases,
     cases.map((one) => verifier.verify(put(inputOf(one))) === 1),
   );
 });
 
-if (IS_DEEP)
+if (IS_HUNT)
   test("Ed25519 on the emulated Cortex-M0+", { timeout: 4 * 3_600_000 }, () => {
     const cases = casesOf(10_000);
     const chip = loadModule(wasm, ARENA_BYTES);
@@ -133,7 +133,7 @@ if (IS_DEEP)
     );
   });
 
-if (IS_DEEP)
+if (IS_HUNT)
   test("Ed25519 on QEMU's Cortex-M0", { timeout: 3_600_000 }, async () => {
     const folder = mkdtempSync(join(tmpdir(), "tardigrade-ed25519-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));

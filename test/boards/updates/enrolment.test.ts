@@ -14,7 +14,7 @@ import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { APP, flipped, KEY, updateOf } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -225,7 +225,7 @@ test("a lone gateway's list moves into its site, whose other box hears of a revo
   expect(await other.list()).toHaveLength(WAITING_MAX + 1);
 });
 
-test.runIf(IS_DEEP)("a Pico enrols over its UART, and is updated over the sealed link", async () => {
+test.runIf(IS_HUNT)("a Pico enrols over its UART, and is updated over the sealed link", async () => {
   const flash = flashOf(PICO, enrolling(PICO, await firstBuild(), CODE));
   const world = await UpdateWorld.withPico({ flash }, async (own) => {
     const enrolment = await enrolmentOf(own);

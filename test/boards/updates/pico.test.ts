@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /** The Pico's loader and base, as they are shipped, through an update of both base and app. */
 
 import { hash } from "node:crypto";
@@ -14,7 +13,7 @@ import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { flipped, partsOf, releaseOf, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -83,7 +82,7 @@ function runs({ pico, version }: UpdateWorld): string {
 
 beforeAll(async () => {
   // With another stack all variables move, and so all code changes. Without gcc, the unused boot2 does.
-  const base = IS_DEEP
+  const base = IS_HUNT
     ? (await buildBase({ ...PICO, stackBytes: 4096, linkInBytes: 768 }, await buildSystem(), "updatable"))
         .bytes
     : flipped(first.base.bytes, 0);
@@ -92,7 +91,7 @@ beforeAll(async () => {
 });
 
 test("base and app are replaced over 115,200 baud in under 10 s, and taken back", () => {
-  if (IS_DEEP) console.log(`${update.image.length} bytes, offer to confirmation: ${story.tookMs} ms`);
+  if (IS_HUNT) console.log(`${update.image.length} bytes, offer to confirmation: ${story.tookMs} ms`);
   expect(story.outcomes).toEqual(["confirmed", "new", "reverted UPDATE_TAKEN_BACK", "old"]);
   expect(story.sent).toBeGreaterThan(32);
   expect(story.tookMs).toBeLessThan(10_000);
@@ -152,7 +151,7 @@ test("repairs are logged once, keep their count through a rollback, and slow dow
 });
 
 test("after a bad release the image before comes back from the spare slot, unless it is damaged", async () => {
-  const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_DEEP });
+  const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_HUNT });
   world.newMood = "traps";
   expect(await world.update(await updateOf("pico", 6))).toBe("reverted APP_TRAP");
   // The release alone leads from the record to the line.
@@ -181,7 +180,7 @@ test("a base that hangs at its first instruction is left after three boots", asy
   ]);
 });
 
-if (IS_DEEP) {
+if (IS_HUNT) {
   test("the slowest flash does not trip the watchdog", { timeout: 900_000 }, async () => {
     const world = await UpdateWorld.withPico({ harsh: true });
     expect([await world.update(update), runs(world), world.pico.boots]).toEqual(["confirmed", "new", 2]);
@@ -198,8 +197,8 @@ test("a power cut before and in each flash operation: a whole image boots, and t
   const booted: Record<string, number> = { old: 0, new: 0, bricked: 0 };
   // Cuts within one sector resume with the same flash, to the bit: the first is followed to its end.
   const followed = new Map<string, string>();
-  for (const index of IS_DEEP ? operations.keys() : spread)
-    for (const isTorn of IS_DEEP ? [false, true] : [true]) {
+  for (const index of IS_HUNT ? operations.keys() : spread)
+    for (const isTorn of IS_HUNT ? [false, true] : [true]) {
       const { kind, offset } = operations[index] as FlashOperation;
       const point = `cut ${isTorn ? "in" : "before"} ${index} of ${operations.length}, ${kind} 0x${offset.toString(16)}`;
       let resumed: string | undefined;
@@ -220,14 +219,14 @@ test("a power cut before and in each flash operation: a whole image boots, and t
       if (image === "old" && isUpdate)
         await world.until(() => resumed !== undefined || world.version !== "1.0.0");
       if (resumed !== undefined && followed.has(resumed)) {
-        if (IS_DEEP) console.log(`${point}: boots old, resumes as after ${followed.get(resumed)}`);
+        if (IS_HUNT) console.log(`${point}: boots old, resumes as after ${followed.get(resumed)}`);
         continue;
       }
       if (resumed !== undefined) followed.set(resumed, point);
       const end = [await world.outcome(outcome), runs(world)];
       expect(end, point).toEqual(isUpdate ? ["confirmed", "new"] : ["reverted UPDATE_TAKEN_BACK", "old"]);
-      if (IS_DEEP) console.log(`${point}: boots ${image}, ${end[0]}`);
+      if (IS_HUNT) console.log(`${point}: boots ${image}, ${end[0]}`);
     }
-  if (IS_DEEP) console.log(booted);
+  if (IS_HUNT) console.log(booted);
   expect(Math.min(booted.old as number, booted.new as number)).toBeGreaterThan(0);
 });

@@ -3,11 +3,11 @@
 import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { flipped, KEY, OTHER_KEY, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
-describe.each(IS_DEEP ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeout: 900_000 }, (board) => {
+describe.each(IS_HUNT ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeout: 900_000 }, (board) => {
   const open = () => (board === "pico" ? UpdateWorld.withPico() : UpdateWorld.withVirtual());
   const powerCycle = (world: UpdateWorld): void => {
     const device = board === "pico" ? world.pico : world.board;
@@ -247,7 +247,7 @@ describe("the sender", () => {
     expect(await closed).toBe("UPDATE_BUSY");
   });
 
-  const boards = byTier({ short: 10, deep: 200 });
+  const boards = byTier({ short: 10, hunt: 200 });
   test(`${boards} boards at a broker that loses and repeats: all confirm, each reading is stored once`, async () => {
     const world = new UpdateWorld(1, { dropProbability: 0.02, duplicateProbability: 0.05 });
     const gateway = await world.open();

@@ -160,7 +160,7 @@ test("a retained message that holds no reading is acknowledged only when the log
   }
 });
 
-test.each(Array.from({ length: byTier({ short: 6, deep: 300 }) }, (_, at) => at + 1))(
+test.each(Array.from({ length: byTier({ short: 6, hunt: 300 }) }, (_, at) => at + 1))(
   "seed %i: crashes take no acknowledged message, while the log is trimmed and the journal is compacted",
   async (seed) => {
     const site = new Site(seed, { syncMs: 20 });

@@ -245,7 +245,7 @@ async function exactlyOnce(random: SeededRandom, count: number): Promise<string[
   return heard;
 }
 
-test.each([...Array(byTier({ short: 6, deep: 300 })).keys()])(
+test.each([...Array(byTier({ short: 6, hunt: 300 })).keys()])(
   "QoS 2 comes exactly once through crashes, seed %i",
   async (seed) => {
     await first(seed);

@@ -1,5 +1,4 @@
 // @module-tag long
-// @module-tag variants
 /** `tardi start --drill`; its week is for test:deep. */
 
 import { readFileSync } from "node:fs";
@@ -8,13 +7,13 @@ import { expect, test } from "vitest";
 import { scratchFolder } from "../../support/command-line.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 const folder = scratchFolder();
 
 test("each fault gives its one alert, and none comes without", { timeout: 1_200_000 }, async () => {
-  const quiet = IS_DEEP ? [] : ["--for", "35m"];
+  const quiet = IS_HUNT ? [] : ["--for", "35m"];
   const { code, stdout } = await run(process.execPath, [
     ...V8_FLAGS,
     MAIN,
@@ -36,7 +35,7 @@ function shareWithin(faults: readonly { causeRank: number }[], rank: number): nu
   return faults.filter(({ causeRank }) => causeRank > 0 && causeRank <= rank).length / faults.length;
 }
 
-test.runIf(WITH_SLOW).each(IS_DEEP ? [1, 2, 3] : [1])(
+test.runIf(WITH_SLOW).each(IS_HUNT ? [1, 2, 3] : [1])(
   "in the drill of seed %i, with causes elsewhere and harmless changes, the true one stands first as often",
   { timeout: 1_200_000 },
   async (seed) => {

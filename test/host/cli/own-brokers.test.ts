@@ -10,7 +10,7 @@ import { findBroker } from "../../../host/server/site/find-nodes.ts";
 import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
 import { installDebianPackages } from "../../../scripts/debian.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const ATTIC = { gateway: "attic", node: 1, address: "10.0.0.7:7300", fingerprint: "" };
 const configWith = (mqtt: string): Config =>
@@ -76,7 +76,7 @@ async function apart(command: readonly string[]): Promise<string> {
   return stdout;
 }
 
-if (IS_DEEP) {
+if (IS_HUNT) {
   const options = { timeout: 600_000 };
   const packages = [
     { name: "iputils-arping", proof: "/usr/bin/arping" },

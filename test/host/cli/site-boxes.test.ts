@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const ALONE = "the last one goes on alone";
 const OPTIONS = { timeout: 600_000 };
@@ -33,10 +33,10 @@ async function live(steps: readonly string[], hasWitness: boolean): Promise<Reco
 }
 
 test.runIf(WITH_SLOW)(
-  `three boxes join and ${IS_DEEP ? "live through everything" : "share what they have"}`,
+  `three boxes join and ${IS_HUNT ? "live through everything" : "share what they have"}`,
   OPTIONS,
   async () => {
-    const steps = IS_DEEP
+    const steps = IS_HUNT
       ? [
           ...["a box and its disk are gone", "a new box in its place", "cut both ways", "cut one way"],
           ...["no majority", "the forwarder is gone"],
@@ -53,7 +53,7 @@ test.runIf(WITH_SLOW)(
   },
 );
 
-if (IS_DEEP)
+if (IS_HUNT)
   test("two boxes and a witness: each is lost in turn, and comes back", OPTIONS, async () => {
     const steps = ["first box", "second box", "witness"].flatMap((one) => [
       `the ${one} is gone`,

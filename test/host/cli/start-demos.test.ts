@@ -9,7 +9,7 @@ import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 async function start(flags: string) {
@@ -38,17 +38,17 @@ test("the faulty version of --rollout crashes only on the boards that are set to
 
 describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
   test("--rollout updates all boards, although the leader is killed in each wave", async () => {
-    const { stdout } = await start(IS_DEEP ? "--rollout --json" : "--rollout --json --virtual 10 --pico 0");
+    const { stdout } = await start(IS_HUNT ? "--rollout --json" : "--rollout --json --virtual 10 --pico 0");
     expect(JSON.parse(stdout)).toMatchObject({
       telemetry: { lost: 0, duplicated: 0 },
-      rollout: { isRight: true, rollouts: [{ state: "done" }, { state: "reverted", wave: IS_DEEP ? 0 : 1 }] },
-      gateway: { restarts: IS_DEEP ? 5 : expect.toSatisfy((count) => count >= 2) },
+      rollout: { isRight: true, rollouts: [{ state: "done" }, { state: "reverted", wave: IS_HUNT ? 0 : 1 }] },
+      gateway: { restarts: IS_HUNT ? 5 : expect.toSatisfy((count) => count >= 2) },
     });
   });
 
   // Each of the deep tier's changes may wait for a killed node's devices to be taken over.
   test("--apply never changes only some of the boards", { timeout: timeoutFor(100, 90_000) }, async () => {
-    const [runs, flags] = IS_DEEP
+    const [runs, flags] = IS_HUNT
       ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]
       : [3, "--gateways 3 --own-brokers --virtual 3 --pico 0 --no-uno --no-weather"];
     const { apply } = JSON.parse((await start(`--apply ${runs} --json ${flags}`)).stdout);

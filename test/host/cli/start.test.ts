@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { freePort } from "../../../host/io/free-ports.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { SLOWDOWN, timeoutFor } from "../../support/timeout.ts";
 
 let folder = "";
@@ -81,7 +81,7 @@ describe("tardi start", () => {
     expect(said()).toMatch(/readings produced/);
   });
 
-  test.runIf(IS_DEEP)("killed, it leaves no process behind", async () => {
+  test.runIf(IS_HUNT)("killed, it leaves no process behind", async () => {
     const { group, closed, get } = await watched([
       "--gateways",
       "3",

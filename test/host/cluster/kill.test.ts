@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /**
  * Three real processes under load, whose leader is killed again and again: nothing that was acknowledged is
  * lost, nothing is done twice.
@@ -9,12 +8,12 @@ import { streamChannels } from "../../../host/cluster/client/stream-channel.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { leaderAmong, NodeProcesses } from "../../support/cluster/node-processes.ts";
 import { StoreLoad } from "../../support/cluster/store-load.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const LIMIT_MS = 20_000;
 const RUNS = [
-  { consensus: "raft", kills: byTier({ short: 3, deep: 20 }) },
-  ...(IS_DEEP ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 20 })) : []),
+  { consensus: "raft", kills: byTier({ short: 3, hunt: 20 }) },
+  ...(IS_HUNT ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 20 })) : []),
 ];
 
 test.each(RUNS)(

@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /** PBFT as users run it: keys, three honest processes, and a first primary that is in a stranger's hands. */
 import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -20,7 +19,7 @@ import { pbftParts } from "../../../host/server/store-node-pbft.ts";
 import { startMosquitto } from "../../support/mqtt/brokers.ts";
 import { type HostileNode, openHostileNode } from "../../support/pbft/hostile-node.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tardi-pbft-"));
@@ -165,7 +164,7 @@ describe("with a lying node", () => {
     for (const one of [asNode, alone, foreign]) one.close();
   });
 
-  test.runIf(IS_DEEP)(
+  test.runIf(IS_HUNT)(
     "two gateways take up the site's settings",
     async () => {
       const broker = await startMosquitto();
@@ -197,7 +196,7 @@ describe("with a lying node", () => {
     120_000,
   );
 
-  test.runIf(IS_DEEP)(
+  test.runIf(IS_HUNT)(
     "an honest node in its place takes over a large state, and all outlive a kill",
     async () => {
       await hostile.close();

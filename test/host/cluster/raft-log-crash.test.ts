@@ -6,9 +6,9 @@ import { describe, expect, test } from "vitest";
 import { byTier } from "../../support/tier.ts";
 import { type CrashPlan, type Lived, liveRaftHistory } from "./raft-log-history.ts";
 
-const HISTORIES = byTier({ short: 1_000, deep: 100_000 });
-const EXHAUSTIVE_HISTORIES = byTier({ short: 2, deep: 400 });
-const TIMEOUT_MS = byTier({ short: 120_000, deep: 3_600_000 });
+const HISTORIES = byTier({ short: 1_000, hunt: 100_000 });
+const EXHAUSTIVE_HISTORIES = byTier({ short: 2, hunt: 400 });
+const TIMEOUT_MS = byTier({ short: 120_000, hunt: 3_600_000 });
 
 async function live(seed: number, plan: CrashPlan = {}): Promise<Lived> {
   try {

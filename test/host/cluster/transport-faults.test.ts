@@ -7,7 +7,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import { byTier } from "../../support/tier.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
 
-const SEEDS = byTier({ short: 60, deep: 2_000 });
+const SEEDS = byTier({ short: 60, hunt: 2_000 });
 const STEPS = 120;
 const IDS = [1, 2, 3] as const;
 
@@ -76,5 +76,5 @@ test(
     // Else the seeds would prove little.
     expect([arrived > sent / 10, breaks > SEEDS]).toEqual([true, true]);
   },
-  byTier({ short: 60_000, deep: 600_000 }),
+  byTier({ short: 60_000, hunt: 600_000 }),
 );

@@ -11,7 +11,7 @@ import {
 } from "../../../host/exports/replica.ts";
 import { byTier } from "../../support/tier.ts";
 
-const RUNS = { numRuns: byTier({ short: 60, deep: 5_000 }) };
+const RUNS = { numRuns: byTier({ short: 60, hunt: 5_000 }) };
 const NODES = ["a", "ab", "b"] as const;
 const KEYS = ["", "k", "kü"] as const;
 const ARGUMENT = expect.objectContaining({ code: "ARGUMENT" });

@@ -12,7 +12,7 @@ const folder = scratchFolder();
 const postgres = await startPostgres(["fsync=off", "jit=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 
-const { TARDIGRADE_SEED = 1, TARDIGRADE_SEEDS = byTier({ short: 1, deep: 30 }) } = process.env;
+const { TARDIGRADE_SEED = 1, TARDIGRADE_SEEDS = byTier({ short: 1, hunt: 30 }) } = process.env;
 const SEEDS = Array.from({ length: Number(TARDIGRADE_SEEDS) }, (_, at) => Number(TARDIGRADE_SEED) + at);
 
 test.for(SEEDS)(

@@ -14,7 +14,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { status, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 const START_MS = Date.UTC(2025, 2, 1);
@@ -31,7 +31,7 @@ async function open(hourly?: "table") {
   return { ...database, write };
 }
 
-test.each(Array.from({ length: byTier({ short: 2, deep: 30 }) }, (_, seed) => seed))(
+test.each(Array.from({ length: byTier({ short: 2, hunt: 30 }) }, (_, seed) => seed))(
   "late, repeated and concurrent messages count once, also with numbers that are used again (seed %i)",
   async (seed) => {
     const [{ write, query }, random] = [await open(seed % 2 === 1 ? "table" : undefined), seededRandom(seed)];
@@ -90,7 +90,7 @@ test("a reading that begins an hour joins the roll-up that the hour already has"
   expect(await query("select sum from fleet.hourly order by hour")).toEqual([{ sum: 1 }, { sum: 6 }]);
 });
 
-test.runIf(IS_DEEP)(
+test.runIf(IS_HUNT)(
   "the embedded database takes the same statements",
   async () => {
     const database = await openEmbedded(folder);

@@ -18,7 +18,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { ask } from "../../support/gateway/api-rig.ts";
 import { ended, ROOT, run } from "../../support/processes.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const WAIT = { timeout: 60_000 };
 
@@ -90,7 +90,7 @@ test("one folder and one line give an operation over HTTP and MQTT, a live setti
   );
 });
 
-if (IS_DEEP)
+if (IS_HUNT)
   test("the feature compiles, and does not when a handler has no implementation", {
     timeout: 600_000,
   }, async () => {

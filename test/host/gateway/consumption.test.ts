@@ -19,7 +19,7 @@ import { byTier } from "../../support/tier.ts";
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
 /** With seed 109, a counter wraps in the first hour of a day. */
-const SEEDS = new Set([...Array(byTier({ short: 24, deep: 1200 })).keys(), 109]);
+const SEEDS = new Set([...Array(byTier({ short: 24, hunt: 1200 })).keys(), 109]);
 
 type Readings = readonly (readonly [timeMs: number, value: number])[];
 

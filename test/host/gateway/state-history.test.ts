@@ -105,7 +105,7 @@ test("changes outlive raw readings, and a state that never changes outlives the 
   });
 });
 
-test.each(Array.from({ length: byTier({ short: 3, deep: 100 }) }, (_, at) => at + 1))(
+test.each(Array.from({ length: byTier({ short: 3, hunt: 100 }) }, (_, at) => at + 1))(
   "every node has the device's changes after partitions, handovers and restarts (seed %i)",
   async (seed) => {
     const site = new TalkingSite({ seed, logBytesMax: 1e9, everyMs: 2_000 });

@@ -23,7 +23,7 @@ import { Table } from "../../../host/proxy/table.ts";
 import { MemoryCoordination, MemorySite } from "../../support/cluster/memory-coordination.ts";
 import { ROOT, run } from "../../support/processes.ts";
 import { ask, service } from "../../support/proxy-rig.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const [attic, barn, stranger] = [createIdentity("attic"), createIdentity("barn"), createIdentity("attic")];
@@ -190,7 +190,7 @@ test("an offer stands in the store for as long as its proxy", async () => {
   await until("it is gone", () => offers.length === 0);
 });
 
-if (IS_DEEP)
+if (IS_HUNT)
   test("on a site, a door finds the service of another box, and forgets a killed one", {
     timeout: 300_000,
   }, async () => {

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { HEAD_BYTES_MAX, MalformedResponse, ResponseParser } from "../../../host/proxy/response-parser.ts";
 import { byTier } from "../../support/tier.ts";
 
-const RUNS = { numRuns: byTier({ short: 600, deep: 30_000 }) };
+const RUNS = { numRuns: byTier({ short: 600, hunt: 30_000 }) };
 
 interface Reading {
   interim: number[];

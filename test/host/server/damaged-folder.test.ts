@@ -15,9 +15,9 @@ import {
   writtenPlace,
 } from "../../support/gateway/damage.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
-vi.setConfig({ testTimeout: IS_DEEP ? 1_800_000 : 300_000, hookTimeout: 240_000 });
+vi.setConfig({ testTimeout: IS_HUNT ? 1_800_000 : 300_000, hookTimeout: 240_000 });
 const POLL = { timeout: 60_000, interval: 100 };
 const LOGIN = { username: "fleet", password: "fleet-password-123", reconnectPeriod: 0 };
 const root = scratchFolder();
@@ -106,7 +106,7 @@ describe("a gateway that runs alone", () => {
       const files = filesOf(alone);
       expect(REPORTS.filter(([file]) => !files.some((name) => file.test(name)))).toEqual([]);
       // The short run damages many files at once, but never a file together with the one that repairs it.
-      const groups = Map.groupBy(files, (name) => (IS_DEEP ? name : /^log\/|\.spare$|\.head$/.test(name)));
+      const groups = Map.groupBy(files, (name) => (IS_HUNT ? name : /^log\/|\.spare$|\.head$/.test(name)));
       for (const names of groups.values()) {
         putBack(alone);
         for (const name of names) damage(alone, name, kind);
@@ -189,7 +189,7 @@ describe("a site of three nodes", () => {
     "loses nothing by %s in any file of a node, which runs or says how to replace it",
     async (kind) => {
       const files = filesOf(cellar).filter(
-        (name) => IS_DEEP || /^member\/(raft.*segment|state\/data|key.pem$)/.test(name),
+        (name) => IS_HUNT || /^member\/(raft.*segment|state\/data|key.pem$)/.test(name),
       );
       expect(files.length).toBeGreaterThanOrEqual(3);
       for (const name of files) {

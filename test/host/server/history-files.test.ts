@@ -139,7 +139,7 @@ test("a database moves into files on a disk that is 80 % full, and that can be i
     peak = Math.max(peak, bytesIn(data));
     const kind = change.replace(/\d{4}-.*/, "");
     seen.set(kind, (seen.get(kind) ?? -1) + 1);
-    if ((seen.get(kind) ?? 0) % byTier({ short: 61, deep: 1 }) > 0) return;
+    if ((seen.get(kind) ?? 0) % byTier({ short: 61, hunt: 1 }) > 0) return;
     copies.push(join(root, `killed-${copies.length}`));
     cpSync(data, copies.at(-1) as string, { recursive: true });
   };

@@ -213,7 +213,7 @@ test.each(DAMAGE_KINDS)(
   "%s at any place loses nothing that the log has, and invents nothing",
   { timeout: 900_000 },
   async (kind) => {
-    for (let seed = 1; seed <= byTier({ short: 4, deep: 100 }); seed += 1) {
+    for (let seed = 1; seed <= byTier({ short: 4, hunt: 100 }); seed += 1) {
       reset();
       const hasWholeLog = seed % 2 === 0;
       if (!hasWholeLog) trimLog();

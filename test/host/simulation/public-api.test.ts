@@ -179,7 +179,7 @@ registers:
   expect(tables).toEqual({ holding: [0, 3, 4], coil: [0, 0, 0] });
 });
 
-test.each(byTier({ short: [1], deep: [1, 3] }))(
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
   "a seed repeats its faults on %i nodes, and the site recovers",
   { timeout: 600_000 },
   async (nodes) => {
@@ -200,7 +200,7 @@ test.each(byTier({ short: [1], deep: [1, 3] }))(
   },
 );
 
-test.each(byTier({ short: ["partition"], deep: ["partition", "power cut", "freeze", "shutdown"] }))(
+test.each(byTier({ short: ["partition"], hunt: ["partition", "power cut", "freeze", "shutdown"] }))(
   "people hear the same of a %s with sparse heartbeats as with all",
   async (fault) => {
     const play = async (heartbeats: "sparse" | "all") => {

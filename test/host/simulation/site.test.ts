@@ -82,7 +82,7 @@ test("the other nodes finish a run after the leader's power is cut, and a seed r
     expect(first.gateway.shadow("tasmota-pump").reported).toEqual({ power: false });
     return [...site.world.timeline, site.world.clock.monotonicMs(), first.host?.log.end].join("\n");
   };
-  for (let seed = 1; seed <= byTier({ short: 1, deep: 12 }); seed += 1)
+  for (let seed = 1; seed <= byTier({ short: 1, hunt: 12 }); seed += 1)
     expect(await play(seed)).toBe(await play(seed));
 });
 

@@ -98,14 +98,14 @@ test.each([
 /** The short tier takes the examples that have a heap, except the largest. */
 const EXAMPLES = byTier({
   short: "{energy-meter,heating,light,weather-station}",
-  deep: "*",
+  hunt: "*",
 });
 
 test.each(globSync(`firmware/apps/${EXAMPLES}/app.ts`, { cwd: ROOT }))(
   "%s runs with a flat heap, and misses no timer call",
   { timeout: 2 * HOUR_MS },
   async (path) => {
-    const durationMs = byTier({ short: HOUR_MS / 3, deep: 60 * 24 * HOUR_MS });
+    const durationMs = byTier({ short: HOUR_MS / 3, hunt: 60 * 24 * HOUR_MS });
     const { failure, error, soak: report } = await soakFile(join(ROOT, path), durationMs);
     expect([failure, error, report?.missedTimerCalls]).toEqual([undefined, undefined, 0]);
     expect(report?.ranMs).toBeCloseTo(durationMs);

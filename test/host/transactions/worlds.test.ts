@@ -4,7 +4,7 @@
  * each bug.
  */
 import { describe, expect, test } from "vitest";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { run as events } from "../../support/worlds/events.ts";
 import { run as locks } from "../../support/worlds/locks.ts";
 import { FAMILIES, type Family, hunt } from "../../support/worlds/planted.ts";
@@ -16,7 +16,7 @@ describe.each(Object.entries({ locks, events, transactions }))(
   { timeout: 1_800_000 },
   (family, run) => {
     test("its invariants hold", async () => {
-      const seeds = byTier({ short: 6, deep: 1000 });
+      const seeds = byTier({ short: 6, hunt: 1000 });
       let all = 0;
       for (let seed = 1; seed <= seeds; seed += 1) {
         const { violation, done } = await run(seed);
@@ -26,9 +26,9 @@ describe.each(Object.entries({ locks, events, transactions }))(
       expect(all / seeds).toBeGreaterThan(8);
     });
 
-    test(`each planted bug ${IS_DEEP ? "is found" : "has its place"}`, async () => {
+    test(`each planted bug ${IS_HUNT ? "is found" : "has its place"}`, async () => {
       for (const bug of FAMILIES[family as Family])
-        expect(IS_DEEP ? await hunt(family as Family, bug, 1000) : planted(bug), bug.name).toBeDefined();
+        expect(IS_HUNT ? await hunt(family as Family, bug, 1000) : planted(bug), bug.name).toBeDefined();
     });
   },
 );

@@ -11,13 +11,13 @@ import { describe, expect, test } from "vitest";
 import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { FAULTS, runWorld, type WorldUser } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 import { huntInWorlds } from "./planted-hunt.ts";
 import { PLANTED_RAFT } from "./planted-raft.ts";
 
 const core = openTestCore();
-const SEEDS = byTier({ short: 10, deep: 20_000 });
+const SEEDS = byTier({ short: 10, hunt: 20_000 });
 const A_TEST = SEEDS / 10;
 
 describe("three or five nodes, ten clients and all faults for 30 s", () => {
@@ -115,7 +115,7 @@ describe("planted bugs are found", () => {
       "does not wait until its entry is applied",
       "late answer to an earlier read",
       "the applied index is not written with the data",
-    ].slice(0, IS_DEEP ? undefined : 1);
+    ].slice(0, IS_HUNT ? undefined : 1);
     const script = join(import.meta.dirname, "../../../scripts/planted-bugs.ts");
     const only = names.flatMap((name) => ["--only", name]);
     // It exits with 1, and this rejects, when one is missed.

@@ -8,7 +8,7 @@ import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
-const SEEDS = byTier({ short: 3, deep: 5000 });
+const SEEDS = byTier({ short: 3, hunt: 5000 });
 const A_TEST = Math.min(SEEDS, 500);
 
 describe.each(["paxos", "fast-paxos"] as const)("%s, ten clients and all faults for 30 s", (consensus) => {

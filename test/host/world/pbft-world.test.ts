@@ -11,7 +11,7 @@ import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
-const SEEDS = byTier({ short: 3, deep: 5000 });
+const SEEDS = byTier({ short: 3, hunt: 5000 });
 const A_TEST = Math.min(SEEDS, 250);
 
 test.each(Array.from({ length: SEEDS / A_TEST }, (_, part) => part * A_TEST + 3))(
@@ -22,7 +22,7 @@ test.each(Array.from({ length: SEEDS / A_TEST }, (_, part) => part * A_TEST + 3)
         seed,
         consensus: "pbft",
         byzantine: BYZANTINE_KINDS[seed % 3] as ByzantineKind,
-        forMs: byTier({ short: 12_000, deep: 30_000 }),
+        forMs: byTier({ short: 12_000, hunt: 30_000 }),
         nodes: seed % 10 === 0 ? 7 : 4,
       });
       expect({ seed, violation }).toEqual({ seed, violation: undefined });

@@ -13,11 +13,11 @@ import { SITE_FAULTS, type SiteFault } from "../../../host/simulation/delivery/t
 import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
-import { byTier, IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../support/tier.ts";
 import { huntInSites, LINKED_SITE, PLANTED_SITE } from "../../support/worlds/planted-site.ts";
 import { planted } from "./planted-hunt.ts";
 
-const SEEDS = byTier({ short: 5, deep: 2_000 });
+const SEEDS = byTier({ short: 5, hunt: 2_000 });
 const A_TEST = 5;
 let system: WebAssembly.Module;
 let image: BoardImage;
@@ -57,7 +57,7 @@ describe("all faults", () => {
 });
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
-  const COPIED_SEEDS = byTier({ short: 2, deep: 5_000 });
+  const COPIED_SEEDS = byTier({ short: 2, hunt: 5_000 });
   /** Beyond the first seeds; boards/native/site-world.test.ts has one always. */
   const PICO_EVERY = 20;
   test.each(Array.from({ length: COPIED_SEEDS / 2 }, (_, at) => at * 2 + 1))(
@@ -92,7 +92,7 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     },
   );
 
-  const PAIR_SEEDS = byTier({ short: 1, deep: 300 });
+  const PAIR_SEEDS = byTier({ short: 1, hunt: 300 });
   test("two boxes and a witness", { timeout: 1_800_000 }, async () => {
     const options = { forMs: 60_000, gateways: 2, boards: 3, serial: 1, copies: true, system, image };
     for (let seed = 1; seed <= PAIR_SEEDS; seed += 1) {
@@ -107,7 +107,7 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     ["version", "laterRecords"],
     ["lost-disk", "disksLost"],
   ] as const)("%s by itself leads to %s", { timeout: 1_800_000 }, async (fault, figure) => {
-    const enough = byTier({ short: 1, deep: 200 });
+    const enough = byTier({ short: 1, hunt: 200 });
     const options = { forMs: 60_000, gateways: 3, boards: 1, copies: true, system, image, faults: [fault] };
     let count = 0;
     for (let seed = 1; seed <= 10 * enough && count < enough; seed += 1) {
@@ -139,7 +139,7 @@ describe("gateways that copy each other's logs, disks that die among all faults"
 });
 
 describe("nodes with linked brokers and third-party devices, under all faults", () => {
-  const LINKED_SEEDS = byTier({ short: 5, deep: 2_000 });
+  const LINKED_SEEDS = byTier({ short: 5, hunt: 2_000 });
   const linked = (seed: number, faults: readonly SiteFault[] = SITE_FAULTS) =>
     runSiteWorld({ ...LINKED_SITE, seed, faults, system, image });
 
@@ -177,7 +177,7 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
     expect(planted(bug).size).toBeGreaterThan(0);
   });
 
-  test.runIf(IS_DEEP).each(PLANTED_SITE)(
+  test.runIf(IS_HUNT).each(PLANTED_SITE)(
     "the simulation finds it when $name",
     { timeout: 1_800_000 },
     async (bug) => {

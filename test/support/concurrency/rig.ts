@@ -14,7 +14,7 @@ import {
 import { byTier } from "../tier.ts";
 import { timeoutFor } from "../timeout.ts";
 
-export const KILLS = byTier({ short: 2, deep: 200 });
+export const KILLS = byTier({ short: 2, hunt: 200 });
 export const KILLS_MS = timeoutFor(KILLS, 3000);
 
 export const code = (name: string) => expect.objectContaining({ code: name });

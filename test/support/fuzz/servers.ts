@@ -18,7 +18,7 @@ const HEAP_MB = 256;
 const RESIDENT_MB = 768;
 const STUCK_MS = 180_000;
 const SEED = Number(process.env.FUZZ_SEED ?? 1);
-export const ROUNDS = Number(process.env.FUZZ_ROUNDS ?? byTier({ short: 3, deep: 300 }));
+export const ROUNDS = Number(process.env.FUZZ_ROUNDS ?? byTier({ short: 3, hunt: 300 }));
 
 export const mutatorFor = (name: string): Mutator => new Mutator(seededRandom(SEED).fork(name));
 

@@ -1,7 +1,7 @@
 /** The checks that every view of every page must pass. */
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
-import { IS_DEEP } from "../tier.ts";
+import { IS_HUNT } from "../tier.ts";
 import { axe, cutOff } from "./browser.ts";
 import { keyboardFaults } from "./keyboard.ts";
 
@@ -17,12 +17,12 @@ export async function expectUsable(page: Page, name: string): Promise<void> {
     // A chart takes its new size a moment later.
     await expect.poll(() => cutOff(page), { message: `${name} at ${width}`, timeout: 20_000 }).toEqual([]);
     if (width === TABLET) continue;
-    const faults = IS_DEEP || width === DESKTOP ? await keyboardFaults(page) : [];
+    const faults = IS_HUNT || width === DESKTOP ? await keyboardFaults(page) : [];
     for (const colorScheme of ["dark", "light"] as const) {
-      if (!IS_DEEP && (colorScheme === "dark") !== (width === PHONE)) continue;
+      if (!IS_HUNT && (colorScheme === "dark") !== (width === PHONE)) continue;
       await page.emulateMedia({ colorScheme });
-      if (IS_DEEP || width === PHONE) faults.push(...(await axe(page)));
-      if (IS_DEEP)
+      if (IS_HUNT || width === PHONE) faults.push(...(await axe(page)));
+      if (IS_HUNT)
         await page.screenshot({
           path: `build/screenshots/${name}-${width}-${colorScheme}.png`,
           fullPage: true,

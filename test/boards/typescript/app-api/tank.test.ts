@@ -22,7 +22,7 @@ const RUNS = [
   [WITH_SDK, "pico"],
 ] as const;
 
-describe.each(RUNS.slice(0, byTier({ short: 3, deep: 4 })))(
+describe.each(RUNS.slice(0, byTier({ short: 3, hunt: 4 })))(
   "%s on %s",
   { timeout: 120_000 },
   (folder, on) => {

@@ -206,7 +206,7 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(byTier({ short: 6, deep: 100 }), "all");
+    const { share, changes, refused } = await runSeeds(byTier({ short: 6, hunt: 100 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);

@@ -49,7 +49,7 @@ async function expectSamePreviews(
 }
 
 // With seed 88, a backlog reaches further back than the replay after a restart.
-test.each(byTier({ short: [1, 2, 3, 88], deep: seeds(150) }))(
+test.each(byTier({ short: [1, 2, 3, 88], hunt: seeds(150) }))(
   "restarts, edits and late data change nothing, seed %i",
   async (seed) => {
     const calm = await outcomeOf(gatewayStage, seed, []);
@@ -63,7 +63,7 @@ test.each(byTier({ short: [1, 2, 3, 88], deep: seeds(150) }))(
   },
 );
 
-test.each(seeds(byTier({ short: 1, deep: 30 })))(
+test.each(seeds(byTier({ short: 1, hunt: 30 })))(
   "failovers change nothing, seed %i",
   { timeout: 600_000 },
   async (seed) => {

@@ -17,7 +17,7 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { byTier } from "../../../support/tier.ts";
 
-const SEEDS = byTier({ short: 2, deep: 200 });
+const SEEDS = byTier({ short: 2, hunt: 200 });
 
 interface Changes {
   readonly onSending?: (node: SimulatedNode) => void;

@@ -18,7 +18,7 @@ const ALL = [
   { ...ENERGY, name: "chained", formula: "both", everySeconds: 30 },
 ];
 /** In the first two, the power is cut just after late input. */
-const SEEDS = Array.from({ length: byTier({ short: 2, deep: 25 }) }, (_, at) => at + 14);
+const SEEDS = Array.from({ length: byTier({ short: 2, hunt: 25 }) }, (_, at) => at + 14);
 
 /** An integral that goes on from a stored result may differ in its twelfth digit. */
 const roughly = (value: unknown): unknown =>

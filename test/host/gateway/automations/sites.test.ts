@@ -5,7 +5,7 @@ import { playSite } from "../../../support/automations/ledger.ts";
 import { byTier } from "../../../support/tier.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 
-const SITES = byTier({ short: 10, deep: 2000 });
+const SITES = byTier({ short: 10, hunt: 2000 });
 /** These combine a power cut, a partition and a step of the clock. */
 const HARD_SEEDS = [20, 25, 200, 271, 312];
 

@@ -166,7 +166,7 @@ describe("a device at a serial port", () => {
 });
 
 describe("any life of line, board and gateway", () => {
-  const lives = byTier({ short: 12, deep: 200 });
+  const lives = byTier({ short: 12, hunt: 200 });
   // This board has no backlog in flash, and its RAM holds 41 of these messages. One step adds up to two.
   const NEARLY_FULL = 39;
   test.each(Array.from({ length: lives }, (_, index) => index + 1))(

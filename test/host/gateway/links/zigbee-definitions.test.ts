@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag variants
 /**
  * For the devices that Zigbee2MQTT supports, a payload is made from each one's description and sent to a
  * gateway. Every property must be stored, with its value, its polarity and its unit. `test:deep` tries all of
@@ -10,7 +9,7 @@ import type { Accepted } from "../../../../host/gateway/device-model.ts";
 import { STANDARD_UNITS } from "../../../../host/gateway/links/plain/families/zigbee2mqtt-exposes.ts";
 import { openedPlain } from "../../../support/gateway/plain-world.ts";
 import { type Definition, type Expose, zigbeeDefinitions } from "../../../support/mqtt/zigbee-definitions.ts";
-import { IS_DEEP } from "../../../support/tier.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 const PUBLISHED = 1;
 const AT_ONCE = 100;
@@ -144,14 +143,14 @@ async function tried(definitions: readonly Definition[], order: "list first" | "
 test.each(["list first", "list last"] as const)(
   "every published property is kept: %s",
   async (order) => {
-    const chosen = all.filter((one, at) => IS_DEEP || at % 40 === 0 || [...leaves(one.exposes)].length > 200);
+    const chosen = all.filter((one, at) => IS_HUNT || at % 40 === 0 || [...leaves(one.exposes)].length > 200);
     const total = { count: 0, wrong: [] as string[] };
     for (let at = 0; at < chosen.length; at += AT_ONCE) {
       const { count, wrong } = await tried(chosen.slice(at, at + AT_ONCE), order);
       total.count += count;
       total.wrong.push(...wrong);
     }
-    if (IS_DEEP)
+    if (IS_HUNT)
       console.log(`${chosen.length} definitions, ${total.count} checks, ${total.wrong.length} wrong`);
     expect(total.wrong).toEqual([]);
     expect(total.count).toBeGreaterThan(chosen.length * 10);

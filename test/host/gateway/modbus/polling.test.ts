@@ -12,7 +12,7 @@ import { SimulatedBus } from "../../../support/modbus/simulated-bus.ts";
 import { byTier } from "../../../support/tier.ts";
 
 const REWRITE_MS = 600_000;
-const SEEDS = byTier({ short: 3, deep: 100 });
+const SEEDS = byTier({ short: 3, hunt: 100 });
 const at = (address: number, more: object = {}): object => ({
   name: `r${address}`,
   address,

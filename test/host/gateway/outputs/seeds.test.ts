@@ -7,7 +7,7 @@ import { DeviceLedger, type OutputLedger, SiteLedger, Spans } from "../../../sup
 import { describeFailure, measureShare, playSeed } from "../../../support/outputs/seed.ts";
 import { byTier } from "../../../support/tier.ts";
 
-const SEEDS = Array.from({ length: byTier({ short: 2, deep: 500 }) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: byTier({ short: 2, hunt: 500 }) }, (_, index) => index + 1);
 
 test.each(SEEDS)("each output is as last decided, or an alert names it, with seed %i", async (seed) => {
   const { failures, verdicts } = await playSeed(seed);

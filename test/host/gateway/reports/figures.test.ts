@@ -95,7 +95,7 @@ test("a page that has taken long ends early", async () => {
   });
 });
 
-test.each([...Array(byTier({ short: 6, deep: 120 })).keys()])(
+test.each([...Array(byTier({ short: 6, hunt: 120 })).keys()])(
   "seed %d: a day's row depends neither on the range nor on the order of arrival, and days add up",
   async (seed) => {
     const random = seededRandom(seed);

@@ -187,7 +187,7 @@ test("nothing is sent before the owner's hours, and waiting for them uses no pat
 });
 
 test("it comes to the same end wherever the gateway's power fails", async () => {
-  for (let seed = 1; seed <= byTier({ short: 2, deep: 200 }); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 2, hunt: 200 }); seed += 1) {
     const fleet = await RolloutFleet.of(2, seed);
     const isFaulty = seed % 2 === 0;
     fleet.dial = (id, isNew) => (isFaulty && isNew && id === "b1" ? DIAL.traps : DIAL.well);

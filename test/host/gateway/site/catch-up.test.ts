@@ -33,7 +33,7 @@ async function caughtUp(name: string): Promise<void> {
   await site.quiet();
 }
 
-const SEEDS = byTier({ short: 2, deep: 100 });
+const SEEDS = byTier({ short: 2, hunt: 100 });
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   "charts, settings and devices of a time that no log has, over a bad network (seed %i)",

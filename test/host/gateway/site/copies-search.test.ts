@@ -12,7 +12,7 @@ import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { byTier } from "../../../support/tier.ts";
 
-const SEEDS = byTier({ short: 6, deep: 5_000 });
+const SEEDS = byTier({ short: 6, hunt: 5_000 });
 const NAMES = ["attic", "barn", "cellar"] as const;
 const DEVICES = ["one", "two"] as const;
 const STEPS = 100;

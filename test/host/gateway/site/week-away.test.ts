@@ -8,13 +8,13 @@ import { expect, test } from "vitest";
 import { CATCH_UP_BYTES_PER_SECOND } from "../../../../host/gateway/copies/budget.ts";
 import { DEFAULT_LIMITS } from "../../../../host/gateway/options.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { IS_DEEP } from "../../../support/tier.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 
 const DAY_MS = 86_400_000;
 const EVERY_S = 300;
 
-test.runIf(IS_DEEP)("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
+test.runIf(IS_HUNT)("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
   const logBytesMax = Math.round(DEFAULT_LIMITS.logBytesMax / EVERY_S);
   const budget = CATCH_UP_BYTES_PER_SECOND / 30;
   const site = new TalkingSite({ logBytesMax, everyMs: EVERY_S * 1000 });

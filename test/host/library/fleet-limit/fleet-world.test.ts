@@ -95,7 +95,7 @@ async function world(seed: number, faults: "all" | "none") {
 describe("a fleet that wants twice its limit", () => {
   test("with all faults is never let through more often than it may", async () => {
     let all = 0;
-    const seeds = byTier({ short: 6, deep: 20 });
+    const seeds = byTier({ short: 6, hunt: 20 });
     for (let seed = 1; seed <= seeds; seed += 1) {
       const { admittedMs } = await world(seed, "all");
       all += admittedMs.length;

@@ -2,7 +2,7 @@
 /** Replication in simulated time. `npm run planted -- replication` shows what finds each bug. */
 import { expect, test } from "vitest";
 import { openReplicationStage } from "../../../support/replication/player.ts";
-import { byTier, IS_DEEP } from "../../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../../support/tier.ts";
 import { testTranscripts } from "../../../support/transcripts.ts";
 import { huntInReplication, PLANTED_REPLICATION } from "../../../support/worlds/planted-replication.ts";
 import { run } from "../../../support/worlds/replication.ts";
@@ -13,7 +13,7 @@ const LONG = { timeout: 3_600_000 };
 testTranscripts(import.meta.dirname, 6, openReplicationStage);
 
 test("worlds with all faults hold each mode's invariants", LONG, async () => {
-  const seeds = byTier({ short: 50, deep: 5000 });
+  const seeds = byTier({ short: 50, hunt: 5000 });
   let all = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { violation, done } = await run(seed);
@@ -23,7 +23,7 @@ test("worlds with all faults hold each mode's invariants", LONG, async () => {
   expect(all / seeds).toBeGreaterThan(40);
 });
 
-test(`each planted bug ${IS_DEEP ? "is found" : "has its place"}`, LONG, async () => {
+test(`each planted bug ${IS_HUNT ? "is found" : "has its place"}`, LONG, async () => {
   for (const bug of PLANTED_REPLICATION)
-    expect(IS_DEEP ? await huntInReplication(bug, 3000) : planted(bug), bug.name).toBeDefined();
+    expect(IS_HUNT ? await huntInReplication(bug, 3000) : planted(bug), bug.name).toBeDefined();
 });

@@ -128,7 +128,7 @@ const KINDS = [
   },
 ];
 
-test.each(Array.from({ length: byTier({ short: 1, deep: 24 }) }, (_, at) => at + 1))(
+test.each(Array.from({ length: byTier({ short: 1, hunt: 24 }) }, (_, at) => at + 1))(
   "no edit of the file or the dashboard is lost without a message (seed %i)",
   { timeout: 120_000 },
   async (seed) => {

@@ -51,7 +51,7 @@ const keepDays = (days: number) =>
   new History({ retentionMs: { raw: days * DAY_MS, minute: days * DAY_MS } });
 
 test("the store answers like one without files, whatever changes while they are written", async () => {
-  for (let seed = 1; seed <= byTier({ short: 4, deep: 200 }); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 4, hunt: 200 }); seed += 1) {
     const random = seededRandom(seed);
     const { historyFiles, state } = machine(seed).start();
     const model = memoryState();
@@ -137,7 +137,7 @@ test.each(["power", "kill"] as const)(
       hours: answersOf(state, "a").hours,
       raw: answersOf(state, "a", keptMs).raw,
     });
-    const seeds = byTier({ short: 3, deep: 50 });
+    const seeds = byTier({ short: 3, hunt: 50 });
     let crashes = 0;
     for (; ; crashes += 1) {
       const { disk, database, start } = machine(crashes);

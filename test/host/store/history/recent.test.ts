@@ -41,7 +41,7 @@ function rig(blockBytesMax?: number) {
 const blocksOf = (state: StateReader) => [...state.range({ from: "recent/block/", to: "recent/block0" })];
 
 test("queries cannot tell at which stage a reading is", async () => {
-  for (let seed = 1; seed <= byTier({ short: 12, deep: 500 }); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 12, hunt: 500 }); seed += 1) {
     const random = seededRandom(seed);
     const [{ state, add }, direct] = [rig(seed % 3 === 0 ? 100 : undefined), memoryState()];
     // Half of the seeds also compare packed columns with rows.
