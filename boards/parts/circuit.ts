@@ -30,7 +30,7 @@ export interface Part {
 export class Circuit {
   readonly time = new Timeline();
   /** Filled in by the board that gets the circuit. */
-  readonly board: BoardSide = { changed: () => {}, pwm: () => undefined };
+  readonly board: BoardSide = { changed: () => {}, pwm: () => undefined, ignores: () => false };
   readonly #parts: readonly Part[];
   readonly #wires: (Wire | undefined)[] = [];
   readonly #unplugged = new Set<Part>();

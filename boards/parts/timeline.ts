@@ -26,13 +26,23 @@ export class Timeline {
 
   /** Returns what cancels it. Events of the same time keep their order. */
   after(delayNs: number, call: () => void): () => void {
-    const event = { atNs: this.nowNs + delayNs, call };
-    this.#events.splice(this.#events.findLastIndex(({ atNs }) => atNs > event.atNs) + 1, 0, event);
+    return this.at(this.nowNs + delayNs, call);
+  }
+
+  /** Works like after(), with a time instead of a delay. */
+  at(atNs: number, call: () => void): () => void {
+    const event = { atNs, call };
+    const events = this.#events;
+    let place = events.length;
+    for (; place > 0 && (events[place - 1] as Event).atNs <= atNs; place -= 1)
+      events[place] = events[place - 1] as Event;
+    events[place] = event;
     this.#refresh();
     return () => {
-      const at = this.#events.indexOf(event);
-      if (at < 0) return;
-      this.#events.splice(at, 1);
+      const found = events.indexOf(event);
+      if (found < 0) return;
+      for (let at = found + 1; at < events.length; at += 1) events[at - 1] = events[at] as Event;
+      events.pop();
       this.#refresh();
     };
   }
@@ -55,7 +65,8 @@ export class Timeline {
 
   #refresh(): void {
     const before = this.dueNs;
-    this.dueNs = this.#events.at(-1)?.atNs ?? Number.POSITIVE_INFINITY;
+    const events = this.#events;
+    this.dueNs = events.length > 0 ? (events[events.length - 1] as Event).atNs : Number.POSITIVE_INFINITY;
     if (this.dueNs !== before && this.#eventNs === undefined) this.source.rescheduled();
   }
 }

@@ -22,14 +22,20 @@ export interface PwmSignal {
 export interface BoardSide {
   changed(pin: number, level: Level): void;
   pwm(pin: number): PwmSignal | undefined;
+  /** True if the board does not react to this pin's edges. It then calls reveal() before it looks again. */
+  ignores(pin: number): boolean;
 }
 
 export class Wire {
   readonly leads: Lead[] = [];
+  /** The leads that want to hear of each change. */
+  listeners: readonly Lead[] = [];
+  /** Is set by a sender that leaves out its edges while nobody looks. It must play them from `nowNs` on. */
+  onReveal: ((nowNs: number) => void) | undefined;
   readonly time: Timeline;
   readonly board: BoardSide;
   readonly #pin: number;
-  level: Level = 0;
+  #level: Level = 0;
   #drive: Drive;
   #pull: Level = 0;
 
@@ -39,9 +45,30 @@ export class Wire {
     this.board = board;
   }
 
+  get level(): Level {
+    this.reveal();
+    return this.#level;
+  }
+
+  /** The wire is high and intact, and only its listeners would notice an edge. */
+  get isHighAndUnwatched(): boolean {
+    return this.level === 1 && this.board.ignores(this.#pin) && !this.leads.some((lead) => lead.isCut);
+  }
+
+  /** Makes the wire show its true level. It must be called before the wire is read or changed. */
+  reveal(): void {
+    if (this.onReveal === undefined) return;
+    // Asking for the time runs the events that are due, and they may end or replace the hidden part.
+    const { nowNs } = this.time;
+    const { onReveal } = this;
+    this.onReveal = undefined;
+    onReveal?.(nowNs);
+  }
+
   /** What the board's pin does. */
   setBoard(drive: Drive, pull: Level): void {
     if (drive === this.#drive && pull === this.#pull) return;
+    this.reveal();
     this.#drive = drive;
     this.#pull = pull;
     this.settle();
@@ -55,11 +82,11 @@ export class Wire {
       if (drive !== 0) drive = lead.driven ?? drive;
       if (lead.hasPullUp) pull = 1;
     }
-    if ((drive ?? pull) !== this.level) {
-      this.level = drive ?? pull;
-      this.board.changed(this.#pin, this.level);
+    if ((drive ?? pull) !== this.#level) {
+      this.#level = drive ?? pull;
+      this.board.changed(this.#pin, this.#level);
     }
-    for (const lead of this.leads) lead.look();
+    for (const lead of this.listeners) lead.look();
   }
 }
 
@@ -100,6 +127,9 @@ export class Lead {
   get driven(): Drive {
     return this.#driven;
   }
+  get wire(): Wire | undefined {
+    return this.#wire;
+  }
   get pwm(): PwmSignal | undefined {
     return this.#isCut ? undefined : this.#wire?.board.pwm(this.pin);
   }
@@ -115,12 +145,14 @@ export class Lead {
     return this.#isCut;
   }
   set isCut(isCut: boolean) {
+    this.#wire?.reveal();
     this.#isCut = isCut;
     this.#wire?.settle();
   }
 
   drive(drive: Drive): void {
     if (drive === this.#driven) return;
+    this.#wire?.reveal();
     this.#driven = drive;
     this.#wire?.settle();
   }
@@ -131,8 +163,10 @@ export class Lead {
         "ARGUMENT",
         `The part at pin ${this.pin} is on a board already; make a new one.`,
       );
+    wire.reveal();
     this.#wire = wire;
     wire.leads.push(this);
+    if (this.#onChange !== undefined) wire.listeners = [...wire.listeners, this];
     wire.settle();
   }
 

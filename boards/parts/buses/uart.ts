@@ -1,4 +1,11 @@
-/** Both halves of a UART, bit by bit: a wrong baud rate or parity garbles what it would on a real line. */
+/**
+ * Both halves of a UART. A wrong baud rate or parity garbles what it would on a real line.
+ *
+ * A character has ten or more bits, and playing each costs two events. That is needed only if somebody could
+ * tell the difference. So where only receivers of the same format listen, the wire stays high, and they get
+ * the whole byte at the time when they would have sampled its stop bit. If anything reads or changes the wire
+ * before that time, the rest of the character is played bit by bit.
+ */
 import { SECOND } from "../timeline.ts";
 import { Lead, type Level } from "../wire.ts";
 
@@ -7,50 +14,6 @@ export interface UartFormat {
   readonly baud: number;
   readonly parity?: "none" | "even" | "odd";
   readonly stopBits?: 1 | 2;
-}
-
-function bitsOf(byte: number, { parity = "none", stopBits = 1 }: UartFormat): Level[] {
-  const data = Array.from({ length: 8 }, (_, bit): Level => ((byte >> bit) & 1 ? 1 : 0));
-  const isOdd = data.filter((bit) => bit === 1).length % 2 === 1;
-  const check: Level[] = parity === "none" ? [] : [isOdd === (parity === "even") ? 1 : 0];
-  return [0, ...data, ...check, ...new Array<Level>(stopBits).fill(1)];
-}
-
-export function characterNs(format: UartFormat): number {
-  return (bitsOf(0, format).length * SECOND) / format.baud;
-}
-
-export class UartTransmitter {
-  readonly lead: Lead;
-  /** When the last stop bit will have left. */
-  idleAtNs = 0;
-  readonly #bits: { readonly level: Level; readonly ns: number }[] = [];
-  #stop: (() => void) | undefined;
-
-  constructor(pin: number) {
-    this.lead = new Lead(pin);
-  }
-
-  send(bytes: Iterable<number>, format: UartFormat): void {
-    const ns = SECOND / format.baud;
-    const bits = [...bytes].flatMap((byte) => bitsOf(byte, format));
-    for (const level of bits) this.#bits.push({ level, ns });
-    this.idleAtNs = Math.max(this.idleAtNs, this.lead.time.nowNs) + bits.length * ns;
-    if (this.#stop === undefined) this.#shift();
-  }
-
-  abort(): void {
-    this.#stop?.();
-    this.#bits.length = 0;
-    this.idleAtNs = 0;
-    this.#shift();
-  }
-
-  #shift(): void {
-    const bit = this.#bits.shift();
-    this.#stop = bit && this.lead.time.after(bit.ns, () => this.#shift());
-    this.lead.drive(bit?.level);
-  }
 }
 
 export interface UartReceiverOptions {
@@ -62,31 +25,162 @@ export interface UartReceiverOptions {
   readonly onByte: (byte: number, isWhole: boolean) => void;
 }
 
-/** Samples each bit in its middle, and one stop bit only, as UARTs do. */
-export function uartReceiver({ pin, pullUp, format, onByte }: UartReceiverOptions): Lead {
-  let isReceiving = false;
-  const sample = (heard: Level[], count: number, used: UartFormat): void => {
-    heard.push(lead.level);
-    isReceiving = heard[0] === 0 && heard.length < count;
-    if (isReceiving) lead.time.after(SECOND / used.baud, () => sample(heard, count, used));
-    if (heard.length < count) return;
-    const byte = heard.slice(1, 9).reduce<number>((sum, bit, at) => sum | (bit << at), 0);
-    const expected = bitsOf(byte, used);
-    onByte(
-      byte,
-      heard.every((bit, at) => bit === expected[at]),
+interface Character {
+  readonly byte: number;
+  readonly format: UartFormat;
+}
+
+export function characterNs(format: UartFormat): number {
+  return (sentBitsOf(format) * SECOND) / format.baud;
+}
+
+export function uartReceiver(options: UartReceiverOptions): Lead {
+  return new Receiver(options);
+}
+
+export class UartTransmitter {
+  readonly lead: Lead;
+  /** When the last stop bit will have left. */
+  idleAtNs = 0;
+  readonly #waiting: Character[] = [];
+  #stop: (() => void) | undefined;
+
+  constructor(pin: number) {
+    this.lead = new Lead(pin);
+  }
+
+  send(bytes: Iterable<number>, format: UartFormat): void {
+    const { nowNs } = this.lead.time;
+    const before = this.#waiting.length;
+    for (const byte of bytes) this.#waiting.push({ byte: byte & 0xff, format });
+    const bits = (this.#waiting.length - before) * sentBitsOf(format);
+    this.idleAtNs = Math.max(this.idleAtNs, nowNs) + bits * (SECOND / format.baud);
+    if (this.#stop === undefined) this.#begin(nowNs);
+  }
+
+  abort(): void {
+    this.lead.wire?.reveal();
+    this.#stop?.();
+    this.#waiting.length = 0;
+    this.idleAtNs = 0;
+    this.#begin(0);
+  }
+
+  /** Begins the next character now, or releases the line if there is none. */
+  #begin(nowNs: number): void {
+    const character = this.#waiting.shift();
+    if (character === undefined) {
+      this.#stop = undefined;
+      this.lead.drive(undefined);
+    } else if (!this.#sendWhole(character, nowNs)) this.#play(character, 0, nowNs);
+  }
+
+  /** Drives the bit that began at `startNs`, and then those after it. */
+  #play(character: Character, bit: number, startNs: number): void {
+    const { byte, format } = character;
+    const endNs = startNs + SECOND / format.baud;
+    this.#stop = this.lead.time.at(endNs, () =>
+      bit + 1 < sentBitsOf(format) ? this.#play(character, bit + 1, endNs) : this.#begin(endNs),
     );
-  };
-  const lead = new Lead(pin, {
-    pullUp,
-    onChange: (level) => {
-      const used = level === 0 && !isReceiving ? format() : undefined;
-      if (used === undefined) return;
-      isReceiving = true;
-      lead.time.after(SECOND / used.baud / 2, () =>
-        sample([], (used.parity ?? "none") === "none" ? 10 : 11, used),
-      );
-    },
-  });
-  return lead;
+    this.lead.drive(((levelsOf(byte, format) >> bit) & 1) as Level);
+  }
+
+  /** Returns false if the character has to be played. `startNs` may lie within the previous stop bit. */
+  #sendWhole(character: Character, startNs: number): boolean {
+    const { byte, format } = character;
+    const { wire, time } = this.lead;
+    const receivers = wire?.isHighAndUnwatched ? wire.listeners : [];
+    const isReady = (lead: Lead): lead is Receiver => lead instanceof Receiver && lead.isReadyFor(format);
+    if (wire === undefined || receivers.length === 0 || !receivers.every(isReady)) return false;
+    this.lead.drive(1);
+    const bitNs = SECOND / format.baud;
+    this.#stop = time.at(later(startNs + bitNs / 2, sampledBitsOf(format) - 1, bitNs), () => {
+      wire.onReveal = undefined;
+      const endNs = later(startNs, sentBitsOf(format), bitNs);
+      const next = this.#waiting[0];
+      if (next !== undefined && this.#sendWhole(next, endNs)) this.#waiting.shift();
+      else this.#stop = time.at(endNs, () => this.#begin(endNs));
+      for (const receiver of receivers) receiver.onByte(byte, true);
+    });
+    wire.onReveal = (nowNs) => {
+      this.#stop?.();
+      if (nowNs < startNs) {
+        this.#waiting.unshift(character);
+        this.#stop = time.at(startNs, () => this.#begin(startNs));
+        return;
+      }
+      for (const receiver of receivers) receiver.joinLate(character, startNs, nowNs);
+      const bit = Math.floor((nowNs - startNs) / bitNs);
+      this.#play(character, bit, later(startNs, bit, bitNs));
+    };
+    return true;
+  }
+}
+
+/** Samples each bit in its middle, and one stop bit only, as UARTs do. */
+class Receiver extends Lead {
+  readonly onByte: UartReceiverOptions["onByte"];
+  readonly #format: UartReceiverOptions["format"];
+  #isReceiving = false;
+
+  constructor({ pin, pullUp, format, onByte }: UartReceiverOptions) {
+    super(pin, { pullUp, onChange: (level) => this.#hearEdge(level) });
+    this.onByte = onByte;
+    this.#format = format;
+  }
+
+  isReadyFor(sent: UartFormat): boolean {
+    const own = this.#isReceiving ? undefined : this.#format();
+    return own?.baud === sent.baud && (own.parity ?? "none") === (sent.parity ?? "none");
+  }
+
+  /** Goes on as if it had sampled the character from its start until now. */
+  joinLate({ byte, format }: Character, startNs: number, nowNs: number): void {
+    const bitNs = SECOND / format.baud;
+    const count = Math.min(Math.round((nowNs - startNs) / bitNs), sampledBitsOf(format) - 1);
+    const levels = levelsOf(byte, format) & ((1 << count) - 1);
+    this.#sampleAt(later(startNs + bitNs / 2, count, bitNs), format, levels, count);
+  }
+
+  #hearEdge(level: Level): void {
+    const format = level === 0 && !this.#isReceiving ? this.#format() : undefined;
+    if (format !== undefined) this.#sampleAt(this.time.nowNs + SECOND / format.baud / 2, format, 0, 0);
+  }
+
+  /** `earlier` has the levels of the bits before this one. */
+  #sampleAt(atNs: number, format: UartFormat, earlier: number, bit: number): void {
+    this.#isReceiving = true;
+    this.time.at(atNs, () => {
+      const levels = earlier | (this.level << bit);
+      this.#isReceiving = false;
+      // The edge was a glitch if the start bit is high.
+      if (levels & 1) return;
+      const count = sampledBitsOf(format);
+      if (bit + 1 < count) return this.#sampleAt(atNs + SECOND / format.baud, format, levels, bit + 1);
+      const byte = (levels >> 1) & 0xff;
+      this.onByte(byte, levels === (levelsOf(byte, format) & ((1 << count) - 1)));
+    });
+  }
+}
+
+/** Returns a character's levels as bits, with the start bit lowest. All bits from the stop bit on are 1. */
+function levelsOf(byte: number, { parity = "none" }: UartFormat): number {
+  let check = parity === "even" ? 0 : 1;
+  if (parity !== "none") for (let rest = byte; rest > 0; rest >>= 1) check ^= rest & 1;
+  return (byte << 1) | (check << 9) | (-1 << 10);
+}
+
+function sampledBitsOf({ parity = "none" }: UartFormat): number {
+  return parity === "none" ? 10 : 11;
+}
+
+function sentBitsOf(format: UartFormat): number {
+  return sampledBitsOf(format) + (format.stopBits ?? 1) - 1;
+}
+
+/** Adds one bit after the other, so that the time is rounded as it is when the bits are played. */
+function later(fromNs: number, bits: number, bitNs: number): number {
+  let ns = fromNs;
+  for (let bit = 0; bit < bits; bit += 1) ns += bitNs;
+  return ns;
 }

@@ -51,6 +51,7 @@ export class VirtualPeripherals {
     const uart = (): AppUart => new AppUart(options.circuit, (pin) => this.#putEdge(pin, 1));
     this.#uarts = [uart(), uart()];
     this.#uart = this.#uarts[0];
+    options.pins.wantsEdges = (pin) => this.isPoweredDown || this.#watched.has(pin);
     options.pins.onEdge = (pin, level) => {
       if (pin < 32 && ((this.#wakePins?.[level] ?? 0) >> pin) & 1) this.#wakeIn(0);
       else if (this.#watched.has(pin)) this.#putEdge(pin, level);
@@ -92,6 +93,7 @@ export class VirtualPeripherals {
       hal_spi_driver: () => 0,
       hal_pwm_frequency: (pin: number, hz: number) => pins.setFrequency(pin, hz),
       hal_edge_watch: (pin: number) => {
+        pins.reveal(pin);
         this.#watched.add(pin);
         return 0;
       },
@@ -115,6 +117,7 @@ export class VirtualPeripherals {
       hal_wake_sources: () => (lacks.includes("timedPowerDown") ? 1 : 2),
       hal_power_down: (rising: number, falling: number, ms: number = 0) => {
         if (ms !== 0) this.#wakeIn(ms >>> 0);
+        for (let pin = 0; pin < 32; pin += 1) pins.reveal(pin);
         this.#wakePins = [falling, rising];
         throw new PowerDown();
       },

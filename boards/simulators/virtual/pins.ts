@@ -23,6 +23,8 @@ export type AnalogSource = (channel: number, uptimeUs: number) => number;
 export class VirtualPins {
   /** An input has another level. */
   onEdge: (pin: number, level: Level) => void = () => {};
+  /** Says whether onEdge() does anything for a pin. Call reveal() before that becomes true. */
+  wantsEdges: (pin: number) => boolean = () => true;
   readonly #circuit: Circuit;
   /** The frequencies that the app has set, by #counterOf(). */
   #frequencies: number[] = [];
@@ -40,6 +42,7 @@ export class VirtualPins {
   }) {
     this.#circuit = options.circuit ?? new Circuit();
     this.#circuit.board.changed = (pin, level) => this.drive(pin, level);
+    this.#circuit.board.ignores = (pin) => !this.wantsEdges(pin);
     this.#circuit.board.pwm = (pin) =>
       this.mode(pin) === "pwm" ? { hz: this.#frequencyOf(pin), duty: this.level(pin) / 65_535 } : undefined;
     this.#count = options.pinCount;
@@ -76,7 +79,12 @@ export class VirtualPins {
   }
   /** Level or duty that the app drives, or that was driven into an input. */
   level(pin: number): number {
+    this.reveal(pin);
     return this.#levels[pin] ?? 0;
+  }
+  /** Makes the pin follow its wire again, if a sender has been leaving out its edges. */
+  reveal(pin: number): void {
+    this.#circuit.wireAt(pin)?.reveal();
   }
   /** Drives an input from outside. */
   drive(pin: number, level: 0 | 1): void {
@@ -96,6 +104,7 @@ export class VirtualPins {
     const cannotDrive = (name === "output" || name === "pwm") && !this.canDrive(pin);
     if (isMissing || cannotDrive || name === undefined || isChannelTaken) return -ERRORS.PIN_INVALID.number;
     if (name === "pwm" && !this.#hasRoomForPwm(pin, this.#frequencyOf(pin))) return -ERRORS.POOL_FULL.number;
+    this.reveal(pin);
     const isHigh = (mode & BEGINS_HIGH) !== 0;
     if (name !== "input" || this.mode(pin) !== "input" || isHigh !== this.#isPulledUp[pin])
       this.#levels[pin] = isHigh ? (name === "pwm" ? 65535 : 1) : 0;
