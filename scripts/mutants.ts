@@ -1,38 +1,21 @@
-/** Tries generated mutants of the core. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { type CoreResult, runCore } from "./mutants-core.ts";
+/** Runs `npm run mutants`, which shows whether the tests notice small bugs. */
+import { enableCompileCache } from "node:module";
+import { requestOf, USAGE } from "./mutants/request.ts";
+import { ECONOMY } from "./run-vitest.ts";
 
-const { values: options } = parseArgs({
-  options: {
-    operators: { type: "string" },
-    seed: { type: "string", default: "1" },
-    file: { type: "string" },
-    json: { type: "string" },
-  },
-});
-const folder = mkdtempSync(join(tmpdir(), "tardi-mutants-"));
+const args = process.argv.slice(2);
 try {
-  const count = Number(options.operators ?? 240);
-  const core = await runCore({ count, seed: Number(options.seed), file: options.file ?? "", folder });
-  if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify({ core }, null, 2)}\n`);
-  printCore(core);
-} finally {
-  rmSync(folder, { recursive: true, force: true });
-}
-
-function printCore(results: readonly CoreResult[]): void {
-  const survivors = results.filter(({ outcome }) => outcome !== "caught");
-  for (const { place, change, text, outcome, note } of survivors)
-    console.log(`${outcome}  ${place}  ${change}\n    ${text}${note === "" ? "" : `\n    ${note}`}`);
-  const caught = results.length - survivors.length;
-  const explained = survivors.filter(({ outcome }) => outcome === "explained").length;
-  const counted = results.length - explained;
-  const share = (of: number) => (of === 0 ? "-" : `${((100 * caught) / of).toFixed(1)} %`);
-  console.log(
-    `mutants by rule: ${caught} of ${results.length} caught, ${share(results.length)}; without the ${explained} that are explained, ` +
-      `${caught} of ${counted}, ${share(counted)}`,
-  );
+  if (args.includes("--help")) console.log(USAGE);
+  else {
+    const request = requestOf(args);
+    if (process.platform === "win32") throw new Error("This command needs process groups. Run it in WSL.");
+    // TypeScript's parser takes a second to load, so it waits for the cache and for valid arguments.
+    enableCompileCache(ECONOMY.NODE_COMPILE_CACHE);
+    const { runCampaign } = await import("./mutants/campaign.ts");
+    if ((await runCampaign(request)) > 0) process.exitCode = 2;
+  }
+} catch (error) {
+  console.error(`${Object(error).message}\nSee: npm run mutants -- --help`);
+  // Other jobs may still be running. Their tests end with this process.
+  process.exit(1);
 }

@@ -1,9 +1,8 @@
 /**
  * The core's own modules, with what devices link and the host does not get: structs in the caller's
- * memory, times in microseconds. While scripts/mutants.ts runs the tests, with the fault in them.
+ * memory, times in microseconds.
  */
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
-import { mutatedSources } from "../mutated.ts";
 
 /** A device's, but not optimised, which takes most of the time and decides the same. */
 const FLAGS = ["--noAssert", "--runtime", "stub", "--use", "abort=", "--disable", "bulk-memory"];
@@ -27,7 +26,7 @@ export interface Inside {
 
 export async function openInside(modules: readonly string[]): Promise<Inside> {
   const paths = modules.map((name) => `assembly/${name}.ts`);
-  const wasm = await compileAssembly(paths, FLAGS, mutatedSources);
+  const wasm = await compileAssembly(paths, FLAGS);
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(wasm));
   const memory = exports.memory as WebAssembly.Memory;
   let free = FREE_FROM;
