@@ -3,7 +3,7 @@
  *
  * Both languages take their constants from here: TypeScript imports this file and `messages.generated.ts`,
  * AssemblyScript gets `assembly/errors/codes.generated.ts` and `assembly/codec/schema.generated.ts`. After a
- * change run `npm run generate`; `test/tidy.test.ts` fails while a generated file is stale.
+ * change run `npm run generate`; `npm run check` fails while a generated file is stale.
  *
  * Compatibility: numbers are never reused. A new optional field takes a new key and raises the minor version
  * (an old reader skips unknown keys). So does a new kind: where it is numbered it has boot, seq and uptimeUs

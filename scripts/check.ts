@@ -1,6 +1,6 @@
 /**
- * `npm run check`: format, lint, layers, types of both languages, generated files. All run, so that one look
- * shows all.
+ * `npm run check` checks the repository's text: format, lint rules, layers, types, generated files and the
+ * manual. A step that fails does not stop the others, so that one run shows every problem.
  */
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
@@ -29,6 +29,17 @@ export const CHECKS: readonly Step[] = [
     args: [...TSC, "-p", "docs/examples/plugins/tsconfig.json"],
   },
   { name: "generated files", args: ["scripts/generate.ts", "--check"] },
+  {
+    name: "rules of the repository, and the manual's text",
+    args: [
+      "node_modules/vitest/vitest.mjs",
+      "run",
+      "--config=test/checks/vitest.config.ts",
+      "--reporter=minimal",
+    ],
+    // Otherwise Vitest saves a token in the user's home.
+    env: { XDG_DATA_HOME: join(ROOT, "build") },
+  },
 ];
 
 export function check(): Promise<boolean> {

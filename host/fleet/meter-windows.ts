@@ -1,8 +1,7 @@
 /**
  * Chooses the part of a meter's history that explains a period, so that a report's cost does not grow with
- * the
- * meter's age. It is the period's quarter of the year, and on each side twice as many hours with a change as
- * the longest fault has changes. It never depends on the report's range.
+ * the meter's age. It is the period's quarter of the year, and on each side twice as many hours with a change
+ * as the longest fault has changes. It never depends on the report's range.
  */
 import { FAULT_CHANGES_MAX } from "../gateway/features/consumption/counter.ts";
 import type { Period } from "../gateway/features/consumption/types.ts";

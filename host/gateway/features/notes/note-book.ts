@@ -1,9 +1,8 @@
 /**
- * Keeps versioned entries in the site's store, and a copy of all of them in the gateway's folder. Backups
- * have
- * only the folder, and it can be read without a majority. Of two copies the higher version wins, and a
- * removed
- * entry leaves its version behind. So a restored node fills an empty store, but brings nothing back.
+ * Keeps versioned entries in the site's store, and a copy of all of them in the gateway's folder. The copy
+ * exists because backups contain only the folder, and because it can be read without a majority. Of two copies
+ * the higher version wins, and a removed entry leaves its version behind. So a restored node fills an empty
+ * store, but does not bring back a removed entry.
  */
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import { LazyFolder } from "../../lazy-folder.ts";

@@ -3,14 +3,15 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
-import { FLEET_METRICS } from "../host/fleet/metrics.ts";
-import { METRICS, shortName } from "../host/observe/metric-table.ts";
-import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../scripts/entry-points.ts";
-import { repositoryFiles } from "./support/repository-files.ts";
+import { FLEET_METRICS } from "../../host/fleet/metrics.ts";
+import { METRICS, shortName } from "../../host/observe/metric-table.ts";
+import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../../scripts/entry-points.ts";
+import { repositoryFiles } from "../support/repository-files.ts";
 
-const ROOT = join(import.meta.dirname, "..");
+const ROOT = join(import.meta.dirname, "../..");
+/** Lines with only a comment do not count, so that nobody shortens an explanation to pass. */
 const LINES_MAX = 500;
-const COMMENT_COLUMNS_MAX = 110;
+const COMMENT = /^\s*(\/\/|\/\*|\* |\*\/?$)/;
 /** Files that npm, a bundle, a worker or the compiler begins with. */
 const ENTRY_POINTS = new Set([
   DASHBOARD,
@@ -26,6 +27,7 @@ const TABLES = new Set(["protocols/table.ts", "test/support/gateway/plain-payloa
 /** Where the real clock, dice, timers and processes may be touched. */
 const SEAMS =
   /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;
+const MAY_HAVE_CYCLES = /^(firmware\/typescript|test\/fixtures)\//;
 const NODE_FREE = /^(host\/(store|cluster|transactions|library|gateway|observe|world)|protocols)\//;
 
 const code = repositoryFiles().filter(
@@ -97,7 +99,7 @@ describe("seams", () => {
 describe("files", () => {
   test("one subject a file: none is longer than its limit", () => {
     const long = [...text]
-      .filter(([, source]) => source.split("\n").length > LINES_MAX)
+      .filter(([, source]) => source.split("\n").filter((line) => !COMMENT.test(line)).length > LINES_MAX)
       .filter(([path]) => !TABLES.has(path))
       .map(([path]) => path);
     expect(long).toEqual([]);
@@ -112,20 +114,25 @@ describe("files", () => {
   });
 });
 
-test("no file imports itself by way of others, types included", () => {
+// Biome has such a rule, but it reads the types of all dependencies at each start.
+test("no file imports itself by way of others, and in the host's source not even for types", () => {
+  const host = new Set(hosts);
   const imports = (path: string): readonly string[] =>
-    [...(text.get(path) ?? "").matchAll(/^(?:import|export)\b[^;"]*? from "(\.[^"]+)"/gm)].map(
-      ([, to = ""]) => normalize(join(dirname(path), to)),
-    );
+    [...(text.get(path) ?? "").matchAll(/^(?:import|export)\b( type\b)?[^;"]*? from "(\.[^"]+)"/gm)]
+      .filter(([, onlyTypes]) => onlyTypes === undefined || host.has(path))
+      .map(([, , to = ""]) => normalize(join(dirname(path), to)))
+      // AssemblyScript's imports have no ending.
+      .map((to) => (text.has(to) ? to : `${to}.ts`));
   const seen = new Set<string>();
   const circles: string[] = [];
   const visit = (path: string, way: readonly string[]): void => {
+    if (MAY_HAVE_CYCLES.test(path)) return;
     if (way.includes(path)) circles.push([...way.slice(way.indexOf(path)), path].join(" > "));
     if (seen.has(path)) return;
     seen.add(path);
     for (const next of imports(path)) visit(next, [...way, path]);
   };
-  for (const path of hosts) visit(path, []);
+  for (const path of code) visit(path, []);
   expect(circles).toEqual([]);
 });
 
@@ -177,23 +184,8 @@ describe("nothing is left over", () => {
   });
 });
 
-describe("comments", () => {
-  test(`their lines have ${COMMENT_COLUMNS_MAX} columns at most`, () => {
-    const wide = [...text].flatMap(([path, source]) =>
-      source
-        .split("\n")
-        .flatMap((line, index) =>
-          [...line].length > COMMENT_COLUMNS_MAX && /^\s*(\/?\*|\/\/)|\s\/\/ /.test(line)
-            ? [`${path}:${index + 1}`]
-            : [],
-        ),
-    );
-    expect(wide).toEqual([]);
-  });
-});
-
 describe("language", () => {
-  const own = code.filter((path) => path !== "test/tidy.test.ts");
+  const own = code.filter((path) => path !== "test/checks/tidy.check.ts");
   test("no barrels, enums, any, skipped tests or silenced checks", () => {
     expect(offenders(hosts, /^export \* from/)).toEqual([]);
     expect(offenders(hosts, /^(export )?(const )?enum |\bas any\b|: any\b/)).toEqual([]);

@@ -1,11 +1,10 @@
-// @module-tag slow
 /** The servers apply patterns to text from outside, so none may take more than linear time. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { analyse } from "scslre";
 import ts from "typescript";
 import { expect, test } from "vitest";
-import { ROOT } from "./support/processes.ts";
+import { ROOT } from "../support/processes.ts";
 
 /** These folders have tools that a person runs on their own files. */
 const TOOLS = /^host.(?:ui|cli|demo|develop|testing|world)\b/;
