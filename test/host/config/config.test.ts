@@ -42,13 +42,29 @@ const DEFAULTS: Config = {
 };
 const SECRET = "a-secret-of-many-characters";
 
-/** What a wrong file is told: the code, then a line a problem. */
+/** Lists the keys that the schema declares for a section, such as `http`, `serial[1]` or `the file`. */
+function declaredKeys(section: string): string {
+  const names = section === "the file" ? [] : section.split(/\.|(?=\[)/);
+  const schema = names.reduce(
+    (outer, name) => (name.startsWith("[") ? outer.items : outer.properties[name]),
+    JSON.parse(JSON.stringify(configSchemaJson())),
+  );
+  return Object.keys(schema.properties).join(", ");
+}
+
+/**
+ * Returns the code of the error, and a line for each problem. A list of allowed keys is compared with the schema
+ * and then left out, so that a new key changes no snapshot.
+ */
 function transcript(text: string, environment: Environment = {}): string {
   try {
     loadConfig(text, "t.yaml", environment);
   } catch (error) {
     if (!isTardigradeError(error)) throw error;
-    return `${error.code}\n${error.message}`;
+    return `${error.code}\n${error.message}`.replaceAll(
+      /( in (the file|\S+?)\.(?: Did you mean \S+)? Allowed: )(.*)/g,
+      (_, before, section, allowed) => before + (allowed === declaredKeys(section) ? "its keys" : allowed),
+    );
   }
   return "accepted";
 }
@@ -195,10 +211,10 @@ data: 5
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
       t.yaml:1:7: site must be 1 to 31 characters from a-z, 0-9 and -, beginning with a letter or digit, not "Home"
-      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, privateResponses, adminRequests, token, tokenEnv, tls, allow, listeners, proxy, proxyEnv
+      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: its keys
       t.yaml:4:9: mqtt.port must be a whole number from 0 to 65535, not "abc"
       t.yaml:5:9: mqtt.mode must be one of embedded, external, not "externl"; did you mean "external"?
-      t.yaml:6:1: unknown key "htpp" in the file. Did you mean "http"? Allowed: site, data, timeZone, location, mqtt, http, store, serial, wifi, homeAssistant, alerts, appTopics, computed, variables, automations, outputs, interlocks, devices, dashboards, meanings, enrolment, firmata, forward, tuning, gatewayTuning, modbus, plain, gossip, sparkplug, tracing, otlp, proxy, prometheus, backup, authority, bindSecrets, cluster, discovery, virtualAddress, limits, audit, log
+      t.yaml:6:1: unknown key "htpp" in the file. Did you mean "http"? Allowed: its keys
       t.yaml:7:14: log.level must be one of trace, debug, info, warn, error, fatal, silent, not "inf"; did you mean "info"?
       t.yaml:10:14: alerts.thresholds[0].code must be a known one, not "DISK_FUL"; did you mean "DISK_FULL"?
       t.yaml:10:35: alerts.thresholds[0].perMinute must be a whole number from 1 to 1000000, not 0
@@ -207,7 +223,7 @@ data: 5
       t.yaml:14:12: store.history must be a section with keys (rawDays, minuteDays, hourDays, maxMb), not 7
       t.yaml:15:9: store.state must be one of lmdb, memory, not empty
       t.yaml:17:8: forward.url must be a URL that begins with mqtt://, mqtts://, ws:// or wss://, not "cloud"
-      t.yaml:18:3: unknown key "clientID" in forward. Did you mean "clientId"? Allowed: url, preset, clientId, topicPrefix, username, password, passwordEnv, token, tokenEnv, tls, proxy, proxyEnv, qos, limits, batch, kinds, requests, acceptRules
+      t.yaml:18:3: unknown key "clientID" in forward. Did you mean "clientId"? Allowed: its keys
       t.yaml:19:7: data must be a string, not 5; put it in quotes"
     `);
     try {
