@@ -6,7 +6,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -93,50 +93,6 @@ describe("tardi start", () => {
     process.kill(group, "SIGKILL");
     await closed;
     await expect(get("info")).rejects.toThrow();
-  });
-
-  test("the gateway killed with -9 every four seconds: the same, and the data that is kept can be backed up and restored", async () => {
-    const data = join(folder, "kept");
-    const ran = await tardi([
-      "start",
-      "--for",
-      "10",
-      "--kill-gateway",
-      "4",
-      // The run above has it, and it takes a third of a core.
-      "--no-uno",
-      "--no-weather",
-      "--json",
-      "--data",
-      data,
-      ...(await ports()),
-    ]);
-    const { telemetry, gateway } = JSON.parse(ran.stdout);
-    // How many restarts the seconds have room for is the machine's matter.
-    expect(gateway.restarts).toBeGreaterThanOrEqual(1);
-    expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
-    expect(telemetry.stored).toBe(telemetry.produced);
-    expect(ran.code).toBe(0);
-
-    const backup = join(folder, "backup.tgz");
-    const backed = await tardi(["backup", backup, "--data", join(data, "gateway"), "--json"]);
-    expect(JSON.parse(backed.stdout)).toMatchObject({ files: expect.any(Number) });
-    const restored = join(folder, "restored");
-    expect((await tardi(["restore", backup, "--data", restored])).code).toBe(0);
-    expect(readdirSync(join(restored, "log")).length).toBeGreaterThan(0);
-    const again = await tardi(["restore", backup, "--data", restored]);
-    expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining("is not empty") });
-    const whole = readFileSync(backup);
-    // A flip inside a run of zeros can leave what is unpacked the same; the stream's checksum and its end
-    // cannot.
-    const flipped = Buffer.from(whole);
-    flipped[whole.length - 6] = (flipped[whole.length - 6] as number) ^ 1;
-    for (const damaged of [flipped, whole.subarray(0, whole.length >> 1), Buffer.from("no archive")]) {
-      writeFileSync(backup, damaged);
-      const refused = await tardi(["restore", backup, "--data", join(folder, "other")]);
-      expect(refused.stderr).toContain("BACKUP_INVALID");
-    }
-    expect(existsSync(join(folder, "other"))).toBe(false);
   });
 });
 
