@@ -1,5 +1,5 @@
 /**
- * `npm run coverage`, before a release: at least 80 % of each file must run, in both languages. Every process
+ * `npm run coverage` checks that at least 80 % of each file runs, in both languages. Every process
  * and thread of the tests writes its own counters, which slows them down, so `npm test` runs without.
  *
  * `npm run coverage -- FILE...` runs only those tests, and adds what they cover to the last report.

@@ -30,7 +30,7 @@ export function allowInstalling(): void {
   process.env.TARDIGRADE_INSTALL = "yes";
 }
 
-function mayInstall(): boolean {
+export function mayInstall(): boolean {
   return existsSync(APT_GET) && (process.env.CI === "true" || process.env.TARDIGRADE_INSTALL === "yes");
 }
 

@@ -100,9 +100,3 @@ export function readTestFile(path: string): TestFile {
 export function partOf(path: string): string | undefined {
   return Object.entries(PARTS).find(([, globs]) => globs.some((glob) => matchesGlob(path, glob)))?.[0];
 }
-
-// .github/workflows/test.yml makes a job of each part. It leaves out those that `npm test` runs whole.
-if (import.meta.main) {
-  const beyondStandard = testFiles("all").filter((file) => !TIERS.standard(file));
-  console.log(`all=${JSON.stringify([...new Set(beyondStandard.map(({ path }) => partOf(path)))])}`);
-}

@@ -38,26 +38,9 @@ jobs:
       - name: What contributors install
         run: npm audit --audit-level=critical
 
-  list-parts:
+  all:
     runs-on: ubuntu-latest
-    timeout-minutes: 10
-    container: node:24-slim
-    outputs:
-      all: ${{ steps.list.outputs.all }}
-      deep: ${{ steps.list.outputs.deep }}
-    steps:
-      - uses: actions/checkout@v4
-      - id: list
-        run: node scripts/test-files.ts >> "$GITHUB_OUTPUT"
-
-  part:
-    needs: list-parts
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ${{ fromJSON(needs.list-parts.outputs.all) }}
+    timeout-minutes: 60
     # The tests use Debian's packages, and some create network namespaces.
     container:
       image: node:24
@@ -68,22 +51,12 @@ jobs:
           # The tests of upgrades build earlier releases.
           fetch-depth: 0
       - run: chown -R root .
-      - uses: actions/cache@v4
-        with:
-          path: build/firmware-cache
-          key: firmware-${{ matrix.part }}-${{ github.sha }}
-          restore-keys: firmware-${{ matrix.part }}-
-      - run: npm test -- --all ${{ matrix.part }}
+      - run: bash .ci/run
 
-  deep:
+  hunt:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    needs: list-parts
     runs-on: ubuntu-latest
-    timeout-minutes: 360
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ${{ fromJSON(needs.list-parts.outputs.deep) }}
+    timeout-minutes: 330
     container:
       image: node:24
       options: --init --privileged
@@ -93,9 +66,10 @@ jobs:
           fetch-depth: 0
       - run: chown -R root .
       - uses: mamba-org/setup-micromamba@v2
-      - run: npm run test:deep -- ${{ matrix.part }}
-      - if: failure()
+      - run: npm run hunt -- 300 --install
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: deep-${{ matrix.part }}
-          path: build/test-*.log
+          name: hunt
+          path: build/hunt
+          if-no-files-found: ignore

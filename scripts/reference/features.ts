@@ -1,4 +1,4 @@
-/** The table behind docs/status.md. It is maintained by hand, and test/docs.test.ts checks its paths. */
+/** The table behind docs/status.md. It is maintained by hand, and `npm run check` checks its paths. */
 
 import type { Feature } from "./feature.ts";
 import { FIRMWARE_FEATURES } from "./firmware-features.ts";
@@ -378,7 +378,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Integration tests with real brokers and processes",
       limits:
-        "Windows is tested only under Wine, and 64-bit Arm Linux only under QEMU, both in `test:deep`. macOS has not been tried.",
+        "Windows is tested only under Wine, and 64-bit Arm Linux only under QEMU, both in the hunt. macOS has not been tried.",
       tests: [
         "environments/windows.test.ts",
         "environments/arm.test.ts",

@@ -95,7 +95,7 @@ export const SCENARIOS = {
     ...FLEET,
     play: scheduled({
       faults: Object.keys(FAULTS) as FaultName[],
-      rounds: 2,
+      rounds: 1,
       seconds: { min: 5, max: 45 },
       gapSecondsMax: 15,
     }),

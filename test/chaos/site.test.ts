@@ -1,29 +1,26 @@
 // @module-tag long
 // @needs namespaces
-/** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See run.ts. */
-import { randomInt } from "node:crypto";
+/** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See README.md. */
 import { test } from "vitest";
-import { IS_HUNT } from "../support/tier.ts";
+import { byTier, drawVariants, seedOr } from "../support/tier.ts";
 import { expectCleanRun } from "./expect-clean-run.ts";
 import type { ScenarioName } from "./scenarios.ts";
 
-const OPTIONS = { timeout: 900_000 };
+const VARIANTS: readonly ScenarioName[] = [
+  "partition",
+  "one-way-partition",
+  "one-way-partition-outgoing",
+  "starvation",
+  "no-memory",
+  "removal",
+  "full-disk",
+  "restore",
+  "random-short",
+  "random-long",
+];
 
-test("through a short random schedule of faults", OPTIONS, () => expectCleanRun("random-short"));
-
-if (IS_HUNT) {
-  test.each<ScenarioName>([
-    "partition",
-    "one-way-partition",
-    "one-way-partition-outgoing",
-    "starvation",
-    "no-memory",
-    "removal",
-    "full-disk",
-    "restore",
-  ])("through the scenario %s", OPTIONS, (scenario) => expectCleanRun(scenario));
-
-  test("through a long random schedule of all faults", { timeout: 3_600_000 }, () =>
-    expectCleanRun("random-long", "--seed", String(randomInt(2 ** 31))),
-  );
-}
+test.each(byTier<readonly ScenarioName[]>({ short: ["random-short"], hunt: drawVariants(VARIANTS) }))(
+  `through the scenario %s, seed ${seedOr(1)}`,
+  { timeout: 900_000 },
+  (scenario) => expectCleanRun(scenario, "--seed", String(seedOr(1))),
+);

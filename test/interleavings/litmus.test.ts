@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../host/world/random.ts";
 import { compileAssembly } from "../../scripts/build-wasm.ts";
+import { seedOr } from "../support/tier.ts";
 import { compileShared } from "./compile.ts";
 import { explore, type Found, type Outcome, type Search } from "./explore.ts";
 import type { Program } from "./thread.ts";
@@ -294,7 +295,7 @@ describe("arithmetic", () => {
       string,
       (...args: unknown[]) => number | bigint
     >;
-    const random = seededRandom(5);
+    const random = seededRandom(seedOr(5));
     const edges = [0n, 1n, -1n, 31n, 63n, 2n ** 31n - 1n, -(2n ** 31n), 2n ** 63n - 1n, -(2n ** 63n)];
     const draw = () =>
       random.u32() % 3 === 0

@@ -5,6 +5,7 @@ import { compile } from "../../host/gateway/features/expressions/expression.ts";
 import { parseArguments } from "../../host/ui/format.ts";
 import { clausesOf, expressionOf } from "../../host/ui/rules/clauses.ts";
 import { seededRandom } from "../../host/world/random.ts";
+import { seedOr } from "../support/tier.ts";
 
 const VALUES = [
   "t",
@@ -43,7 +44,7 @@ function meaningOf(text: string): string | undefined {
 }
 
 test("the gateway's compiler reads the same before and after", () => {
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   const any = (all: readonly string[]) => all[random.u32() % all.length] ?? "";
   const clause = () =>
     `${any(["", "", "", "!", "not "])}${any(VALUES)}${any(["", ` ${any(["<", ">=", "is", "!="])} ${any(LIMITS)}`])}`;

@@ -111,7 +111,7 @@ test("a spare board gets the wanted release and settings, and a killed site is r
 
   await gateway.kill();
   await poll(async () => {
-    // The deep tier waits the three minutes.
+    // The hunt waits the three minutes.
     if (!IS_HUNT)
       await one.column(
         "with aged as (update fleet.chores set done = 'epoch' where name = 'deaf') update fleet.sites set last_seen = 'epoch'",

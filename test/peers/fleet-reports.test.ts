@@ -11,7 +11,7 @@ import { seededRandom } from "../../host/world/random.ts";
 import { scratchFolder, tardi } from "../support/command-line.ts";
 import { startFleet, status } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
-import { byTier } from "../support/tier.ts";
+import { byTier, seedOr } from "../support/tier.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
 
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
@@ -29,7 +29,7 @@ const folder = scratchFolder();
 
 /** Readings every ten minutes or so, with two outages, and a thaw over midnight. */
 function ledgerOf(fromMs: number) {
-  const [random, ledger] = [seededRandom(1), [] as { ms: number; t: number; e: number }[]];
+  const [random, ledger] = [seededRandom(seedOr(1)), [] as { ms: number; t: number; e: number }[]];
   for (
     let [ms, e] = [fromMs - DAY_MS, 100];
     ms < fromMs + 32 * DAY_MS;

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { openTemplates } from "../../host/io/templates.ts";
 import { seededRandom } from "../../host/world/random.ts";
-import { byTier } from "../support/tier.ts";
+import { seedsByTier } from "../support/tier.ts";
 
 const PYTHON = `
 import json, sys, jinja2.sandbox
@@ -75,7 +75,7 @@ function asRead(text: string | Error | null | undefined): string | number | null
 }
 
 test("written and generated templates give the same values in both engines", () => {
-  const random = Array.from({ length: byTier({ short: 300, hunt: 20_000 }) }, (_, seed) => generated(seed));
+  const random = seedsByTier({ short: 300, hunt: 20_000 }).map((seed) => generated(seed));
   const all = [...TEMPLATES, ...random].map((one) => one.replaceAll(/\bj\b/g, "value_json"));
   const input = JSON.stringify([VARIABLES, all]);
   const theirs: (string | null)[] = JSON.parse(

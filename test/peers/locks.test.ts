@@ -1,5 +1,5 @@
 // @needs etcd redis
-/** One suite for the locks of every real server. ZooKeeper, which brings Java along, is for test:deep. */
+/** One suite for the locks of every real server. ZooKeeper, which brings Java along, is for the hunt. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -7,10 +7,10 @@ import { seededRandom } from "../../host/world/random.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { gatewayStage, play, STEP_MS, scenarioOf } from "../support/gateway/rule-scenarios.ts";
 import { run } from "../support/processes.ts";
-import { byTier } from "../support/tier.ts";
+import { seedsByTier } from "../support/tier.ts";
 
 const folder = scratchFolder();
-const SEEDS = Array.from({ length: byTier({ short: 2, hunt: 50 }) }, (_, at) => at + 1);
+const SEEDS = seedsByTier({ short: 2, hunt: 50 });
 /** Prometheus must also evaluate between two readings, where a duration may run out. */
 const EVERY_MS = 15_000;
 const CALM_MS = 300_000;

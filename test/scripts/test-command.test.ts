@@ -16,7 +16,7 @@ function write(path: string, text: string) {
 }
 
 beforeAll(() => {
-  const support = ["cpu-meter", "long-first", "run-summary", "timeout", "v8-flags"].map(
+  const support = ["cpu-meter", "long-first", "run-summary", "tier", "timeout", "v8-flags"].map(
     (name) => `test/support/${name}.ts`,
   );
   for (const path of ["scripts", "package.json", "vitest.config.ts", ...support])

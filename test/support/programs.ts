@@ -1,4 +1,4 @@
-/** Installs large programs that only `test:deep` needs, when a test first asks for them. */
+/** Installs large programs that only the hunt needs, when a test first asks for them. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -30,7 +30,7 @@ export function publicData(name: keyof typeof SOURCES): PublicData {
   return {
     path,
     isThere: existsSync(path),
-    advice: `${path} is missing. Get it from ${SOURCES[name]}, as "Public data" in test/README.md describes.`,
+    advice: `${path} is missing. Get it from ${SOURCES[name]}, as test/public-data.md describes.`,
     read: (file) => readFileSync(join(path, file), "utf8"),
   };
 }

@@ -7,7 +7,7 @@
 export const IS_HUNT: boolean = process.env.TARDIGRADE_TIER === "hunt";
 
 /** The hunt draws this number for each piece of work, and prints it in the command that repeats the piece. */
-const HUNT_SEED = Number(process.env.TARDIGRADE_HUNT_SEED ?? 1);
+const { TARDIGRADE_HUNT_SEED } = process.env;
 
 /** Chooses the size of a test, such as its number of steps. `npm test` gets `short`, with `--all` too. */
 export function byTier<T>(sizes: { readonly short: T; readonly hunt: T }): T {
@@ -16,7 +16,7 @@ export function byTier<T>(sizes: { readonly short: T; readonly hunt: T }): T {
 
 /** Returns `fixed` in `npm test`, and the drawn seed in the hunt. */
 export function seedOr(fixed: number): number {
-  return IS_HUNT ? HUNT_SEED : fixed;
+  return TARDIGRADE_HUNT_SEED === undefined ? fixed : Number(TARDIGRADE_HUNT_SEED);
 }
 
 /**

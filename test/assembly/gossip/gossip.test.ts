@@ -8,7 +8,7 @@ import { FLAGS, GossipMachine } from "../../../host/core/gossip.ts";
 import { planted } from "../../host/world/planted-hunt.ts";
 import { Group } from "../../support/gossip/group.ts";
 import { openGossipStage } from "../../support/gossip/player.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { testTranscripts } from "../../support/transcripts.ts";
 import { run } from "../../support/worlds/gossip.ts";
 import { huntInGossip, PLANTED_GOSSIP } from "../../support/worlds/planted-gossip.ts";
@@ -18,7 +18,7 @@ const LONG = { timeout: 1_800_000 };
 testTranscripts(import.meta.dirname, 7, openGossipStage);
 
 test("worlds with all faults hold the invariants", LONG, () => {
-  for (let seed = 1; seed <= byTier({ short: 400, hunt: 5000 }); seed += 1)
+  for (const seed of seedsByTier({ short: 400, hunt: 5000 }))
     expect(run(seed).violation, `seed ${seed}`).toBeUndefined();
 });
 

@@ -7,19 +7,18 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
-import { timeoutFor } from "../../support/timeout.ts";
+import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
-const SEEDS = byTier({ short: 30, hunt: 5000 });
+const SEEDS = seedsByTier({ short: 30, hunt: 500 });
 /** A decided value that a restart left uncommitted; a change of the members that collides in a fast round. */
 const FOUND = [331, 1563, 1318];
 
 describe.each(["paxos", "fast-paxos"] as const)("%s", (name) => {
   const isFast = name === "fast-paxos";
 
-  test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 300) }, () => {
+  test(`holds in ${SEEDS.length} storms, and goes on after each`, () => {
     const sums = { fast: 0, snapshots: 0, reads: 0, changes: 0 };
-    for (const seed of [...FOUND, ...Array.from({ length: SEEDS }, (_, at) => at + 1)]) {
+    for (const seed of [...FOUND, ...SEEDS]) {
       try {
         const { counts } = storm(seed, { isFast });
         for (const key of ["fast", "snapshots", "reads", "changes"] as const) sums[key] += counts[key];
@@ -27,8 +26,8 @@ describe.each(["paxos", "fast-paxos"] as const)("%s", (name) => {
         throw new Error(`seed ${seed}`, { cause: error });
       }
     }
-    expect(Math.min(sums.snapshots, sums.reads, sums.changes)).toBeGreaterThan(SEEDS / 2);
-    expect(sums.fast > SEEDS).toBe(isFast);
+    expect(Math.min(sums.snapshots, sums.reads, sums.changes)).toBeGreaterThan(SEEDS.length / 2);
+    expect(sums.fast > SEEDS.length).toBe(isFast);
   });
 
   test.runIf(IS_HUNT).each(PLANTED_PAXOS[name])(

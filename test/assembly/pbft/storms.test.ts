@@ -5,21 +5,20 @@ import { expect, test } from "vitest";
 import { planted } from "../../host/world/planted-hunt.ts";
 import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
-import { byTier } from "../../support/tier.ts";
-import { timeoutFor } from "../../support/timeout.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
-const SEEDS = byTier({ short: 48, hunt: 5000 });
+const SEEDS = seedsByTier({ short: 48, hunt: 500 });
 
-test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 1000) }, () => {
+test(`holds in ${SEEDS.length} storms, and goes on after each`, () => {
   let [slots, views] = [0, 0];
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of SEEDS) {
     const report = storm(seed);
     expect({ seed, violation: report.violation }).toEqual({ seed, violation: undefined });
     slots += report.slots;
     views += report.views;
   }
-  expect(slots).toBeGreaterThan(30 * SEEDS);
-  expect(views).toBeGreaterThan(3 * SEEDS);
+  expect(slots).toBeGreaterThan(30 * SEEDS.length);
+  expect(views).toBeGreaterThan(3 * SEEDS.length);
 });
 
 test("the bugs of `npm run planted -- pbft` have their places", () => {

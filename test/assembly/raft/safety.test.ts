@@ -6,11 +6,11 @@
 import { expect, test } from "vitest";
 import { openTestCore } from "../../support/core.ts";
 import { runStorm } from "../../support/raft/storm.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const core = openTestCore();
-const SEEDS = 40;
 
-for (let seed = 1; seed <= SEEDS; seed += 1) {
+for (const seed of seedsByTier({ short: 40, hunt: 500 })) {
   test(`seed ${seed}: ten seconds of faults, then all agree`, () => {
     const [first, ...others] = runStorm(core, seed);
     expect(first?.length).toBeGreaterThan(10);

@@ -22,7 +22,7 @@ import {
 const MARK = [0x7a11, 0x7a22, 0x7a33, 0x7a44];
 const CASES = byTier<(readonly [Subject, number])[]>({
   short: [["integers", 71]],
-  deep: SUBJECT_NAMES.flatMap((subject) => [71, 171, 271, 371].map((seed) => [subject, seed] as const)),
+  hunt: SUBJECT_NAMES.flatMap((subject) => [71, 171, 271, 371].map((seed) => [subject, seed] as const)),
 });
 
 /** These processors run without a system, so the app leaves its lines in its memory, behind a mark. */

@@ -10,7 +10,7 @@ import type { ByteStream, Disk } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { openTestBroker } from "../../support/mqtt/mqtt-raw.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const nothing = () => () => undefined;
 
@@ -160,7 +160,7 @@ test("a retained message that holds no reading is acknowledged only when the log
   }
 });
 
-test.each(Array.from({ length: byTier({ short: 6, hunt: 300 }) }, (_, at) => at + 1))(
+test.each(seedsByTier({ short: 6, hunt: 300 }))(
   "seed %i: crashes take no acknowledged message, while the log is trimmed and the journal is compacted",
   async (seed) => {
     const site = new Site(seed, { syncMs: 20 });

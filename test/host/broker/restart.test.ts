@@ -9,7 +9,7 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 let broker: EmbeddedBroker<string>;
 let disk: SimulatedDisk;
@@ -245,7 +245,7 @@ async function exactlyOnce(random: SeededRandom, count: number): Promise<string[
   return heard;
 }
 
-test.each([...Array(byTier({ short: 6, hunt: 300 })).keys()])(
+test.each(seedsByTier({ short: 6, hunt: 300 }))(
   "QoS 2 comes exactly once through crashes, seed %i",
   async (seed) => {
     await first(seed);

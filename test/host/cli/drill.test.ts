@@ -1,5 +1,5 @@
 // @module-tag long
-/** `tardi start --drill`; its week is for test:deep. */
+/** `tardi start --drill`; the hunt runs its whole week. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Boxes with a broker each: what they hand on and tell of themselves, and in test:deep whole sites. */
+/** Boxes with a broker each: what they hand on and tell of themselves, and in the hunt whole sites. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Config, loadConfig, loadLayers } from "../../../host/config/load.ts";

@@ -1,4 +1,4 @@
-/** The long demos of `tardi start`. test:deep runs them at full size, and a coverage run with few boards. */
+/** The long demos of `tardi start`. The hunt runs them at full size, and a coverage run with few boards. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
     });
   });
 
-  // Each of the deep tier's changes may wait for a killed node's devices to be taken over.
+  // Each of the hunt's changes may wait for a killed node's devices to be taken over.
   test("--apply never changes only some of the boards", { timeout: timeoutFor(100, 90_000) }, async () => {
     const [runs, flags] = IS_HUNT
       ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]

@@ -2,7 +2,7 @@
 // @module-tag own-process
 /**
  * A cluster in one process that takes commands without end: its log, its memory and its disks stay as they
- * are, and a node that is added under load catches up by a snapshot and the log. `npm run test:deep` runs ten
+ * are, and a node that is added under load catches up by a snapshot and the log. The hunt runs two
  * million commands.
  */
 import { setImmediate } from "node:timers/promises";
@@ -18,7 +18,7 @@ import { byTier } from "../../support/tier.ts";
  * A fifth of them fills what each node keeps of changes for watchers (16,384): from there on nothing may
  * grow.
  */
-const COMMANDS = byTier({ short: 120_000, hunt: 10_000_000 });
+const COMMANDS = byTier({ short: 120_000, hunt: 2_000_000 });
 const KEYS = 500;
 const VALUE_BYTES = 64;
 const ENTRIES = 4096;

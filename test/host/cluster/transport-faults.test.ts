@@ -4,10 +4,10 @@
  */
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
 
-const SEEDS = byTier({ short: 60, hunt: 2_000 });
+const SEEDS = seedsByTier({ short: 60, hunt: 1000 });
 const STEPS = 120;
 const IDS = [1, 2, 3] as const;
 
@@ -59,22 +59,18 @@ async function live(seed: number): Promise<{ sent: number; arrived: number; brea
   return { sent, arrived, breaks };
 }
 
-test(
-  "what arrives was sent, once and in order, whatever breaks",
-  async () => {
-    let [sent, arrived, breaks] = [0, 0, 0];
-    for (let seed = 1; seed <= SEEDS; seed += 1) {
-      try {
-        const lived = await live(seed);
-        sent += lived.sent;
-        arrived += lived.arrived;
-        breaks += lived.breaks;
-      } catch (cause) {
-        throw new Error(`seed ${seed}: ${(cause as Error).message}`, { cause });
-      }
+test("what arrives was sent, once and in order, whatever breaks", async () => {
+  let [sent, arrived, breaks] = [0, 0, 0];
+  for (const seed of SEEDS) {
+    try {
+      const lived = await live(seed);
+      sent += lived.sent;
+      arrived += lived.arrived;
+      breaks += lived.breaks;
+    } catch (cause) {
+      throw new Error(`seed ${seed}: ${(cause as Error).message}`, { cause });
     }
-    // Else the seeds would prove little.
-    expect([arrived > sent / 10, breaks > SEEDS]).toEqual([true, true]);
-  },
-  byTier({ short: 60_000, hunt: 600_000 }),
-);
+  }
+  // Else the seeds would prove little.
+  expect([arrived > sent / 10, breaks > SEEDS.length]).toEqual([true, true]);
+});

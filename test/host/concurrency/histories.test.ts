@@ -1,7 +1,7 @@
 // @module-tag slow
 /**
  * Histories of real threads, judged by the linearizability checker; and much traffic with nothing lost,
- * doubled or out of order. Some seconds here, minutes in the deep tier.
+ * doubled or out of order. Some seconds here, minutes in the hunt.
  */
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
@@ -16,7 +16,7 @@ import { mapModel, sequenceModel } from "../../../host/world/linearizability/mod
 import { seededRandom } from "../../../host/world/random.ts";
 import { PAIR } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const LONG_MS = 600_000;
 const ROUNDS = byTier({ short: 30, hunt: 6000 });
@@ -29,7 +29,7 @@ const OPERATIONS = 80;
  * clock.
  */
 async function record(job: string, open: () => Handle): Promise<Operation<unknown, unknown>[][]> {
-  const random = seededRandom(7);
+  const random = seededRandom(seedOr(7));
   const clock = new Int32Array(new SharedArrayBuffer(12));
   // Threads are started once; handles and a start signal come by message.
   const threads = Array.from({ length: THREADS }, () => thread({ job: "histories", handle: open() }));

@@ -9,12 +9,12 @@ import { bytesRing, deque, latest, map, pool, queue, ring, stack } from "../../.
 import { seededRandom } from "../../../host/world/random.ts";
 import { PAIR, WIDE } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const TIMES = byTier({ short: 50, hunt: 200 });
 
 test(`${TIMES} threads ended at random: ring, bytes, queue, stack, pool, deque, map and latest value stay whole`, async () => {
-  const random = seededRandom(21);
+  const random = seededRandom(seedOr(21));
   const seen = {
     ring: 0,
     bytes: 0,

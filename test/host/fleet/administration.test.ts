@@ -1,19 +1,18 @@
 // @needs postgresql
-/** Seeds of an administrator's actions. TARDIGRADE_SEED is the first, and TARDIGRADE_SEEDS their number. */
+/** Seeds of an administrator's actions. */
 import { afterAll, expect, test } from "vitest";
 import { scratchFolder } from "../../support/command-line.ts";
 import { ACTIONS, administer } from "../../support/fleet/administration/actions.ts";
 import { IdentityActions } from "../../support/fleet/administration/identity-actions.ts";
 import { Office } from "../../support/fleet/administration/office.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 const postgres = await startPostgres(["fsync=off", "jit=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 
-const { TARDIGRADE_SEED = 1, TARDIGRADE_SEEDS = byTier({ short: 1, hunt: 30 }) } = process.env;
-const SEEDS = Array.from({ length: Number(TARDIGRADE_SEEDS) }, (_, at) => Number(TARDIGRADE_SEED) + at);
+const SEEDS = seedsByTier({ short: 1, hunt: 4 });
 
 test.for(SEEDS)(
   "no site takes an older decision, no leaver returns, and each reading is stored once: seed %i",

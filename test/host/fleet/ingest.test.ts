@@ -14,7 +14,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { status, telemetry } from "../../support/fleet/fleet.ts";
 import { startPostgres } from "../../support/fleet/postgres.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 const START_MS = Date.UTC(2025, 2, 1);
@@ -31,7 +31,7 @@ async function open(hourly?: "table") {
   return { ...database, write };
 }
 
-test.each(Array.from({ length: byTier({ short: 2, hunt: 30 }) }, (_, seed) => seed))(
+test.each(seedsByTier({ short: [0, 1], hunt: 30 }))(
   "late, repeated and concurrent messages count once, also with numbers that are used again (seed %i)",
   async (seed) => {
     const [{ write, query }, random] = [await open(seed % 2 === 1 ? "table" : undefined), seededRandom(seed)];

@@ -17,6 +17,7 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { seedOr } from "../../support/tier.ts";
 
 const EVERYTHING = { from: "a", to: "z" };
 
@@ -175,7 +176,7 @@ test("a damaged block is reported when it is merged", async () => {
 
 test("a checkpoint saves only what has changed in a row, and the row comes back whole", async () => {
   const state = memoryState();
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   const rows = new SavedRows();
   const row = newRow("d");
   const measure = (metric: number, unit = "°C") => {

@@ -18,6 +18,7 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import type { Telemetry } from "../../../protocols/messages.generated.ts";
+import { seedOr } from "../../support/tier.ts";
 
 const WALL_MS = Date.UTC(2026, 5, 1);
 const TEN: Telemetry = {
@@ -38,7 +39,7 @@ function recordOf(message: Telemetry, context?: LogRecord["context"]): LogRecord
 }
 
 test("random records and their copies are read back exactly, with the bytes that the device sent", () => {
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)] as T;
   const value = (): number =>
     pick(

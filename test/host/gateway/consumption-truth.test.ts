@@ -14,7 +14,7 @@ import { History } from "../../../host/store/history/history.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "../../../host/store/history/streams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const STYLES = ["lifetime", "solar", "daily", "wrapping", "net", "cycles"] as const;
 const ZONES = [
@@ -27,7 +27,7 @@ const WRAPS_AT = 65_536;
 /** The most that a meter counts in an hour. */
 const PEAK = 12;
 /** With the last two seeds, wrong readings last until midnight or until a reset. */
-const SEEDS = [...Array.from({ length: byTier({ short: 9, hunt: 500 }) }, (_, at) => at + 1), 10_373, 10_403];
+const SEEDS = [...seedsByTier({ short: 9, hunt: 500 }), 10_373, 10_403];
 
 type Style = (typeof STYLES)[number];
 type Shown = (value: number) => number | undefined;

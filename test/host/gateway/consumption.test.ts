@@ -14,12 +14,12 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { ModelledDevices } from "../../support/gateway/modelled-devices.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
 /** With seed 109, a counter wraps in the first hour of a day. */
-const SEEDS = new Set([...Array(byTier({ short: 24, hunt: 1200 })).keys(), 109]);
+const SEEDS = [...seedsByTier({ short: 24, hunt: 1200 }), 109];
 
 type Readings = readonly (readonly [timeMs: number, value: number])[];
 
@@ -179,7 +179,7 @@ const CHANGES = [
 ] as const;
 
 /** The expected amounts are sums of what was used, by the date that Intl prints, and not differences. */
-test.each([...SEEDS])(
+test.each(SEEDS)(
   "a faulty meter gives what was used on each local day, from readings or roll-ups, seed %i",
   async (seed) => {
     const random = seededRandom(seed + 1);

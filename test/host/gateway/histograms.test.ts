@@ -17,6 +17,7 @@ import type { Telemetry } from "../../../protocols/messages.generated.ts";
 import { builtApp, systemModule } from "../../support/boards/board-rig.ts";
 import type { DeviceModel } from "../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const core = openCore(readCoreBytes());
 
@@ -90,7 +91,7 @@ describe("a gateway and devices of the protocol's model", () => {
     expect(world.gateway.errors().filter(({ code }) => code === "HISTOGRAM_INVALID")).toEqual([]);
   });
 
-  test.each(Array.from({ length: 12 }, (_, at) => at + 1))(
+  test.each(seedsByTier({ short: 12, hunt: 200 }))(
     "seed %i: each report counts once, over losses, repetitions, resets and crashes",
     async (seed) => {
       const world = new GatewayWorld(seed, { syncMs: 3, dropProbability: 0.05, duplicateProbability: 0.05 });

@@ -10,6 +10,7 @@ import { DeliveryRecord } from "../../../host/simulation/delivery/delivery-recor
 import type { SeededRandom } from "../../../host/world/random.ts";
 import type { DeviceModel } from "../../support/gateway/device-model.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const STEPS = 120;
 
@@ -61,7 +62,7 @@ async function live(seed: number): Promise<{ world: GatewayWorld; devices: Devic
 }
 
 describe("nothing is lost and nothing is stored twice", () => {
-  test.each(Array.from({ length: 40 }, (_, index) => index + 1))("seed %i", async (seed) => {
+  test.each(seedsByTier({ short: 40, hunt: 400 }))("seed %i", async (seed) => {
     const { world, devices } = await live(seed);
     assert.deepEqual(
       devices.map((device) => device.held),

@@ -14,7 +14,7 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import type { Shadow, Value } from "../../../protocols/messages.generated.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { BOXES, TalkingSite } from "../../support/gateway/talking-site.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 type States = Record<string, Value>;
 
@@ -105,7 +105,7 @@ test("changes outlive raw readings, and a state that never changes outlives the 
   });
 });
 
-test.each(Array.from({ length: byTier({ short: 3, hunt: 100 }) }, (_, at) => at + 1))(
+test.each(seedsByTier({ short: 3, hunt: 100 }))(
   "every node has the device's changes after partitions, handovers and restarts (seed %i)",
   async (seed) => {
     const site = new TalkingSite({ seed, logBytesMax: 1e9, everyMs: 2_000 });

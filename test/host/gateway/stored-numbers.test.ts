@@ -9,10 +9,11 @@ import {
   storeNumbers,
 } from "../../../host/gateway/state/stored-numbers.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 describe("stored numbers", () => {
   test("say the same as a set, in any order of arrival", () => {
-    for (let seed = 1; seed <= 60; seed += 1) {
+    for (const seed of seedsByTier({ short: 60, hunt: 1200 })) {
       const random = seededRandom(seed);
       const numbers: StoredNumbers = [];
       const set = new Set<string>();

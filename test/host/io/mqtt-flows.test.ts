@@ -13,6 +13,7 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 import { type Habits, Qos2Receiver } from "../../support/mqtt/qos2-receiver.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 class Sender {
   readonly clock = new SimulatedClock();
@@ -216,7 +217,7 @@ describe("each message arrives once, whatever dies", () => {
   test.each(HABITS.map((habits, at) => [JSON.stringify(habits), habits, at] as const))(
     "with a receiver of %s",
     async (_name, habits, at) => {
-      for (let seed = 1; seed <= 8; seed += 1) {
+      for (const seed of seedsByTier({ short: 8, hunt: 160 })) {
         const sender = await Sender.start(habits, 100 * at + seed);
         const { random, clock, disk } = sender;
         for (let round = 0; round < 12; round += 1) {

@@ -1,4 +1,4 @@
-/** Proxies of a site's boxes, which find each other's services; in test:deep on a site of real gateways. */
+/** Proxies of a site's boxes, which find each other's services; in the hunt on a site of real gateways. */
 import { once } from "node:events";
 import { request } from "node:http";
 import { join } from "node:path";

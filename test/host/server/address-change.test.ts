@@ -1,4 +1,4 @@
-/** A node whose machine gets another address. own-brokers.test.ts moves real nodes, in test:deep. */
+/** A node whose machine gets another address. own-brokers.test.ts moves real nodes, in the hunt. */
 import { expect, test, vi } from "vitest";
 import { silentLogger as logger } from "../../../host/observe/logger.ts";
 import { tellMoves } from "../../../host/server/site/address-change.ts";

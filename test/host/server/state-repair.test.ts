@@ -23,7 +23,7 @@ import { scratchFolder } from "../../support/command-line.ts";
 import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/gateway/damage.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { quietLogger } from "../../support/quiet.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 
 const root = scratchFolder();
 const [intact, data] = [join(root, "intact"), join(root, "data")];
@@ -213,7 +213,7 @@ test.each(DAMAGE_KINDS)(
   "%s at any place loses nothing that the log has, and invents nothing",
   { timeout: 900_000 },
   async (kind) => {
-    for (let seed = 1; seed <= byTier({ short: 4, hunt: 100 }); seed += 1) {
+    for (const seed of seedsByTier({ short: 4, hunt: 100 })) {
       reset();
       const hasWholeLog = seed % 2 === 0;
       if (!hasWholeLog) trimLog();

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { openSegmentLog } from "../../../host/store/segment-log.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+import { seedOr } from "../../support/tier.ts";
 import { bytesOf, contents, FIRST, type World, world } from "./log-world.ts";
 
 describe("starting", () => {
@@ -216,7 +217,7 @@ describe("a byte flipped", () => {
     const { disk } = await closedLog();
     const whole = await contents(await openSegmentLog(copyOf(disk)));
     const names = (await disk.list("log")).filter((name) => name.endsWith(".segment"));
-    const random = seededRandom(5);
+    const random = seededRandom(seedOr(5));
     for (let round = 0; round < 200; round += 1) {
       const options = copyOf(disk);
       const hit = new Set<number>();

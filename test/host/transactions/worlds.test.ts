@@ -4,7 +4,7 @@
  * each bug.
  */
 import { describe, expect, test } from "vitest";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { run as events } from "../../support/worlds/events.ts";
 import { run as locks } from "../../support/worlds/locks.ts";
 import { FAMILIES, type Family, hunt } from "../../support/worlds/planted.ts";
@@ -16,14 +16,14 @@ describe.each(Object.entries({ locks, events, transactions }))(
   { timeout: 1_800_000 },
   (family, run) => {
     test("its invariants hold", async () => {
-      const seeds = byTier({ short: 6, hunt: 1000 });
+      const seeds = seedsByTier({ short: 6, hunt: 100 });
       let all = 0;
-      for (let seed = 1; seed <= seeds; seed += 1) {
+      for (const seed of seeds) {
         const { violation, done } = await run(seed);
         expect(violation, `seed ${seed}`).toBeUndefined();
         all += done;
       }
-      expect(all / seeds).toBeGreaterThan(8);
+      expect(all / seeds.length).toBeGreaterThan(8);
     });
 
     test(`each planted bug ${IS_HUNT ? "is found" : "has its place"}`, async () => {

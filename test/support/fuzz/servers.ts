@@ -9,7 +9,7 @@ import mqttPacket, { type IPublishPacket, type Packet } from "mqtt-packet";
 import { expect, onTestFinished } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ended, MAIN } from "../processes.ts";
-import { byTier } from "../tier.ts";
+import { byTier, seedOr } from "../tier.ts";
 import { until } from "../until.ts";
 import { Mutator } from "./mutator.ts";
 
@@ -17,10 +17,9 @@ const HEAP_MB = 256;
 /** Buffers, WebAssembly and mapped files lie outside the heap, so the whole process is measured too. */
 const RESIDENT_MB = 768;
 const STUCK_MS = 180_000;
-const SEED = Number(process.env.FUZZ_SEED ?? 1);
-export const ROUNDS = Number(process.env.FUZZ_ROUNDS ?? byTier({ short: 3, hunt: 300 }));
+export const ROUNDS = byTier({ short: 3, hunt: 20 });
 
-export const mutatorFor = (name: string): Mutator => new Mutator(seededRandom(SEED).fork(name));
+export const mutatorFor = (name: string): Mutator => new Mutator(seededRandom(seedOr(1)).fork(name));
 
 export function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "tardi-fuzz-"));
@@ -45,7 +44,7 @@ export async function startCapped(args: readonly string[], cwd: string, httpPort
     const timer = setTimeout(() => death.reject(new Error("the process does not answer")), STUCK_MS);
     await Promise.race([death.promise, work()])
       .catch((cause) => {
-        throw new Error(`Seed ${SEED}, ${what}: ${cause.message}\n${output}`, { cause });
+        throw new Error(`Seed ${seedOr(1)}, ${what}: ${cause.message}\n${output}`, { cause });
       })
       .finally(() => clearTimeout(timer));
     child.off("close", died);

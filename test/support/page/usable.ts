@@ -9,7 +9,7 @@ const [PHONE, TABLET, DESKTOP] = [360, 800, 1440];
 
 /**
  * Checks the layout at three widths, axe's rules on a dark phone, and the keyboard on a light desktop.
- * test:deep checks phone and desktop in every way, and saves screenshots in build/screenshots.
+ * The hunt checks phone and desktop in every way, and saves screenshots in build/screenshots.
  */
 export async function expectUsable(page: Page, name: string): Promise<void> {
   for (const width of [PHONE, TABLET, DESKTOP]) {

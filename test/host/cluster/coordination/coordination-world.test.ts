@@ -9,10 +9,11 @@ import type { Clock } from "../../../../host/io/seams.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { codeOf, codeOfRejection } from "../../../support/core/policy-rig.ts";
 import { openTestCore } from "../../../support/core.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 /** In some of them a snapshot replaces a node's state, so that followers must read anew. */
-const SEEDS = [7, 8, 9, 10, 11];
+const SEEDS = seedsByTier({ short: [7, 8, 9, 10, 11], hunt: 50 });
 const KEYS = 8;
 const WRITERS = 3;
 

@@ -9,7 +9,7 @@ import { DeviceOwnership } from "../../../../host/cluster/ownership/device-owner
 import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const GATEWAYS = 4;
@@ -191,11 +191,12 @@ async function run(seed: number, faults: "all" | "none", habits: Habits): Promis
 }
 
 async function runSeeds(
-  count: number,
+  seeds: readonly number[],
   faults: "all" | "none",
 ): Promise<Record<"share" | "changes" | "refused", number>> {
   const all = { share: 0, changes: 0, refused: 0 };
-  for (let seed = 1; seed <= count; seed += 1) {
+  const count = seeds.length;
+  for (const seed of seeds) {
     const { seen, refused, changes } = await run(seed, faults, { restless: true });
     all.share += (seen * EVERY_MS) / (count * DEVICES.length * FOR_MS);
     all.refused += refused;
@@ -206,7 +207,7 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(byTier({ short: 6, hunt: 100 }), "all");
+    const { share, changes, refused } = await runSeeds(seedsByTier({ short: 6, hunt: 100 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);
@@ -214,7 +215,7 @@ describe("gateways that share devices", () => {
   }, 300_000);
 
   test("with deaths and pauses alone, each device changes hands and is served half of the time", async () => {
-    const { share, changes } = await runSeeds(3, "none");
+    const { share, changes } = await runSeeds([1, 2, 3], "none");
     expect(share).toBeGreaterThan(0.3);
     expect(changes).toBeGreaterThan(3);
   }, 300_000);

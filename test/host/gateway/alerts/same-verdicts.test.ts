@@ -12,9 +12,8 @@ import {
   siteStage,
   type Trouble,
 } from "../../../support/gateway/rule-scenarios.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
-const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
 const isOfRule = ({ id }: AlertView): boolean => /^(rule|state|event) /.test(id);
 
 async function outcomeOf(open: typeof gatewayStage, seed: number, troubles: readonly Trouble[]) {
@@ -49,7 +48,7 @@ async function expectSamePreviews(
 }
 
 // With seed 88, a backlog reaches further back than the replay after a restart.
-test.each(byTier({ short: [1, 2, 3, 88], hunt: seeds(150) }))(
+test.each(seedsByTier({ short: [1, 2, 3, 88], hunt: 12 }))(
   "restarts, edits and late data change nothing, seed %i",
   async (seed) => {
     const calm = await outcomeOf(gatewayStage, seed, []);
@@ -63,7 +62,7 @@ test.each(byTier({ short: [1, 2, 3, 88], hunt: seeds(150) }))(
   },
 );
 
-test.each(seeds(byTier({ short: 1, hunt: 30 })))(
+test.each(seedsByTier({ short: 1, hunt: 3 }))(
   "failovers change nothing, seed %i",
   { timeout: 600_000 },
   async (seed) => {

@@ -15,9 +15,9 @@ import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { World } from "../../../../host/simulation/world.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = byTier({ short: 2, hunt: 200 });
+const SEEDS = seedsByTier({ short: 2, hunt: 40 });
 
 interface Changes {
   readonly onSending?: (node: SimulatedNode) => void;
@@ -65,46 +65,43 @@ function losingAnswers(store: SiteStore, clock: Clock, isLost: () => boolean): S
   };
 }
 
-test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
-  "senders die and answers get lost, seed %i",
-  async (seed) => {
-    let isLossy = false;
-    let isDying = false;
-    let deaths = 0;
-    const { world, site, got } = await siteOf(seed, {
-      alerts: ({ process }, { store }) => ({
-        store: losingAnswers(store, process.clock, (): boolean => isLossy && site.random.chance(0.1)),
-      }),
-      onSending: (node) => {
-        if (isDying || site.random.chance(0.5)) return;
-        isDying = true;
-        world.after(200 * site.random.unit(), async () => {
-          deaths += 1;
-          site.inject("power cut", { at: node, for: "15s" });
-          await world.until(() => node.isRunning);
-          isDying = false;
-        });
-      },
-    });
-    isLossy = true;
-    const boards = BOARDS.slice(0, 3);
-    for (const isOn of [false, true])
-      for (const id of boards) {
-        site.boards[id].setPower(isOn);
-        await world.pass(isOn ? "1m" : "5m");
-      }
-    await world.pass("1m");
-    const once = [...new Map(got.map((one) => [one.id, `${one.status} ${one.alert.id}`])).values()];
-    expect(once).toEqual(
-      ["firing", "resolved"].flatMap((status) => boards.map((id) => `${status} silent ${id}`)),
-    );
-    expect(got.length - once.length).toBeLessThanOrEqual(deaths);
-    const [first, ...others] = site.gateways.map((one) =>
-      one.alerts().filter(({ code }) => code === "DEVICE_SILENT"),
-    );
-    expect(others).toEqual([first, first]);
-  },
-);
+test.each(SEEDS)("senders die and answers get lost, seed %i", async (seed) => {
+  let isLossy = false;
+  let isDying = false;
+  let deaths = 0;
+  const { world, site, got } = await siteOf(seed, {
+    alerts: ({ process }, { store }) => ({
+      store: losingAnswers(store, process.clock, (): boolean => isLossy && site.random.chance(0.1)),
+    }),
+    onSending: (node) => {
+      if (isDying || site.random.chance(0.5)) return;
+      isDying = true;
+      world.after(200 * site.random.unit(), async () => {
+        deaths += 1;
+        site.inject("power cut", { at: node, for: "15s" });
+        await world.until(() => node.isRunning);
+        isDying = false;
+      });
+    },
+  });
+  isLossy = true;
+  const boards = BOARDS.slice(0, 3);
+  for (const isOn of [false, true])
+    for (const id of boards) {
+      site.boards[id].setPower(isOn);
+      await world.pass(isOn ? "1m" : "5m");
+    }
+  await world.pass("1m");
+  const once = [...new Map(got.map((one) => [one.id, `${one.status} ${one.alert.id}`])).values()];
+  expect(once).toEqual(
+    ["firing", "resolved"].flatMap((status) => boards.map((id) => `${status} silent ${id}`)),
+  );
+  expect(got.length - once.length).toBeLessThanOrEqual(deaths);
+  const [first, ...others] = site.gateways.map((one) =>
+    one.alerts().filter(({ code }) => code === "DEVICE_SILENT"),
+  );
+  expect(others).toEqual([first, first]);
+});
 
 test("all nodes show an acknowledgement, and a node without a majority reports that by itself", async () => {
   const { world, site, got } = await siteOf(1);

@@ -6,7 +6,7 @@ import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../host/store/history/streams.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { evenly, openLoggers, type Sent } from "../../../support/automations/loggers.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const COPY = { name: "copy", device: "s-a", formula: "v" };
 const ENERGY = { ...COPY, name: "energy", integrateOver: "hours", unit: "W.h" };
@@ -18,7 +18,7 @@ const ALL = [
   { ...ENERGY, name: "chained", formula: "both", everySeconds: 30 },
 ];
 /** In the first two, the power is cut just after late input. */
-const SEEDS = Array.from({ length: byTier({ short: 2, hunt: 25 }) }, (_, at) => at + 14);
+const SEEDS = seedsByTier({ short: [14, 15], hunt: 25 });
 
 /** An integral that goes on from a stored result may differ in its twelfth digit. */
 const roughly = (value: unknown): unknown =>

@@ -9,7 +9,7 @@ import { checkBindings } from "../../../../host/gateway/links/device-links.ts";
 import { REOPEN } from "../../../../host/gateway/links/serial-link.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { accountOf, DEVICE, PORT, SerialWorld } from "../../../support/gateway/serial-world.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 async function connected(seed = 1): Promise<SerialWorld> {
   const world = new SerialWorld(seed, { syncMs: 2 });
@@ -166,42 +166,39 @@ describe("a device at a serial port", () => {
 });
 
 describe("any life of line, board and gateway", () => {
-  const lives = byTier({ short: 12, hunt: 200 });
+  const lives = seedsByTier({ short: 12, hunt: 200 });
   // This board has no backlog in flash, and its RAM holds 41 of these messages. One step adds up to two.
   const NEARLY_FULL = 39;
-  test.each(Array.from({ length: lives }, (_, index) => index + 1))(
-    "seed %i loses and repeats nothing",
-    async (seed) => {
-      const world = await connected(seed);
-      const random = world.random.fork("driver");
-      let damage = 0;
-      for (let step = 0; step < 40; step += 1) {
-        const dice = random.below(100);
-        if (dice < 20) {
-          damage = [0, 0.0005, 0.003, 0.02][random.below(4)] as number;
-          world.line.faults = { lost: damage / 2, corrupted: damage };
-        } else if (dice < 40) {
-          if (world.line.isPlugged) world.line.unplug();
-          else world.line.plug();
-        } else if (dice < 50) world.line.mute = !world.line.mute;
-        else if (dice < 60)
-          world.disk.capacityBytes = random.chance(0.5) ? world.disk.usedBytes : Number.POSITIVE_INFINITY;
-        else if (dice < 68) {
-          world.disk.capacityBytes = Number.POSITIVE_INFINITY;
-          await world.crashGateway(random.chance(0.5) ? "power" : "kill");
-        } else if (dice < 74) world.resetBoard();
-        await world.clock.advance(random.below(4000));
-        // A few lives deliver almost nothing from start to end. A full board must drop readings, whatever the
-        // link does, so the app stops before that while the faults go on.
-        if (world.board.figures().messagesHeld >= NEARLY_FULL) world.board.pauseApp();
-      }
-      world.line.faults = { lost: 0, corrupted: 0 };
-      world.line.mute = false;
-      world.line.plug();
-      world.disk.capacityBytes = Number.POSITIVE_INFINITY;
-      await expectWhole(world);
-    },
-  );
+  test.each(lives)("seed %i loses and repeats nothing", async (seed) => {
+    const world = await connected(seed);
+    const random = world.random.fork("driver");
+    let damage = 0;
+    for (let step = 0; step < 40; step += 1) {
+      const dice = random.below(100);
+      if (dice < 20) {
+        damage = [0, 0.0005, 0.003, 0.02][random.below(4)] as number;
+        world.line.faults = { lost: damage / 2, corrupted: damage };
+      } else if (dice < 40) {
+        if (world.line.isPlugged) world.line.unplug();
+        else world.line.plug();
+      } else if (dice < 50) world.line.mute = !world.line.mute;
+      else if (dice < 60)
+        world.disk.capacityBytes = random.chance(0.5) ? world.disk.usedBytes : Number.POSITIVE_INFINITY;
+      else if (dice < 68) {
+        world.disk.capacityBytes = Number.POSITIVE_INFINITY;
+        await world.crashGateway(random.chance(0.5) ? "power" : "kill");
+      } else if (dice < 74) world.resetBoard();
+      await world.clock.advance(random.below(4000));
+      // A few lives deliver almost nothing from start to end. A full board must drop readings, whatever the
+      // link does, so the app stops before that while the faults go on.
+      if (world.board.figures().messagesHeld >= NEARLY_FULL) world.board.pauseApp();
+    }
+    world.line.faults = { lost: 0, corrupted: 0 };
+    world.line.mute = false;
+    world.line.plug();
+    world.disk.capacityBytes = Number.POSITIVE_INFINITY;
+    await expectWhole(world);
+  });
 });
 
 test("the wait before the next opening doubles up to its cap, and never is shorter than half of it", () => {

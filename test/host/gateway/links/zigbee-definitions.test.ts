@@ -1,7 +1,7 @@
 // @module-tag slow
 /**
  * For the devices that Zigbee2MQTT supports, a payload is made from each one's description and sent to a
- * gateway. Every property must be stored, with its value, its polarity and its unit. `test:deep` tries all of
+ * gateway. Every property must be stored, with its value, its polarity and its unit. The hunt tries all of
  * them, and `npm test` every fortieth and the largest.
  */
 import { beforeAll, expect, test } from "vitest";

@@ -9,10 +9,10 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { SimulatedBus } from "../../../support/modbus/simulated-bus.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const REWRITE_MS = 600_000;
-const SEEDS = byTier({ short: 3, hunt: 100 });
+const SEEDS = seedsByTier({ short: 3, hunt: 100 });
 const at = (address: number, more: object = {}): object => ({
   name: `r${address}`,
   address,
@@ -64,7 +64,7 @@ describe("reading", () => {
   test.for(["serial", "tcp"] as const)(
     "over %s, a late answer is never taken for another request's",
     async (kind) => {
-      for (let seed = 1; seed <= SEEDS; seed += 1) {
+      for (const seed of SEEDS) {
         const modbus = section([at(10), at(20), at(30)], { kind, everyMs: 300, units: [1, 2] });
         const { world, stored } = await opened(
           modbus,

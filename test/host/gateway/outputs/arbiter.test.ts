@@ -15,6 +15,7 @@ import { mergeOutput, NO_OUTPUT, type Output } from "../../../../host/gateway/ar
 import { afterRestore, withoutUntimable } from "../../../../host/gateway/features/outputs/caution.ts";
 import { isNearAnswer } from "../../../../host/gateway/value-answers.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
+import { seedOr } from "../../../support/tier.ts";
 
 const step = (id: string, value: boolean, atMs: number, more: Partial<Proposal> = {}): Proposal => ({
   id,
@@ -137,7 +138,7 @@ test("head office yields to an automation until somebody at the site sets anothe
 });
 
 test("nodes that decide apart agree after merging in any order, and the output stays small", () => {
-  const random = seededRandom(97);
+  const random = seededRandom(seedOr(97));
   const nodes: Output[] = [NO_OUTPUT, NO_OUTPUT, NO_OUTPUT];
   for (let nowMs = 1; nowMs < 3000; nowMs += 1) {
     const at = random.below(3);

@@ -8,7 +8,7 @@ import { History, type RawPoint } from "../../../../host/store/history/history.t
 import { SummaryReader } from "../../../../host/store/history/summaries.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-03-01");
@@ -95,7 +95,7 @@ test("a page that has taken long ends early", async () => {
   });
 });
 
-test.each([...Array(byTier({ short: 6, hunt: 120 })).keys()])(
+test.each(seedsByTier({ short: [0, 1, 2, 3, 4, 5], hunt: 120 }))(
   "seed %d: a day's row depends neither on the range nor on the order of arrival, and days add up",
   async (seed) => {
     const random = seededRandom(seed);

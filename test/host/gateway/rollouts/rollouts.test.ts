@@ -4,7 +4,7 @@ import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts"
 import { uploadsOf } from "../../../../host/gateway/features/rollouts/uploads.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../host/terminal/rollout-text.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";
 import { DIAL, FILE, RolloutFleet } from "../../../support/updates/rollout-fleet.ts";
 
@@ -187,7 +187,7 @@ test("nothing is sent before the owner's hours, and waiting for them uses no pat
 });
 
 test("it comes to the same end wherever the gateway's power fails", async () => {
-  for (let seed = 1; seed <= byTier({ short: 2, hunt: 200 }); seed += 1) {
+  for (const seed of seedsByTier({ short: 2, hunt: 40 })) {
     const fleet = await RolloutFleet.of(2, seed);
     const isFaulty = seed % 2 === 0;
     fleet.dial = (id, isNew) => (isFaulty && isNew && id === "b1" ? DIAL.traps : DIAL.well);

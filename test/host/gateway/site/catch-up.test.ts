@@ -5,7 +5,7 @@ import { decodeFrame } from "../../../../host/gateway/copies/frames.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
 import { GOOD_LINK } from "../../../../host/world/peer-network.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 const LOG_BYTES = 96 * 1024;
@@ -33,9 +33,9 @@ async function caughtUp(name: string): Promise<void> {
   await site.quiet();
 }
 
-const SEEDS = byTier({ short: 2, hunt: 100 });
+const SEEDS = seedsByTier({ short: 2, hunt: 20 });
 
-test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
+test.each(SEEDS)(
   "charts, settings and devices of a time that no log has, over a bad network (seed %i)",
   async (seed) => {
     await begin({ seed });

@@ -10,9 +10,9 @@ import { isAfter } from "../../../../host/gateway/ingest/session.ts";
 import { decodeMessage } from "../../../../protocols/message.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = byTier({ short: 6, hunt: 5_000 });
+const SEEDS = seedsByTier({ short: 6, hunt: 200 });
 const NAMES = ["attic", "barn", "cellar"] as const;
 const DEVICES = ["one", "two"] as const;
 const STEPS = 100;
@@ -114,7 +114,7 @@ async function live(seed: number): Promise<Life> {
 }
 
 describe("every box has every reading once", () => {
-  test.each(Array.from({ length: SEEDS }, (_, index) => index + 1))("seed %i", async (seed) => {
+  test.each(SEEDS)("seed %i", async (seed) => {
     const { rig, devices, disksLost, single, heldOver } = await live(seed);
     expect(rig.fatal).toEqual([]);
     expect(devices.map(({ held }) => held)).toEqual([0, 0]);

@@ -5,10 +5,10 @@
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
-const SEEDS = byTier({ short: 20, hunt: 60 });
+const SEEDS = seedsByTier({ short: 20, hunt: 60 });
 const OPTIONS = { retentionMs: { raw: 1000 * HOUR_MS } };
 /** Two looks at the clock, and what the first is refused for. */
 const NOTED_MS = 30_000;
@@ -63,6 +63,6 @@ async function play(seed: number): Promise<void> {
   await world.settle(world.gateway.close());
 }
 
-test(`${SEEDS} seeds`, async () => {
-  for (let seed = 0; seed < SEEDS; seed += 1) await play(seed);
+test(`${SEEDS.length} seeds`, async () => {
+  for (const seed of SEEDS) await play(seed);
 });

@@ -15,6 +15,7 @@ import { seededRandom } from "../../../../host/world/random.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 const PATH = "stamps/bound";
@@ -296,7 +297,7 @@ test("a damaged slot leaves the other's bound; two begin anew; another version's
 test("over a hundred kills and power cuts at any write, with the wall clock set anyhow, no stamp repeats or goes back", async () => {
   let given = 0;
   let cuts = 0;
-  for (let seed = 1; seed <= 20; seed += 1) {
+  for (const seed of seedsByTier({ short: 20, hunt: 400 })) {
     const world = new World(seed);
     const random = seededRandom(seed + 1000);
     let highest = 0n;

@@ -8,6 +8,7 @@ import type { Disk, DiskFile, Instead, OutgoingPacket } from "../../../../host/i
 import { SimulatedClock } from "../../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../../host/world/disk.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 /** Refuses to replace a file that is open. */
 function asOnWindows(disk: Disk): Disk {
@@ -108,7 +109,7 @@ describe("forwarder's journal", () => {
   });
 
   test("pieces take the place of a packet all together or not at all, and count as one message", async () => {
-    for (let seed = 1; seed <= 40; seed += 1) {
+    for (const seed of seedsByTier({ short: 40, hunt: 800 })) {
       const { clock, disk, open, removed } = made(seed);
       await disk.makeFolder("a");
       const journal = await open();

@@ -11,7 +11,7 @@ import {
 } from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const MEMBERS = 4;
@@ -95,8 +95,8 @@ async function world(seed: number, faults: "all" | "none") {
 describe("a fleet that wants twice its limit", () => {
   test("with all faults is never let through more often than it may", async () => {
     let all = 0;
-    const seeds = byTier({ short: 6, hunt: 20 });
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    const seeds = seedsByTier({ short: 6, hunt: 20 });
+    for (const seed of seeds) {
       const { admittedMs } = await world(seed, "all");
       all += admittedMs.length;
       // A burst more: one member may find the account without knowing how old it is.
@@ -107,7 +107,7 @@ describe("a fleet that wants twice its limit", () => {
     }
     // They get a good part of it all the same, though clusters are down, and members stand still, half of the
     // time.
-    expect(all).toBeGreaterThan((seeds * LIMIT * FOR_MS) / 1000 / 5);
+    expect(all).toBeGreaterThan((seeds.length * LIMIT * FOR_MS) / 1000 / 5);
   });
 
   test("without faults has nine tenths of the limit, and members much the same of it", async () => {

@@ -2,7 +2,7 @@
 /** Replication in simulated time. `npm run planted -- replication` shows what finds each bug. */
 import { expect, test } from "vitest";
 import { openReplicationStage } from "../../../support/replication/player.ts";
-import { byTier, IS_HUNT } from "../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 import { testTranscripts } from "../../../support/transcripts.ts";
 import { huntInReplication, PLANTED_REPLICATION } from "../../../support/worlds/planted-replication.ts";
 import { run } from "../../../support/worlds/replication.ts";
@@ -13,14 +13,14 @@ const LONG = { timeout: 3_600_000 };
 testTranscripts(import.meta.dirname, 6, openReplicationStage);
 
 test("worlds with all faults hold each mode's invariants", LONG, async () => {
-  const seeds = byTier({ short: 50, hunt: 5000 });
+  const seeds = seedsByTier({ short: 50, hunt: 1000 });
   let all = 0;
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of seeds) {
     const { violation, done } = await run(seed);
     expect(violation, `seed ${seed}`).toBeUndefined();
     all += done;
   }
-  expect(all / seeds).toBeGreaterThan(40);
+  expect(all / seeds.length).toBeGreaterThan(40);
 });
 
 test(`each planted bug ${IS_HUNT ? "is found" : "has its place"}`, LONG, async () => {

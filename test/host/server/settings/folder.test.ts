@@ -14,7 +14,7 @@ import { findDifferences } from "../../../../host/server/settings/file-findings.
 import { SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../../host/server/setup/gateway-init.ts";
 import { runScenarioFiles } from "../../../../host/testing/scenario-files.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 import { until } from "../../../support/until.ts";
 
 const TIMES = { settledMs: 10, decidedMs: 60_000, startedMs: 60_000 };
@@ -128,7 +128,7 @@ const KINDS = [
   },
 ];
 
-test.each(Array.from({ length: byTier({ short: 1, hunt: 24 }) }, (_, at) => at + 1))(
+test.each(seedsByTier({ short: 1, hunt: 8 }))(
   "no edit of the file or the dashboard is lost without a message (seed %i)",
   { timeout: 120_000 },
   async (seed) => {

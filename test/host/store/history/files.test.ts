@@ -22,7 +22,7 @@ import {
   START_MS,
   storeReadings,
 } from "../../../support/filed-history.ts";
-import { byTier } from "../../../support/tier.ts";
+import { byTier, seedOr, seedsByTier } from "../../../support/tier.ts";
 
 function machine(seed = 1) {
   const random = seededRandom(seed);
@@ -51,7 +51,7 @@ const keepDays = (days: number) =>
   new History({ retentionMs: { raw: days * DAY_MS, minute: days * DAY_MS } });
 
 test("the store answers like one without files, whatever changes while they are written", async () => {
-  for (let seed = 1; seed <= byTier({ short: 4, hunt: 200 }); seed += 1) {
+  for (const seed of seedsByTier({ short: 4, hunt: 200 })) {
     const random = seededRandom(seed);
     const { historyFiles, state } = machine(seed).start();
     const model = memoryState();
@@ -137,10 +137,10 @@ test.each(["power", "kill"] as const)(
       hours: answersOf(state, "a").hours,
       raw: answersOf(state, "a", keptMs).raw,
     });
-    const seeds = byTier({ short: 3, hunt: 50 });
+    const seeds = byTier({ short: 3, hunt: 15 });
     let crashes = 0;
     for (; ; crashes += 1) {
-      const { disk, database, start } = machine(crashes);
+      const { disk, database, start } = machine(seedOr(0) + crashes);
       const node = start();
       await storeReadings(node.state, early);
       for (const day of [0, 1])

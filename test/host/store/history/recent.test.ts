@@ -19,7 +19,7 @@ import { DAY_MS, HOUR_MS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateReader } from "../../../../host/store/state-store.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
 const START_MS = Date.UTC(2026, 5, 1, 22);
 const METRICS = ["t", "a/b", "Кухня °C"];
@@ -41,7 +41,7 @@ function rig(blockBytesMax?: number) {
 const blocksOf = (state: StateReader) => [...state.range({ from: "recent/block/", to: "recent/block0" })];
 
 test("queries cannot tell at which stage a reading is", async () => {
-  for (let seed = 1; seed <= byTier({ short: 12, hunt: 500 }); seed += 1) {
+  for (const seed of seedsByTier({ short: 12, hunt: 500 })) {
     const random = seededRandom(seed);
     const [{ state, add }, direct] = [rig(seed % 3 === 0 ? 100 : undefined), memoryState()];
     // Half of the seeds also compare packed columns with rows.

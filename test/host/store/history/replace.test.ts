@@ -19,6 +19,7 @@ import type { StateReader } from "../../../../host/store/state-store.ts";
 import { SimulatedDisk } from "../../../../host/world/disk.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { answersOf, readingsOf, START_MS, storeReadings } from "../../../support/filed-history.ts";
+import { seedOr } from "../../../support/tier.ts";
 
 const ALL = { device: "a", metric: "t", fromMs: 0, toMs: 8e15, limit: 1e6 };
 const contentsOf = (state: StateReader) =>
@@ -119,7 +120,7 @@ test("readings, imports and replacements give the same history in any order", ()
     type: "message",
     message: { kind: "telemetry", boot: 1, seq: 1, uptimeUs: 0, readings },
   } as const;
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   for (let round = 0; round < 40; round += 1) {
     const records = [{ wallMs: 100, body }, edit(200, 12, 13, false), edit(300, 10, 30), edit(400, 20, 40)];
     const { state, rows } = applied([4, 3, 2, 1].flatMap((left) => records.splice(random.below(left), 1)));
