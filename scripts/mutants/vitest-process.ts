@@ -64,14 +64,19 @@ async function failureOf({ test, changed }: Request): Promise<string | undefined
   return module?.ok() ? undefined : "A hook failed, or the file did not run.";
 }
 
-const workers: ChildProcess[] = [];
-subscribe("child_process", (started) => workers.push((started as { process: ChildProcess }).process));
+/** Vitest stops its workers after it has reported. What is left after them was started by a test. */
+async function endLeftovers(): Promise<void> {
+  for (const child of children.splice(0))
+    if (child.connected && child.spawnargs.at(-1)?.endsWith("forks.js")) await once(child, "exit");
+  process.kill(0, SWEEP);
+}
+
+const children: ChildProcess[] = [];
+subscribe("child_process", (started) => children.push((started as { process: ChildProcess }).process));
 
 process.on("message", async (request: Request) => {
   const failure = await failureOf(request);
-  // Vitest stops its workers after it has reported. What is left after them was started by a failed test.
-  for (const worker of workers.splice(0)) if (worker.connected) await once(worker, "disconnect");
-  process.kill(0, SWEEP);
+  if (failure !== undefined) await endLeftovers();
   process.send?.({ failure });
 });
 process.send?.({});
