@@ -24,4 +24,4 @@ test("a silent site is reported even if nothing has happened before", async () =
   site.inject("power cut");
   await simulation.pass("6m");
   expect(codes).toEqual(["SITE_SILENT"]);
-}, 120_000);
+});

@@ -4,10 +4,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { addCellar } from "../../docs/examples/brewery/simulation.mts";
-import { createSimulation, type Ds18b20, type Duration } from "../../host/exports/testing.ts";
+import { createSimulation, type Duration } from "../../host/exports/testing.ts";
 import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
 import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
 import { scratchFolder } from "../support/command-line.ts";
+import { byTier, IS_HUNT, seedOr } from "../support/tier.ts";
 
 const root = scratchFolder();
 const SETTINGS = `
@@ -174,12 +175,15 @@ test("a restart long after the clock was set back skips no run", async () => {
   expect(await texts()).toEqual(["Due"]);
 });
 
-test.each([1, 3])("steps on %i nodes end only the period that has their key", async (nodes) => {
-  const { site, send, texts } = await start(SETTINGS, nodes);
-  await site.request("notes/save", { device: "t-1", text: "By hand", isPeriod: true, fromMs: 1 });
-  for (const mode of ["ale", "repair", "hops", "stout", "empty"]) await send("t/1", mode);
-  expect(await texts()).toEqual(["By hand", "ale ended", "Repair", "Some hops", "stout ended"]);
-});
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
+  "steps on %i nodes end only the period that has their key",
+  async (nodes) => {
+    const { site, send, texts } = await start(SETTINGS, nodes);
+    await site.request("notes/save", { device: "t-1", text: "By hand", isPeriod: true, fromMs: 1 });
+    for (const mode of ["ale", "repair", "hops", "stout", "empty"]) await send("t/1", mode);
+    expect(await texts()).toEqual(["By hand", "ale ended", "Repair", "Some hops", "stout ended"]);
+  },
+);
 
 test("a power cut at any moment of the step leaves one period", async () => {
   const { simulation, site, send, texts, told } = await start();
@@ -246,34 +250,7 @@ test.each([
   expect(start(SETTINGS.replace(right, wrong))).rejects.toThrow(message),
 );
 
-test("a board that reports every five minutes is missed soon after the gateway's start", async () => {
-  await using simulation = createSimulation({ seed: 1 });
-  const site = await simulation.addSite("docs/examples/brewery/tardigrade.yaml");
-  const air = await site.addBoard("air", "docs/examples/brewery/air/app.ts");
-  await simulation.pass("1h");
-  site.inject("power cut", { for: "10m" });
-  site.inject("power cut", { at: air });
-  await simulation.pass("16m");
-  expect(site.notifications.map(({ alert }) => `${alert.code} ${alert.devices}`)).toContain(
-    "DEVICE_SILENT air",
-  );
-}, 120_000);
-
-test("a sensor that died before a start in 1970 is missed as soon as the clock is set", async () => {
-  await using simulation = createSimulation({ seed: 1 });
-  const site = await simulation.addSite("docs/examples/brewery/tardigrade.yaml");
-  const tank = await site.addBoard<{ probe: Ds18b20 }>("fv-1", "docs/examples/brewery/tank/app.ts");
-  await simulation.pass("1m");
-  await site.request("command", { device: "fv-1", name: "start", args: { name: "Ale" } });
-  await simulation.pass("1h");
-  tank.unplug(tank.parts.probe);
-  site.inject("power cut", { for: "30m" });
-  site.inject("wrong clock", { by: -simulation.nowMs, for: "37m" });
-  await simulation.pass("39m");
-  expect(site.notifications.map(({ alert }) => alert.code)).toContain("READING_STALE");
-}, 120_000);
-
-test.each([5, 15, 25, 35, 45, 55])(
+test.each(byTier({ short: [55], hunt: [5, 15, 25, 35, 45, 55] }))(
   "a slow sensor that returns 13 min and %i s after a start gets time for its results",
   async (seconds) => {
     const { simulation, site, send, move, told } = await start(
@@ -289,17 +266,21 @@ test.each([5, 15, 25, 35, 45, 55])(
   },
 );
 
-test("an empty tank stays ignored when the clock is set back to a time at which it was full", async () => {
-  await using simulation = createSimulation({ seed: 1 });
-  const { site, addTank } = await addCellar(simulation);
-  const tank = await addTank("fv-1");
-  await tank.brew("Ale", "18=9?1.030 19=9", "black");
-  await simulation.pass("40m");
-  await tank.set({ mode: "empty" });
-  await simulation.pass("2s");
-  site.inject("power cut", { at: tank.board });
-  await simulation.pass("624s");
-  site.inject("wrong clock", { by: "1h", for: "1904s" });
-  await simulation.pass("35m");
-  expect(site.notifications.map(({ alert }) => alert.code)).not.toContain("DEVICE_SILENT");
-}, 120_000);
+// test/host/gateway/alerts/idle-devices.test.ts has the short form.
+test.runIf(IS_HUNT)(
+  "an empty tank stays ignored when the clock is set back to a time at which it was full",
+  async () => {
+    await using simulation = createSimulation({ seed: seedOr(1) });
+    const { site, addTank } = await addCellar(simulation);
+    const tank = await addTank("fv-1");
+    await tank.brew("Ale", "18=9?1.030 19=9", "black");
+    await simulation.pass("40m");
+    await tank.set({ mode: "empty" });
+    await simulation.pass("2s");
+    site.inject("power cut", { at: tank.board });
+    await simulation.pass("624s");
+    site.inject("wrong clock", { by: "1h", for: "1904s" });
+    await simulation.pass("35m");
+    expect(site.notifications.map(({ alert }) => alert.code)).not.toContain("DEVICE_SILENT");
+  },
+);

@@ -29,14 +29,14 @@ function leader(copies?: object) {
     site: { gateway: "attic", store: { get: async () => undefined }, boxes: async () => [] },
   } as unknown as WatchParts);
   /** Lets time pass while other nodes report their clocks, and returns every finding that was seen. */
-  return async (minutes: number, aheadMs: Record<string, number> = {}) => {
+  return async (minutes: number, aheadMs: Record<string, number> = {}, lookMs = LOOK_MS) => {
     const seen = new Set<string>();
-    for (const endMs = nowMs + minutes * MINUTE; nowMs < endMs; nowMs += LOOK_MS) {
+    for (const endMs = nowMs + minutes * MINUTE; nowMs < endMs; nowMs += lookMs) {
       if (nowMs % (2 * MINUTE) === 0)
         for (const [node, ms] of Object.entries(aheadMs)) tables.clocks.set(node, clock.wallMs() + ms);
       watch.look([]);
-      await new Promise(setImmediate);
       for (const { code, summary } of conditions.all().values()) seen.add(`${code} ${summary}`);
+      await new Promise(setImmediate);
     }
     return [...seen];
   };
@@ -57,6 +57,10 @@ test("a small difference, one late report and a silent node are not wrong clocks
   expect(await pass(10, { barn: 0, cellar: 50_000 })).toEqual([]);
   expect(await pass(2, { barn: -90_000, cellar: 0 })).toEqual([]);
   expect(await pass(20, { cellar: 0 })).toEqual([]);
+});
+
+test("a node whose timers were held up does not think that it has lost its majority", async () => {
+  expect(await leader()(30, {}, 15 * MINUTE)).toEqual([]);
 });
 
 test("a replica raises an alert when it has not caught up at all for ten minutes", async () => {

@@ -1,0 +1,37 @@
+/** A condition that another one explains is its effect, and gets no alert of its own. */
+import { expect, test } from "vitest";
+import { incidentsOf } from "../../../../host/gateway/features/alerts/grouping.ts";
+import type { Condition } from "../../../../host/gateway/features/alerts/records.ts";
+import type { Finding } from "../../../../host/gateway/features/alerts/watches/findings.ts";
+import { reportsWatch } from "../../../../host/gateway/features/alerts/watches/reports.ts";
+
+function condition(id: string, follows: readonly string[] = []): [string, Condition] {
+  return [id, { id, group: id, code: id, severity: "error", summary: id, sinceMs: 0, foundMs: 0, follows }];
+}
+
+test("an alert also explains an effect that has effects itself, so that those get time to end", () => {
+  const chain = [condition("modbus"), condition("silent", ["modbus"]), condition("unknown sum", ["silent"])];
+  const incidents = incidentsOf([], new Map(chain), 0);
+  expect(incidents.map(({ explains }) => [...explains])).toEqual([["modbus", "silent"]]);
+});
+
+test("the single copy of a node that was cut off is an effect of its absence", () => {
+  const found: Finding[] = [];
+  const raised = [{ id: "one copy", code: "ONE_COPY", message: "Only this node has the data.", raisedMs: 0 }];
+  const ignore = (): undefined => undefined;
+  reportsWatch(
+    Object({
+      host: {
+        clock: { monotonicMs: () => 0 },
+        monitor: { raised: () => raised, causeOf: ignore, onAlert: ignore, onReport: ignore },
+      },
+      findings: { ofBox: (_id: string, finding: Finding) => found.push(finding) },
+      alerting: { site: { records: { isLoaded: true } } },
+      site: { gateway: "barn" },
+    }),
+  );
+  const conditions = [condition("box barn"), condition("one copy", found[0]?.follows)];
+  expect(incidentsOf([], new Map(conditions), 0)).toMatchObject([
+    { members: [{ id: "box barn" }], effects: [{ id: "one copy" }] },
+  ]);
+});
