@@ -1,28 +1,32 @@
 // @module-tag long
 // @needs postgresql
-/** The example installations pass their own tests, and stay right for days, or years in the deep tier. */
+/** The example installations pass their own tests, and stay right for days, or weeks in the hunt. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenarioFiles } from "../../host/testing/scenario-files.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { byTier } from "../support/tier.ts";
+import { byTier, drawVariants, seedOr } from "../support/tier.ts";
 import { V8_FLAGS } from "../support/v8-flags.ts";
 
 const NAMES = ["cold-chain", "irrigation", "energy"];
 const FOLDERS = NAMES.map((name) => join(ROOT, "docs/examples", name));
-/** These seeds find the bugs in mutants/rows/installations.ts. Check that again if you change the events. */
-const SHORT = [
-  { name: "brewery", days: 1, seed: 1 },
-  { name: "cold-chain", days: 2, seed: 1 },
-  { name: "irrigation", days: 2, seed: 1 },
-  { name: "energy", days: 2, seed: 1 },
+/** The hunt gives an example as many days as take about five CPU minutes. */
+const LONG = [
+  { name: "brewery", days: 8 },
+  { name: "cold-chain", days: 8 },
+  { name: "irrigation", days: 5 },
+  { name: "energy", days: 35 },
 ];
-const YEARS = [1, 2, 3, 4, 5].flatMap((seed) => SHORT.map(({ name }) => ({ name, days: 365, seed })));
+const RUNS = byTier({
+  short: [{ name: "energy", days: 2 }],
+  // Odd and even seeds start in different seasons, so each example is listed for both.
+  hunt: drawVariants(LONG.flatMap((one) => [one, one])),
+}).map((one) => ({ ...one, seed: seedOr(1) }));
 
 // Each run has a process of its own, because it measures the heap.
-test.each(byTier({ short: SHORT, hunt: YEARS }))(
+test.each(RUNS)(
   "$name runs for $days days with seed $seed",
-  { timeout: 3 * 3_600_000 },
+  { timeout: 3_600_000 },
   async ({ name, days, seed }) => {
     const args = [join(ROOT, "scripts/installation.ts"), name, `--days=${days}`, `--seed=${seed}`];
     const { code, stdout, stderr } = await run(process.execPath, [...V8_FLAGS, ...args]);

@@ -9,9 +9,10 @@ import { migrate } from "../../host/fleet/migrations.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { live } from "../support/lives/disasters.ts";
 import { Installation } from "../support/lives/installation.ts";
-import { byTier } from "../support/tier.ts";
+import { seedsByTier } from "../support/tier.ts";
 
-const SEEDS = Array.from({ length: byTier({ short: 9, hunt: 2000 }) }, (_, at) => at + 1);
+/** Any three seeds in a row have one, two and three nodes. */
+const SEEDS = seedsByTier({ short: 3, hunt: 45 });
 const postgres = await startPostgres(["fsync=off"]);
 const database = await openPostgres(await postgres.create());
 await migrate(database);

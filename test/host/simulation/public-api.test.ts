@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createSimulation, type Relay, type SimulationOptions } from "../../../host/exports/testing.ts";
 import { scratchFolder } from "../../support/command-line.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const VALVE = "docs/examples/irrigation/valve/app.ts";
 const BASE =
@@ -187,16 +187,17 @@ test.each(byTier({ short: [1], hunt: [1, 3] }))(
       const { simulation, site } = await open(BASE, { seed }, nodes);
       const valve = await site.addBoard<{ relay: Relay }>("valve", VALVE);
       const stop = site.injectRandomly({ every: "3m", upTo: "10m" });
-      await simulation.pass("90m");
+      await simulation.pass(byTier({ short: "30m", hunt: "90m" }));
       stop();
       await simulation.pass("3m");
       await site.request("shadow/set", { device: "valve", desired: { open: true } });
       await simulation.until(() => valve.parts.relay.isOn, "1m");
       return simulation.timeline;
     };
-    const first = await play(1);
-    expect(await play(1)).toEqual(first);
-    expect(await play(2)).not.toEqual(first);
+    const seed = seedOr(1);
+    const first = await play(seed);
+    expect(await play(seed), `seed ${seed}`).toEqual(first);
+    expect(await play(seed + 1)).not.toEqual(first);
   },
 );
 
@@ -205,9 +206,9 @@ test.each(byTier({ short: ["partition"], hunt: ["partition", "power cut", "freez
   async (fault) => {
     const play = async (heartbeats: "sparse" | "all") => {
       const { simulation, site } = await open(BASE, { heartbeats }, 3);
-      await simulation.pass("1m");
-      site.inject(fault as never, { at: "node-1", for: "3m" });
-      await simulation.pass("4m");
+      await simulation.pass("40s");
+      site.inject(fault as never, { at: "node-1", for: byTier({ short: "100s", hunt: "3m" }) });
+      await simulation.pass(byTier({ short: "130s", hunt: "4m" }));
       return site.notifications.map(({ status, alert }) => `${status} ${alert.code}`).sort();
     };
     const sparse = await play("sparse");

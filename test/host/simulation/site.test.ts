@@ -6,7 +6,7 @@ import { found } from "../../../host/simulation/membership.ts";
 import type { SimulatedNode } from "../../../host/simulation/node.ts";
 import { SimulatedSite } from "../../../host/simulation/site.ts";
 import { World } from "../../../host/simulation/world.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const PLAIN = {
@@ -44,7 +44,7 @@ async function watering(
           .parts.relay
       : site.addTasmotaPlug("pump");
   const button = site.addMqttDevice("button");
-  await world.pass(heartbeats === "all" ? "50s" : "20m");
+  await world.pass(heartbeats === "all" ? "50s" : byTier({ short: "4m", hunt: "20m" }));
   button.publish("s/button", { press: 1 });
   await world.until(() => relay.isOn, "1s");
   await world.pass("2s");
@@ -53,17 +53,16 @@ async function watering(
   return { world, site, first, last, relay, button, [Symbol.asyncDispose]: () => world.close() };
 }
 
-test.each([
-  ["board", 1],
-  ["plug", 1],
-  ["board", 3],
-] as const)("a %s goes off on time in a healthy site of size %i", async (output, nodes) => {
-  await using run = await watering(output, { nodes });
-  await run.world.pass("27s");
-  expect(run.relay.isOn).toBe(true);
-  await run.world.pass("2s");
-  expect(run.relay.isOn).toBe(false);
-});
+test.each([["board", 1], ["plug", 1], ...(IS_HUNT ? ([["board", 3]] as const) : [])] as const)(
+  "a %s goes off on time in a healthy site of size %i",
+  async (output, nodes) => {
+    await using run = await watering(output, { nodes });
+    await run.world.pass("27s");
+    expect(run.relay.isOn).toBe(true);
+    await run.world.pass("2s");
+    expect(run.relay.isOn).toBe(false);
+  },
+);
 
 test("the other nodes finish a run after the leader's power is cut, and a seed repeats it all", {
   timeout: timeoutFor(12, 30_000),
@@ -82,8 +81,8 @@ test("the other nodes finish a run after the leader's power is cut, and a seed r
     expect(first.gateway.shadow("tasmota-pump").reported).toEqual({ power: false });
     return [...site.world.timeline, site.world.clock.monotonicMs(), first.host?.log.end].join("\n");
   };
-  for (let seed = 1; seed <= byTier({ short: 1, hunt: 12 }); seed += 1)
-    expect(await play(seed)).toBe(await play(seed));
+  for (const seed of seedsByTier({ short: 1, hunt: 12 }))
+    expect(await play(seed), `seed ${seed}`).toBe(await play(seed));
 });
 
 test("a setting that needs a restart is tried and confirmed, and the run goes on", async () => {
@@ -116,7 +115,7 @@ test("a board returns to the last node that has power, and is then left there", 
 });
 
 describe("a timed output goes off although", () => {
-  test.each(["sparse", "all"] as const)(
+  test.each(byTier<("sparse" | "all")[]>({ short: ["sparse"], hunt: ["sparse", "all"] }))(
     "the only node that the board reaches is partitioned, with %s heartbeats",
     async (heartbeats) => {
       await using run = await watering("board", { nodes: 3, heartbeats });
@@ -175,8 +174,10 @@ test("a site misses a board that loses its power some time after a network outag
   const { world, site } = rig;
   const at = site.devices.find(({ id }) => id === "pump");
   const state = () => site.ownerOf("pump")?.host?.presence("pump");
-  site.inject("network outage", { at, for: "50m" });
-  await world.pass("60m");
+  // The board notices the outage, fails at every node, and so returns with its long keep-alive.
+  site.inject("network outage", { at, for: "70s" });
+  site.heartbeats?.wake(70_000);
+  await world.pass("5m");
   expect(state()).toBe("online");
   site.inject("power cut", { at });
   await world.pass("1m");

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A plug that has a timer and shows its restarts, on a whole simulated node. The tests watch its relay. */
 import { expect, onTestFinished, test } from "vitest";
 import { SimulatedSite } from "../../../host/simulation/site.ts";

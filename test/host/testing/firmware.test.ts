@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardigrade/testing` where a test or its app goes wrong; firmware/apps has the tests that go well. */
 import { expect, test } from "vitest";
 import { parsePairs } from "../../../host/cli/site/site-commands.ts";

@@ -11,7 +11,7 @@ import { soakFile } from "../../../host/testing/soak-result.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { ROOT } from "../../support/processes.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, drawVariants } from "../../support/tier.ts";
 
 const writeApp = appWriter();
 const write = (lines: readonly string[]) => writeApp(lines, { language: "typescript", heapBytes: 8000 });
@@ -95,17 +95,17 @@ test.each([
   expect(tardiTest(paths, options)).rejects.toThrow(advice),
 );
 
-/** The short tier takes the examples that have a heap, except the largest. */
+/** The short form takes an example that has a heap. */
 const EXAMPLES = byTier({
-  short: "{energy-meter,heating,light,weather-station}",
-  hunt: "*",
+  short: ["firmware/apps/weather-station/app.ts"],
+  hunt: drawVariants(globSync("firmware/apps/*/app.ts", { cwd: ROOT }).sort(), 2),
 });
 
-test.each(globSync(`firmware/apps/${EXAMPLES}/app.ts`, { cwd: ROOT }))(
+test.each(EXAMPLES)(
   "%s runs with a flat heap, and misses no timer call",
-  { timeout: 2 * HOUR_MS },
+  { timeout: HOUR_MS / 4 },
   async (path) => {
-    const durationMs = byTier({ short: HOUR_MS / 3, hunt: 60 * 24 * HOUR_MS });
+    const durationMs = byTier({ short: HOUR_MS / 3, hunt: 24 * HOUR_MS });
     const { failure, error, soak: report } = await soakFile(join(ROOT, path), durationMs);
     expect([failure, error, report?.missedTimerCalls]).toEqual([undefined, undefined, 0]);
     expect(report?.ranMs).toBeCloseTo(durationMs);

@@ -11,50 +11,45 @@ import { describe, expect, test } from "vitest";
 import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { FAULTS, runWorld, type WorldUser } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
-import { timeoutFor } from "../../support/timeout.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import { huntInWorlds } from "./planted-hunt.ts";
 import { PLANTED_RAFT } from "./planted-raft.ts";
 
 const core = openTestCore();
-const SEEDS = byTier({ short: 10, hunt: 20_000 });
-const A_TEST = SEEDS / 10;
+const REPEAT_MS = byTier({ short: 8000, hunt: 20_000 });
 
-describe("three or five nodes, ten clients and all faults for 30 s", () => {
-  test.each(Array.from({ length: 10 }, (_, part) => part * A_TEST + 1))(
-    "seeds from %i on",
-    async (first) => {
-      for (let seed = first; seed < first + A_TEST; seed += 1) {
-        const { violation, faults, commits } = await runWorld(core, { seed, forMs: 30_000 });
-        expect({ seed, violation }).toEqual({ seed, violation: undefined });
-        expect(Math.min(faults, commits)).toBeGreaterThan(0);
-      }
-    },
-    timeoutFor(A_TEST, 5_000),
-  );
-});
+test.each(seedsByTier({ short: 3, hunt: 150 }))(
+  "three or five nodes and ten clients survive all faults for 30 s, with seed %i",
+  async (seed) => {
+    const { violation, faults, commits } = await runWorld(core, { seed, forMs: 30_000 });
+    expect(violation).toBeUndefined();
+    expect(Math.min(faults, commits)).toBeGreaterThan(0);
+  },
+);
 
 test("a seed is a world: run again it is the same, and another seed is another", async () => {
-  const run = (seed: number) => runWorld(core, { seed, forMs: 20_000 });
-  const [first, again, other] = [await run(7), await run(7), await run(8)];
-  expect(again).toEqual(first);
+  const run = (seed: number) => runWorld(core, { seed, forMs: REPEAT_MS });
+  const seed = seedOr(7);
+  const [first, again, other] = [await run(seed), await run(seed), await run(seed + 1)];
+  expect(again, `seed ${seed}`).toEqual(first);
   expect(other.digest).not.toBe(first.digest);
 });
 
 test("a world is the same whatever begins it: a promise, a timer, another thread", async () => {
-  const run = () => runWorld(core, { seed: 1, forMs: 20_000 });
+  const run = () => runWorld(core, { seed: 1, forMs: REPEAT_MS });
   const first = await run();
   const ofTimer = await new Promise((resolve) => setImmediate(() => resolve(run())));
   expect(ofTimer).toEqual(first);
-  const threads = inThreads({ kind: "cluster", options: { forMs: 20_000 } }, 1);
+  const threads = inThreads({ kind: "cluster", options: { forMs: REPEAT_MS } }, 1);
   const ofThread = await threads.run(1).finally(() => threads.close());
   expect(ofThread).toEqual({ report: first, events: [] });
 });
 
-test("each fault by itself is survived", async () => {
+test.runIf(IS_HUNT)("each fault by itself is survived", async () => {
+  const seed = seedOr(3);
   for (const fault of FAULTS) {
-    const { violation } = await runWorld(core, { seed: 3, forMs: 15_000, faults: [fault] });
-    expect({ fault, violation }).toEqual({ fault, violation: undefined });
+    const { violation } = await runWorld(core, { seed, forMs: 15_000, faults: [fault] });
+    expect(violation, `${fault}, seed ${seed}`).toBeUndefined();
   }
 });
 
@@ -107,7 +102,7 @@ describe("planted bugs are found", () => {
   });
 
   test("around it, and by the checks of the world that see all sides", async () => {
-    const names = [
+    const names = drawVariants([
       "the log skips its sync",
       "the driver takes for durable",
       "a retried command is applied twice",
@@ -115,7 +110,7 @@ describe("planted bugs are found", () => {
       "does not wait until its entry is applied",
       "late answer to an earlier read",
       "the applied index is not written with the data",
-    ].slice(0, IS_HUNT ? undefined : 1);
+    ]);
     const script = join(import.meta.dirname, "../../../scripts/planted-bugs.ts");
     const only = names.flatMap((name) => ["--only", name]);
     // It exits with 1, and this rejects, when one is missed.

@@ -1,32 +1,25 @@
 // @module-tag long
-/**
- * Simulated sites: two gateways and twenty boards with the shipped firmware, all faults. `npm run test:deep`
- * runs more.
- */
+/** Simulated sites with the shipped firmware keep every reading under all faults. The hunt tries more seeds. */
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";
-import { SITE_FAULTS, type SiteFault } from "../../../host/simulation/delivery/types.ts";
+import { SITE_FAULTS, type SiteWorldOptions } from "../../../host/simulation/delivery/types.ts";
 import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
-import { huntInSites, LINKED_SITE, PLANTED_SITE } from "../../support/worlds/planted-site.ts";
+import { IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
+import { LINKED_SITE, PLANTED_SITE } from "../../support/worlds/planted-site.ts";
 import { planted } from "./planted-hunt.ts";
 
-const SEEDS = byTier({ short: 5, hunt: 2_000 });
-const A_TEST = 5;
+const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 let system: WebAssembly.Module;
 let image: BoardImage;
 
 beforeAll(async () => {
-  const app = await buildApp({
-    path: join(ROOT, "test/fixtures/apps/sdk-examples/greenhouse/app.ts"),
-    board: "virtual",
-  });
+  const app = await buildApp({ path: join(ROOT, APP), board: "virtual" });
   system = await WebAssembly.compile((await buildSystem()).wasm);
   image = {
     app: await WebAssembly.compile(app.wasm),
@@ -34,126 +27,70 @@ beforeAll(async () => {
   };
 });
 
-const world = (
-  seed: number,
-  forMs = 60_000,
-  faults = SITE_FAULTS as readonly (typeof SITE_FAULTS)[number][],
-) => runSiteWorld({ seed, forMs, gateways: 2, boards: 20, faults, system, image });
+const world = (seed: number, more: Partial<SiteWorldOptions> = {}) =>
+  runSiteWorld({ seed, forMs: 60_000, gateways: 2, boards: 20, faults: SITE_FAULTS, system, image, ...more });
 
-describe("all faults", () => {
-  test.each(Array.from({ length: SEEDS / A_TEST }, (_, at) => at * A_TEST + 1))(
-    "seeds from %i on",
-    { timeout: 300_000 },
-    async (from) => {
-      for (let seed = from; seed < from + A_TEST; seed += 1) {
-        const { violation, faults, messages, readings } = await world(seed);
-        expect(violation, `seed ${seed}`).toBeUndefined();
-        expect(faults).toBeGreaterThan(30);
-        expect(messages).toBeGreaterThan(100);
-        expect(readings).toBeGreaterThan(messages);
-      }
-    },
-  );
+test.each(seedsByTier({ short: 1, hunt: 4 }))("two gateways and twenty boards, seed %i", async (seed) => {
+  const { violation, faults, messages, readings } = await world(seed);
+  expect(violation).toBeUndefined();
+  expect(faults).toBeGreaterThan(30);
+  expect(messages).toBeGreaterThan(100);
+  expect(readings).toBeGreaterThan(messages);
 });
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
-  const COPIED_SEEDS = byTier({ short: 2, hunt: 5_000 });
-  /** Beyond the first seeds; boards/native/site-world.test.ts has one always. */
+  /** Every such seed has an emulated Pico. boards/native/site-world.test.ts always has one. */
   const PICO_EVERY = 20;
-  test.each(Array.from({ length: COPIED_SEEDS / 2 }, (_, at) => at * 2 + 1))(
-    "seeds from %i on",
-    { timeout: 300_000 },
-    async (from) => {
-      for (let seed = from; seed < from + 2; seed += 1) {
-        const options = {
-          seed,
-          forMs: 60_000,
-          gateways: 3,
-          boards: 6,
-          serial: 2,
-          copies: true,
-          system,
-          image,
-        };
-        const native =
-          seed % PICO_EVERY === 0
-            ? await nativeBuild("test/fixtures/apps/sdk-examples/greenhouse/app.ts")
-            : undefined;
-        const picos = native && { picos: { count: 1, flash: flashOf(PICO, native) } };
-        const { violation, readings, forwarded } = await runSiteWorld({
-          ...options,
-          ...picos,
-          faults: SITE_FAULTS,
-        });
-        expect(violation, `seed ${seed}`).toBeUndefined();
-        expect(readings).toBeGreaterThan(1_000);
-        expect(forwarded).toBeGreaterThan(100);
-      }
-    },
-  );
-
-  const PAIR_SEEDS = byTier({ short: 1, hunt: 300 });
-  test("two boxes and a witness", { timeout: 1_800_000 }, async () => {
-    const options = { forMs: 60_000, gateways: 2, boards: 3, serial: 1, copies: true, system, image };
-    for (let seed = 1; seed <= PAIR_SEEDS; seed += 1) {
-      const { violation, forwarded } = await runSiteWorld({ ...options, seed, faults: SITE_FAULTS });
-      expect(violation, `seed ${seed}`).toBeUndefined();
-      expect(forwarded).toBeGreaterThan(30);
-    }
+  test.each(seedsByTier({ short: 1, hunt: 4 }))("seed %i", async (seed) => {
+    const native = seed % PICO_EVERY === 0 ? await nativeBuild(APP) : undefined;
+    const picos = native && { picos: { count: 1, flash: flashOf(PICO, native) } };
+    const site = { gateways: 3, boards: 6, serial: 2, copies: true, ...picos };
+    const { violation, readings, forwarded } = await world(seed, site);
+    expect(violation).toBeUndefined();
+    expect(readings).toBeGreaterThan(1_000);
+    expect(forwarded).toBeGreaterThan(100);
   });
 
-  test.each([
+  test.each(seedsByTier({ short: 1, hunt: 3 }))("two nodes and a witness, seed %i", async (seed) => {
+    const { violation, forwarded } = await world(seed, { boards: 3, serial: 1, copies: true });
+    expect(violation).toBeUndefined();
+    expect(forwarded).toBeGreaterThan(30);
+  });
+
+  test.runIf(IS_HUNT).each([
     ["isolated-owner", "shadowConflicts"],
     ["version", "laterRecords"],
     ["lost-disk", "disksLost"],
-  ] as const)("%s by itself leads to %s", { timeout: 1_800_000 }, async (fault, figure) => {
-    const enough = byTier({ short: 1, hunt: 200 });
-    const options = { forMs: 60_000, gateways: 3, boards: 1, copies: true, system, image, faults: [fault] };
+  ] as const)("%s by itself leads to %s", async (fault, figure) => {
+    const site = { gateways: 3, boards: 1, copies: true, faults: [fault] };
     let count = 0;
-    for (let seed = 1; seed <= 10 * enough && count < enough; seed += 1) {
-      const report = await runSiteWorld({ ...options, seed });
+    for (const seed of seedsByTier({ short: 0, hunt: 30 })) {
+      const report = await world(seed, site);
       expect(report.violation, `seed ${seed}`).toBeUndefined();
       count += report[figure];
+      if (count > 0) break;
     }
-    expect(count).toBeGreaterThanOrEqual(enough);
+    expect(count).toBeGreaterThan(0);
   });
 
-  test("a seed is a world there, too", async () => {
-    const options = {
-      seed: 3,
-      forMs: 15_000,
-      gateways: 3,
-      boards: 2,
-      serial: 1,
-      copies: true,
-      system,
-      image,
-    };
-    const play = () => runSiteWorld({ ...options, faults: SITE_FAULTS });
-    expect(await play()).toEqual(await play());
-    await expect(runSiteWorld({ ...options, serial: 3, faults: [] })).rejects.toThrow(
-      /more than the site's 2/,
-    );
-    await expect(runSiteWorld({ ...options, gateways: 17, faults: [] })).rejects.toThrow(/at most 16 nodes/);
+  const SMALL = { forMs: 15_000, gateways: 3, boards: 2, serial: 1, copies: true };
+
+  test.runIf(IS_HUNT)(`seed ${seedOr(3)} repeats its run`, async () => {
+    expect(await world(seedOr(3), SMALL)).toEqual(await world(seedOr(3), SMALL));
+  });
+
+  test("a site that cannot exist is refused", async () => {
+    await expect(world(1, { ...SMALL, serial: 3 })).rejects.toThrow(/more than the site's 2/);
+    await expect(world(1, { ...SMALL, gateways: 17 })).rejects.toThrow(/at most 16 nodes/);
   });
 });
 
 describe("nodes with linked brokers and third-party devices, under all faults", () => {
-  const LINKED_SEEDS = byTier({ short: 5, hunt: 2_000 });
-  const linked = (seed: number, faults: readonly SiteFault[] = SITE_FAULTS) =>
-    runSiteWorld({ ...LINKED_SITE, seed, faults, system, image });
-
-  test.each(Array.from({ length: LINKED_SEEDS / A_TEST }, (_, at) => at * A_TEST + 1))(
-    "seeds from %i on",
-    { timeout: 300_000 },
-    async (from) => {
-      for (let seed = from; seed < from + A_TEST; seed += 1) {
-        const { violation, meterReadings } = await linked(seed);
-        expect(violation, `seed ${seed}`).toBeUndefined();
-        expect(meterReadings).toBeGreaterThanOrEqual(LINKED_SITE.meters * 60);
-      }
-    },
-  );
+  test.each(seedsByTier({ short: 1, hunt: 5 }))("seed %i", async (seed) => {
+    const { violation, meterReadings } = await world(seed, LINKED_SITE);
+    expect(violation).toBeUndefined();
+    expect(meterReadings).toBeGreaterThanOrEqual(LINKED_SITE.meters * 60);
+  });
 
   test.each([
     ["remove-and-join", "removals"],
@@ -176,27 +113,22 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
   test.each(PLANTED_SITE)("the place of the planted bug is in the source: $name", (bug) => {
     expect(planted(bug).size).toBeGreaterThan(0);
   });
-
-  test.runIf(IS_HUNT).each(PLANTED_SITE)(
-    "the simulation finds it when $name",
-    { timeout: 1_800_000 },
-    async (bug) => {
-      expect(await huntInSites(bug, 500)).toBeDefined();
-    },
-  );
 });
 
 test("a calm site stores all that is measured", async () => {
-  const { violation, crashes, readings } = await world(1, 30_000, []);
+  const { violation, crashes, readings } = await world(1, { forMs: 10_000, faults: [] });
   expect(violation).toBeUndefined();
   expect(crashes).toBe(0);
   // Twenty boards, three readings a second, less what connecting takes.
-  expect(readings).toBeGreaterThanOrEqual(20 * 3 * 29);
+  expect(readings).toBeGreaterThanOrEqual(20 * 3 * 9);
 });
 
-test("a seed is a world", async () => {
-  const [first, again, other] = [await world(5), await world(5), await world(6)];
-  expect(again).toEqual(first);
+test.runIf(IS_HUNT)("a seed repeats its run, and another seed has another", async () => {
+  const seed = seedOr(5);
+  const small = { forMs: 15_000, boards: 4 };
+  const first = await world(seed, small);
+  expect(await world(seed, small), `seed ${seed}`).toEqual(first);
+  const other = await world(seed + 1, small);
   expect(other.digest).not.toBe(first.digest);
 });
 

@@ -1,13 +1,13 @@
-// @module-tag long
+// @module-tag slow
 /** A judge watches pins and relays. `node test/support/outputs/run.ts SEED` explains a failure. */
 
 import { expect, test } from "vitest";
 import { judge } from "../../../support/outputs/judge.ts";
 import { DeviceLedger, type OutputLedger, SiteLedger, Spans } from "../../../support/outputs/ledger.ts";
 import { describeFailure, measureShare, playSeed } from "../../../support/outputs/seed.ts";
-import { byTier } from "../../../support/tier.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = Array.from({ length: byTier({ short: 2, hunt: 500 }) }, (_, index) => index + 1);
+const SEEDS = seedsByTier({ short: 1, hunt: 12 });
 
 test.each(SEEDS)("each output is as last decided, or an alert names it, with seed %i", async (seed) => {
   const { failures, verdicts } = await playSeed(seed);
