@@ -152,3 +152,10 @@ test("when the clock is set, a time that it gave moves, and one that a person ga
     { note: "batch", fromMs: 10, toMs: 6000 },
   ]);
 });
+
+test("the report of a running period has the notes up to now, the earliest first", async () => {
+  const { service, save } = await open();
+  await save({ ...BATCH, fromMs: 100, isPeriod: true });
+  for (const fromMs of [99, 200, 5000, 5001]) await save({ fromMs });
+  expect((await service.report(BATCH)).notes.map(({ fromMs }) => fromMs)).toEqual([200, 5000]);
+});

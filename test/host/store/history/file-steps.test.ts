@@ -110,3 +110,21 @@ test("a damaged file is replaced once, and stays until the next tidying", async 
   expect(await files.newest()).toMatchObject([{ generation: 2 }]);
   expect(keysIn(files.store)).toEqual([keyOf("a")]);
 });
+
+test("writing pauses after it has copied a page and after it has deleted one, and closes its draft", async () => {
+  const { files, disk, add } = await filedDay();
+  await add("b");
+  const close = vi.fn(async () => {});
+  const watched = disk.mount();
+  const open = watched.open.bind(watched);
+  vi.spyOn(watched, "open").mockImplementation(async (path, options) => {
+    const file = await open(path, options);
+    return path.endsWith("draft") ? Object.assign(file, { close }) : file;
+  });
+  const leftAtPauses: number[] = [];
+  await new HistoryFiles(files.database, watched).write(period, 6, async () => {
+    leftAtPauses.push(keysIn(files.database).length);
+  });
+  expect(leftAtPauses).toEqual([1, 0]);
+  expect(close).toHaveBeenCalledOnce();
+});
