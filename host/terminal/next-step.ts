@@ -1,6 +1,6 @@
 /**
  * Writes a command that the user should run next, so that it works when it is pasted into their shell.
- * test/packages/next-steps.test.ts finds every such command in the sources, and runs it.
+ * test/packages/next-steps.test.ts finds every such command in the sources, and checks that it parses.
  */
 
 /** Options by their long names. An option without a value is left out. */

@@ -1,5 +1,5 @@
 // @module-tag slow
-/** The ways of installing and starting the package that next-steps.test.ts cannot set up cheaply. */
+/** The ways of installing and starting the package that journeys.test.ts cannot set up cheaply. */
 import { cpSync, existsSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";

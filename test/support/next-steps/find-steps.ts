@@ -23,12 +23,6 @@ export function stepsInSources(): ReadonlyMap<string, readonly string[]> {
   return found;
 }
 
-/** Returns whether a step in the sources can have printed this line. */
-export function isSourceOf(step: string, line: string): boolean {
-  const parts = step.split(/ ?…/).map((part) => part.replace(/[^\w ]/g, "\\$&"));
-  return new RegExp(`^(npx )?${parts.join(".*")}$`).test(line);
-}
-
 function stepsBelow(node: ts.Node): readonly string[] {
   // Errors and the help are not what a command prints when it succeeds.
   const isError =
@@ -44,7 +38,18 @@ function stepsBelow(node: ts.Node): readonly string[] {
 
 function textOf(node: ts.Node): string {
   if (ts.isTemplateExpression(node))
-    return [node.head.text, ...node.templateSpans.map(({ literal }) => literal.text)].join("…");
+    return node.templateSpans.reduce(
+      (text, { expression, literal }) => text + placeholderOf(expression) + literal.text,
+      node.head.text,
+    );
   // The string may be continued on the next line.
   return ts.isStringLiteralLike(node) ? node.text.replace(/ $/, " …") : "";
+}
+
+/** `nextStep` turns each key of an object into an option. */
+function placeholderOf(value: ts.Expression): string {
+  if (!ts.isObjectLiteralExpression(value)) return "…";
+  return value.properties
+    .map(({ name }) => (name ? `--${name.getText().replaceAll('"', "")} …` : "…"))
+    .join(" ");
 }
