@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { cached, cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import type { AppComponentOptions } from "../../../boards/toolchain/component/parts.ts";
@@ -14,6 +14,7 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { LWIP_SOURCES, MBEDTLS_SOURCES } from "../../../scripts/test-programs.ts";
 import { type QemuBoard, qemuBoard } from "../boards/qemu-board.ts";
+import { cachedOnce } from "../build-once.ts";
 import { KEY } from "../updates/releases.ts";
 import { FIXTURES, keyOf, MACHINES, STRICT } from "./programs.ts";
 
@@ -156,7 +157,7 @@ async function link(machine: NetworkedMachine, folder: string, sources: readonly
     ...["-isystem", join(LWIP_SOURCES, "src/include"), "-isystem", join(MBEDTLS_SOURCES, "include")],
   ];
   const key = digestOf(["network libraries", ...common, ...LWIP, ...MBEDTLS, ...fixtures(".h")]);
-  await cached(key, [], async (at) => {
+  await cachedOnce(key, [], async (at) => {
     await run(`${prefix}gcc`, [...common, "-c", ...LWIP, ...MBEDTLS], at);
   });
   const inputs = [
@@ -189,7 +190,7 @@ function built(
     builds.get(`${target} ${app}`) ??
     component.then(async (files) => {
       const key = keyOf(files, digestOf([target, readFileSync(import.meta.filename), ...fixtures("")]));
-      await cached(key, [], async (folder) => {
+      await cachedOnce(key, [], async (folder) => {
         await writeComponent(folder, files);
         await make(
           folder,

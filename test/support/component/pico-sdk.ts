@@ -4,10 +4,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Circuit } from "../../../boards/parts/circuit.ts";
-import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder } from "../../../boards/toolchain/cache.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import type { TargetBoard } from "../boards/target.ts";
+import { cachedOnce } from "../build-once.ts";
 import { wrapStores } from "../real-rom/wrapped-stores.ts";
 import { unpacked } from "./npm-packages.ts";
 import { FIXTURES, keyOf, STRICT } from "./programs.ts";
@@ -96,7 +97,7 @@ set_source_files_properties(\${PICO_SDK_PATH}/src/rp2_common/pico_cxx_options/ne
 set_target_properties(program PROPERTIES LINKER_LANGUAGE C)
 `;
   const key = keyOf(files, project);
-  const [nm] = await cached(key, ["nm.txt"], async (folder) => {
+  const [nm] = await cachedOnce(key, ["nm.txt"], async (folder) => {
     await writeComponent(join(folder, "tardigrade"), files);
     await writeFile(join(folder, "CMakeLists.txt"), project);
     await run("cmake", ["-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=MinSizeRel"], folder);

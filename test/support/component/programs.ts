@@ -2,10 +2,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { cached, cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { MPS2_COMMAND } from "../boards/qemu-board.ts";
+import { cachedOnce } from "../build-once.ts";
 
 export const FIXTURES = join(import.meta.dirname, "../../fixtures/component");
 /** A user's project may well treat these warnings as errors. */
@@ -62,7 +63,7 @@ target_link_libraries(program PRIVATE ${library})
 target_link_options(program PRIVATE -nostartfiles -Wl,--gc-sections,-e,0,--defsym=MEMORY_START=${start}
   -T${join(FIXTURES, "machine.ld")})
 `;
-  const [image] = await cached(keyOf(files, project), ["program.bin"], async (folder) => {
+  const [image] = await cachedOnce(keyOf(files, project), ["program.bin"], async (folder) => {
     await writeComponent(join(folder, "component"), files);
     await writeFile(join(folder, "CMakeLists.txt"), project);
     await run("cmake", ["-B", "build", "-G", "Ninja"], folder);
@@ -89,7 +90,7 @@ export async function bareImage(
       "-lm",
     ],
   ];
-  const [image] = await cached(keyOf(files, args.join(" ")), ["program.bin"], async (folder) => {
+  const [image] = await cachedOnce(keyOf(files, args.join(" ")), ["program.bin"], async (folder) => {
     await writeComponent(folder, files);
     await run(`${prefix}gcc`, [...args, "-o", "program"], folder);
     await run(`${prefix}objcopy`, ["-O", "binary", "program", "program.bin"], folder);
@@ -108,7 +109,7 @@ export async function hostProgram(
   linkFlags: readonly string[] = [],
 ): Promise<string> {
   const key = keyOf(files, [...fixtures, compiler, ...flags, "/", ...linkFlags].join(" "));
-  await cached(key, [], async (folder) => {
+  await cachedOnce(key, [], async (folder) => {
     await writeComponent(folder, files);
     const sources = [...files.keys()].filter((path) => path.endsWith(".c"));
     await run(compiler, [...STRICT, ...flags, "-c", ...sources], folder);

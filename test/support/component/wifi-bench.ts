@@ -10,7 +10,7 @@ import { createInterface } from "node:readline";
 import { generate, type Packet, parser } from "mqtt-packet";
 import { onTestFinished } from "vitest";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
-import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder } from "../../../boards/toolchain/cache.ts";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
@@ -18,6 +18,7 @@ import type { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { checkedRequest } from "../../../host/gateway/bridge/requests.ts";
 import { openWifiRelay } from "../../../host/gateway/features/wifi/relay.ts";
 import type { Broker } from "../../../host/io/seams.ts";
+import { cachedOnce } from "../build-once.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { keyOf } from "./programs.ts";
 import { COMPILED, type Port, standInsOf } from "./wifi-ports.ts";
@@ -58,7 +59,7 @@ export async function benchProgram(port: Port): Promise<string> {
     "program",
   ];
   const key = keyOf(files, args.join(" "));
-  await cached(key, [], async (folder) => {
+  await cachedOnce(key, [], async (folder) => {
     await writeComponent(folder, files);
     await run("gcc", args, folder);
   });

@@ -4,10 +4,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
-import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { cacheFolder } from "../../../boards/toolchain/cache.ts";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
+import { cachedOnce } from "../build-once.ts";
 import { keyOf } from "./programs.ts";
 
 const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
@@ -41,7 +42,7 @@ export async function portProgram(port: string, app = "app.ts", trusted?: string
   const fixtures = ["world.c", ...standInsOf(board)].map((name) => `sdk/${name}`);
   const args = [...FLAGS, "-Iinclude", "-Iport", "-Isdk", ...fixtures];
   const key = keyOf(files, [...args, ...sources].join(" "));
-  await cached(key, [], async (folder) => {
+  await cachedOnce(key, [], async (folder) => {
     await writeComponent(folder, files);
     await run("gcc", [...args, ...sources, "-lm", "-o", "program"], folder);
   });

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { exclusively } from "../build-once.ts";
 import { ROOT, run } from "../processes.ts";
 
 const CACHE = join(ROOT, "build/environments");
@@ -14,19 +15,26 @@ export async function cached(
 ): Promise<string> {
   const hash = inputs.reduce((sum, input) => sum.update(input), createHash("sha256")).digest("hex");
   const folder = join(CACHE, `${name}.${hash.slice(0, 12)}`);
-  if (existsSync(folder)) return folder;
+  await exclusively(name, async () => {
+    if (!existsSync(folder)) await replace(name, folder, fill);
+  });
+  return folder;
+}
+
+async function replace(
+  name: string,
+  folder: string,
+  fill: (folder: string) => Promise<unknown>,
+): Promise<void> {
   mkdirSync(CACHE, { recursive: true });
-  for (const old of globSync(join(CACHE, `${name}.*`)))
-    if (old !== folder) rmSync(old, { recursive: true, force: true });
+  for (const old of globSync(join(CACHE, `${name}.*`))) rmSync(old, { recursive: true, force: true });
   const draft = mkdtempSync(join(CACHE, "draft-"));
   try {
     await fill(draft);
-    // Another test file may have built the same in the meantime.
-    if (!existsSync(folder)) renameSync(draft, folder);
+    renameSync(draft, folder);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }
-  return folder;
 }
 
 /** Runs a program, and returns its standard output. If the program fails, the error has its output. */
