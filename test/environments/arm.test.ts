@@ -3,9 +3,8 @@
 import { describe } from "vitest";
 import { installArm } from "../support/environments/arm.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
-describe.runIf(IS_HUNT)("64-bit Arm Linux under QEMU", () => {
+describe("64-bit Arm Linux under QEMU", () => {
   testEnvironment(installArm, [
     "images equal those that are built on x64 Linux",
     "the library runs policies, actors and tasks",

@@ -14,7 +14,6 @@ import { packedTarball } from "../support/environments/tarball.ts";
 import { isolated } from "../support/namespaces.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { needDebianPackages } from "../support/programs.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
 const PROJECT = JSON.stringify({
   type: "module",
@@ -37,7 +36,7 @@ const EMBEDDED_GATEWAY = `
   }
   export const google = async (request, response) => response.json(await aws());`;
 
-describe.runIf(IS_HUNT)("in a function runtime", () => {
+describe("in a function runtime", () => {
   let project: string;
 
   beforeAll(async () => {

@@ -2,6 +2,7 @@
 /**
  * The files of docs/deploy under real Kubernetes, Docker and systemd, each in a fresh QEMU guest. A meter
  * outside the guest records what the gateway acknowledges. The tests of one guest build on each other.
+ * The hunt's seed chooses the guest.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,15 +12,15 @@ import { Guest } from "../support/environments/guest.ts";
 import { DEPLOY, guestDisks } from "../support/environments/guest-disks.ts";
 import { Cluster } from "../support/environments/kubernetes.ts";
 import { EXPORT, METER_RULE, Meter, PASSWORD } from "../support/environments/meter.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { drawVariants } from "../support/tier.ts";
 
-const deep = describe.runIf(IS_HUNT);
+const [GUEST] = drawVariants(["kubernetes", "compose", "systemd"] as const);
 const timeout = 3_600_000;
 const ADD_ADMIN = "user add admin --role admin --password-stdin";
 
 const deployed = (name: string): string => readFileSync(join(DEPLOY, name), "utf8");
 
-deep("kubernetes.yaml", { timeout }, () => {
+describe.runIf(GUEST === "kubernetes")("kubernetes.yaml", { timeout }, () => {
   const POD = "pod/tardigrade-0";
   const NODE_PORT = 31_883;
   const VOLUME = {
@@ -114,7 +115,7 @@ deep("kubernetes.yaml", { timeout }, () => {
   });
 });
 
-deep("compose.yaml", { timeout }, () => {
+describe.runIf(GUEST === "compose")("compose.yaml", { timeout }, () => {
   const COMPOSE = "docker compose --project-directory /srv";
   const inspect = (field: string): Promise<string> =>
     guest.shell(`docker inspect --format '{{${field}}}' tardigrade-gateway-1`);
@@ -162,7 +163,7 @@ deep("compose.yaml", { timeout }, () => {
   });
 });
 
-deep("tardigrade.service, with its data on an SD card", { timeout }, () => {
+describe.runIf(GUEST === "systemd")("tardigrade.service, with its data on an SD card", { timeout }, () => {
   const AS_SERVICE = "cd /etc/tardigrade; runuser -u tardigrade --";
   let guest: Guest;
   let meter: Meter;

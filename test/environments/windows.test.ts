@@ -4,8 +4,7 @@ import { describe } from "vitest";
 import { SCENARIOS, type Scenario } from "../support/environments/scenarios.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
 import { installWindows } from "../support/environments/windows.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
-describe.runIf(IS_HUNT)("Windows under Wine", () => {
+describe("Windows under Wine", () => {
   testEnvironment(installWindows, Object.keys(SCENARIOS) as Scenario[]);
 });

@@ -1,9 +1,10 @@
-/** Declares a test for each scenario. Only `npm run test:deep` installs and runs anything. */
+/** Installs another system, and runs one of its scenarios, which the hunt's seed chooses. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runIsolated } from "../namespaces.ts";
+import { drawVariants } from "../tier.ts";
 import { ENVIRONMENT_VARIABLE, type Environment } from "./environment.ts";
 import type { Scenario } from "./scenarios.ts";
 
@@ -21,7 +22,7 @@ export function testEnvironment(
   }, LIMIT_S * 1000);
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-  for (const scenario of scenarios)
+  for (const scenario of drawVariants(scenarios))
     test(scenario, { timeout: (LIMIT_S + 60) * 1000 }, async () => {
       const given = `${ENVIRONMENT_VARIABLE}=${JSON.stringify(environment)}`;
       const program = [process.execPath, join(import.meta.dirname, "run-scenario.ts"), scenario];
