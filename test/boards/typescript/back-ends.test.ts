@@ -9,7 +9,7 @@ import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.t
 import { componentTarget, FLASH_AT, RAM_AT } from "../../support/boards/component-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
 import { packageModule } from "../../support/typescript/random-packages.ts";
@@ -20,10 +20,8 @@ import {
 } from "../../support/typescript/random-representations.ts";
 
 const MARK = [0x7a11, 0x7a22, 0x7a33, 0x7a44];
-const CASES = byTier<(readonly [Subject, number])[]>({
-  short: [["integers", 71]],
-  hunt: SUBJECT_NAMES.flatMap((subject) => [71, 171, 271, 371].map((seed) => [subject, seed] as const)),
-});
+const SEED = seedOr(71);
+const SUBJECTS = byTier<readonly Subject[]>({ short: ["integers"], hunt: drawVariants(SUBJECT_NAMES, 2) });
 
 /** These processors run without a system, so the app leaves its lines in its memory, behind a mark. */
 function appText(names: readonly string[]): string {
@@ -38,23 +36,27 @@ export function setup() {
 }`;
 }
 
-test.each(CASES)("the programs about %s from seed %i", { timeout: 600_000 }, async (subject, seed) => {
-  using comparison = new Comparison(representationModule(subject, seed, 2));
+test.each(SUBJECTS)(`the programs about %s from seed ${SEED}`, { timeout: 600_000 }, async (subject) => {
+  using comparison = new Comparison(representationModule(subject, SEED, 2));
   await compareInQemu(comparison);
 });
 
 const FEATURES = ["packages" as const, ...BUILT_IN_TOPICS.filter((topic) => topic !== "console")];
 
-test.runIf(IS_HUNT).each(FEATURES)("the programs that use %s", { timeout: 600_000 }, async (topic) => {
-  const { source, files } =
-    topic === "packages" ? packageModule(71) : { source: builtInsModule(topic, 71), files: {} };
-  // Without a system, there is neither a console nor a clock.
-  using comparison = new Comparison(
-    source.replaceAll("console.log(", "json(").replace(/^.*Date\.now.*$/m, ""),
-    { files },
-  );
-  await compareInQemu(comparison);
-});
+test.runIf(IS_HUNT).each(drawVariants(FEATURES))(
+  `the programs that use %s, from seed ${SEED}`,
+  { timeout: 600_000 },
+  async (topic) => {
+    const { source, files } =
+      topic === "packages" ? packageModule(SEED) : { source: builtInsModule(topic, SEED), files: {} };
+    // Without a system, there is neither a console nor a clock.
+    using comparison = new Comparison(
+      source.replaceAll("console.log(", "json(").replace(/^.*Date\.now.*$/m, ""),
+      { files },
+    );
+    await compareInQemu(comparison);
+  },
+);
 
 async function compareInQemu(comparison: Comparison): Promise<void> {
   const expected = Object.values(await comparison.inNode())

@@ -1,9 +1,9 @@
 // @module-tag slow
 /** What input can do to regular expressions, lengths and copies of objects, and which time a Date shows. */
 import { expect, test } from "vitest";
-import { buildFirmware } from "../../../host/exports/testing.ts";
+import { BOARDS_BY_TIER } from "../../support/boards/tier-boards.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { collectingDraft } from "../../support/typescript/drafts.ts";
+import { collectingDraft, quickFirmware } from "../../support/typescript/drafts.ts";
 
 const write = appWriter();
 const SLOW = { timeout: 240_000 };
@@ -20,17 +20,13 @@ const SOURCE = [
   "}",
 ];
 
-test.each(["virtual", "pico"] as const)(
-  "on the board %s, input at worst causes a RangeError",
-  SLOW,
-  async (board) => {
-    const path = write(SOURCE, { language: "typescript", capabilities: ["commands", "log"] });
-    const { gateway, clock } = await (await buildFirmware(path, { board })).start();
-    for (const name of ["long", "deep", "slow", "often", "nested", "clock"]) await gateway.command(name);
-    await clock.advance(200);
-    expect(gateway.logs()).toEqual(["true", "RangeError", "RangeError", "RangeError", "true", "true"]);
-  },
-);
+test.each(BOARDS_BY_TIER)("on the board %s, input at worst causes a RangeError", SLOW, async (board) => {
+  const path = write(SOURCE, { language: "typescript", capabilities: ["commands", "log"] });
+  const { gateway, clock } = await (await quickFirmware(path, board)).start();
+  for (const name of ["long", "deep", "slow", "often", "nested", "clock"]) await gateway.command(name);
+  await clock.advance(200);
+  expect(gateway.logs()).toEqual(["true", "RangeError", "RangeError", "RangeError", "true", "true"]);
+});
 
 /** Each has the largest length that fits into 65,520 bytes, and a way to ask for the length `n`. */
 const SIZED = [

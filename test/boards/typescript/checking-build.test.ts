@@ -1,21 +1,21 @@
-// @module-tag long
+// @module-tag hunt
 // @module-tag own-process
 /**
- * The checking build stops an app at a wrong conclusion of the front end, and at nothing else. The deep tier
+ * The checking build stops an app at a wrong conclusion of the front end, and at nothing else. The hunt
  * also runs the files with the tag `checked` in it.
  */
 import { afterEach, expect, test, vi } from "vitest";
 import { type Inferred, NULL, without } from "../../../boards/toolchain/typescript/inferred.ts";
 import { World } from "../../../boards/toolchain/typescript/world.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { collectingDraft } from "../../support/typescript/drafts.ts";
 import { flowModule } from "../../support/typescript/random-flow.ts";
 
 const write = appWriter();
 const LONG = { timeout: 600_000 };
-const PROGRAMS = byTier({ short: 3, hunt: 10 });
+const PROGRAMS = 10;
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -65,13 +65,13 @@ test.each(FAULTS)(
   },
 );
 
-test.each(Array.from({ length: byTier({ short: 1, hunt: 30 }) }, (_, round) => round))(
-  "random programs pass their assertions, in round %i",
+test.each(seedsByTier({ short: 1, hunt: 20 }))(
+  "random programs pass their assertions, with seed %i",
   LONG,
-  async (round) => {
-    const isHigh = round % 2 === 0;
+  async (seed) => {
+    const isHigh = seed % 2 === 1;
     vi.stubEnv("TARDIGRADE_CHECK_INFERENCE", isHigh ? "high" : "low");
-    const source = flowModule("locals", 1001 + PROGRAMS * round, PROGRAMS);
+    const source = flowModule("locals", 1001 + PROGRAMS * (seed - 1), PROGRAMS);
     using comparison = new Comparison(source, { isDraft: true, collectsAlways: true });
     expect((await comparison.built()).arenaBytes > 2 ** 17).toBe(isHigh);
     expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());

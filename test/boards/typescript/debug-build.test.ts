@@ -1,12 +1,11 @@
-// @module-tag slow
+// @module-tag hunt
 /** A build for a debugger keeps its variables longer, and must still compute the same. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { IS_HUNT } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 
-const SUITES = IS_HUNT ? readdirSync(FIXTURES).filter((name) => name !== "show.ts") : ["promises.ts"];
+const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 
 test.each(SUITES)("%s: a build for a debugger shows what Node shows", { timeout: 240_000 }, async (name) => {
   const source = readFileSync(join(FIXTURES, name), "utf8");

@@ -1,6 +1,7 @@
-// @module-tag long
+// @module-tag slow
 /** Strict TypeScript without `as` or `any` gives what Node gives, also where its types are wrong. */
 import { expect, test } from "vitest";
+import { byTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { translation } from "../../support/typescript/drafts.ts";
 
@@ -85,12 +86,25 @@ const SOUND = {
     for (const [, value] of Object.entries(range)) doubled(value);`,
 };
 
-test.each(Object.entries({ ...UNSOUND, ...SOUND }))("%s shows what Node shows", SLOW, async (_, code) => {
-  using comparison = new Comparison(moduleOf(code), { isDraft: true });
-  const expected = await comparison.inNode();
-  expect(expected.run?.join()).toMatch(/^(?!.*threw).+/);
-  expect(await comparison.onBoard("virtual")).toEqual(expected);
+const CASES = Object.entries({ ...UNSOUND, ...SOUND });
+
+test.each(Object.entries(UNSOUND))("%s makes the build distrust declared types", SLOW, (_, code) => {
+  using comparison = new Comparison(moduleOf(code));
+  const { diagnostics, text } = translation(comparison.folder);
+  expect([diagnostics, text.includes("not of its declared type")]).toEqual([[], false]);
 });
+
+// The front end's verdict decides the outcome, so only the hunt builds and runs every case.
+test.each(byTier({ short: CASES.filter((_, at) => at % 7 === 0), hunt: CASES }))(
+  "%s shows what Node shows",
+  SLOW,
+  async (_, code) => {
+    using comparison = new Comparison(moduleOf(code), { isDraft: true });
+    const expected = await comparison.inNode();
+    expect(expected.run?.join()).toMatch(/^(?!.*threw).+/);
+    expect(await comparison.onBoard("virtual")).toEqual(expected);
+  },
+);
 
 test.each(Object.entries(SOUND))("%s keeps the smaller code that declared types give", SLOW, (_, code) => {
   using comparison = new Comparison(moduleOf(code));

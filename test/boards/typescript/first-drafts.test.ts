@@ -3,15 +3,10 @@
 /** Three apps as a TypeScript programmer first wrote them. They change only where they misuse the SDK. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import {
-  Button,
-  buildFirmware,
-  displayText,
-  SerialDevice,
-  Sht4x,
-  Ssd1306,
-} from "../../../host/exports/testing.ts";
+import { Button, displayText, SerialDevice, Sht4x, Ssd1306 } from "../../../host/exports/testing.ts";
+import { BOARDS_BY_TIER } from "../../support/boards/tier-boards.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { quickFirmware } from "../../support/typescript/drafts.ts";
 
 const read = (file: string) =>
   readFileSync(new URL(`../../fixtures/first-drafts/${file}`, import.meta.url), "utf8");
@@ -26,10 +21,10 @@ function draft(name: string, changes: Readonly<Record<string, string>> = {}): st
   return write([source], { ...JSON.parse(read(`${name}/app.json`)), language: "typescript" });
 }
 
-describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
+describe.each(BOARDS_BY_TIER)("on the board %s", (board) => {
   test("the blind steps its coils to a position, and remembers it", SLOW, async () => {
     // A Pico uses pins 4 and 5 itself.
-    const app = await buildFirmware(draft("blind", { "[2, 3, 4, 5]": "[2, 3, 6, 7]" }), { board });
+    const app = await quickFirmware(draft("blind", { "[2, 3, 4, 5]": "[2, 3, 6, 7]" }), board);
     const { gateway, clock, board: device } = await app.start();
     const coils = () => [2, 3, 6, 7].map((pin) => device.pin(pin)).join("");
     await gateway.command("move", { percent: 1.525 });
@@ -62,7 +57,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
   });
 
   test("the GPS logger parses sentences, including those without a fix", SLOW, async () => {
-    const app = await buildFirmware(draft("gps"), { board });
+    const app = await quickFirmware(draft("gps"), board);
     const { gateway, clock, parts } = await app.start({
       parts: { gps: new SerialDevice({ tx: 8, rx: 9, baud: 9600 }) },
     });
@@ -83,7 +78,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
   });
 
   test("the thermostat heats in proportion, and its knob edits the menu", SLOW, async () => {
-    const app = await buildFirmware(draft("thermostat"), { board });
+    const app = await quickFirmware(draft("thermostat"), board);
     const wired = {
       sensor: new Sht4x({ sda: 16, scl: 17 }),
       display: new Ssd1306({ sda: 16, scl: 17 }),

@@ -2,7 +2,7 @@
 // @module-tag checked
 /**
  * A build that goes on from the last one has the outcome of a whole build, which `EditedApp` checks at each
- * save. TARDIGRADE_EDIT_SEEDS=FROM-TO chooses other random edits.
+ * save.  Each save costs two builds, so the hunt has the rarer kinds of edit.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,15 +10,13 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { LastBuild } from "../../../boards/toolchain/incremental/last-build.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { EditedApp, type Kept } from "../../support/typescript/edited-app.ts";
 import { editedVersions } from "../../support/typescript/random-edits.ts";
 
 const SLOW = { timeout: 300_000 };
-const { TARDIGRADE_EDIT_SEEDS = byTier({ short: "1-1", hunt: "1-10" }) } = process.env;
-const [FIRST = 0, LAST = 0] = TARDIGRADE_EDIT_SEEDS.split("-").map(Number);
-const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
+const SEEDS = seedsByTier({ short: [1], hunt: 2 });
 const EDITS = byTier({ short: 6, hunt: 25 });
 
 /** The app logs what `part` returns. */
@@ -46,26 +44,27 @@ test.each(SEEDS)("random edits give what a whole build gives, with seed %i", SLO
   expect(kept.filter((one) => one === "code").length).toBeGreaterThan(EDITS / 4);
 });
 
-test.runIf(IS_HUNT).each(readdirSync(FIXTURES).filter((name) => name !== "show.ts"))(
-  "%s shows what Node shows after an edit has switched on half of its cases",
-  SLOW,
-  async (name) => {
-    using lastBuild = new LastBuild();
-    const source = readFileSync(join(FIXTURES, name), "utf8");
-    const options = { isDraft: true, collectsAlways: true, lastBuild };
-    using comparison = new Comparison(source, { ...options, manifest: { layout: "large" } });
-    let count = 0;
-    const half = source.replace(/^export function \w+\(\).*\{$/gm, (head) =>
-      count++ % 2 ? head : `${head}\nif (1 > 0) return undefined as never;`,
-    );
-    writeFileSync(join(comparison.folder, "cases.ts"), half);
-    await buildApp({ ...options, path: join(comparison.folder, "app.ts"), board: "virtual" });
-    writeFileSync(join(comparison.folder, "cases.ts"), source);
-    expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
-  },
-);
+test.runIf(IS_HUNT).each(
+  drawVariants(
+    readdirSync(FIXTURES).filter((name) => name !== "show.ts"),
+    2,
+  ),
+)("%s shows what Node shows after an edit has switched on half of its cases", SLOW, async (name) => {
+  using lastBuild = new LastBuild();
+  const source = readFileSync(join(FIXTURES, name), "utf8");
+  const options = { isDraft: true, collectsAlways: true, lastBuild };
+  using comparison = new Comparison(source, { ...options, manifest: { layout: "large" } });
+  let count = 0;
+  const half = source.replace(/^export function \w+\(\).*\{$/gm, (head) =>
+    count++ % 2 ? head : `${head}\nif (1 > 0) return undefined as never;`,
+  );
+  writeFileSync(join(comparison.folder, "cases.ts"), half);
+  await buildApp({ ...options, path: join(comparison.folder, "app.ts"), board: "virtual" });
+  writeFileSync(join(comparison.folder, "cases.ts"), source);
+  expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());
+});
 
-test("an app whose build finds that it needs a heap keeps its code too", SLOW, async () => {
+test.runIf(IS_HUNT)("an app whose build finds that it needs a heap keeps its code too", SLOW, async () => {
   using app = new EditedApp();
   await app.save({
     "app.ts": `export function setup() {
@@ -88,15 +87,21 @@ test("an app with a package keeps its code, until the package changes", SLOW, as
   expect(app.outcome).toContain("42");
 });
 
-test("a hang names its line after the function has moved, and after it has changed", SLOW, async () => {
-  using app = await appWith("let n = 0;\nexport function part() {\n  while (n < 9) n ^= 1;\n  return n;\n}");
-  expect(await app.replace("part.ts", "let n = 0;", "let n = 0;\nlet m = 1;\nm += n;")).toBe("code");
-  expect(app.outcome).toContain("part.ts:5");
-  expect(await app.replace("part.ts", "  while", "  m = 3;\n  while")).toBe("code");
-  expect(app.outcome).toContain("part.ts:6");
-});
+test.runIf(IS_HUNT)(
+  "a hang names its line after the function has moved, and after it has changed",
+  SLOW,
+  async () => {
+    using app = await appWith(
+      "let n = 0;\nexport function part() {\n  while (n < 9) n ^= 1;\n  return n;\n}",
+    );
+    expect(await app.replace("part.ts", "let n = 0;", "let n = 0;\nlet m = 1;\nm += n;")).toBe("code");
+    expect(app.outcome).toContain("part.ts:5");
+    expect(await app.replace("part.ts", "  while", "  m = 3;\n  while")).toBe("code");
+    expect(app.outcome).toContain("part.ts:6");
+  },
+);
 
-test("an error names its line after a file has grown by many lines", SLOW, async () => {
+test.runIf(IS_HUNT)("an error names its line after a file has grown by many lines", SLOW, async () => {
   using app = await appWith("export const part = () => 1;");
   await app.replace("app.ts", "console.log(", `${"\n".repeat(100)}console.log([[]][1].length, `);
   expect(app.outcome).toContain("app.ts:104");
@@ -111,7 +116,7 @@ test("an edit in a function shows the type error that it causes in another file"
   expect(app.outcome).toContain("is 2");
 });
 
-test("a closure can use other variables, and can begin to change one", SLOW, async () => {
+test.runIf(IS_HUNT)("a closure can use other variables, and can begin to change one", SLOW, async () => {
   using app = await appWith(`export function part() {
   let one = [1], other = [2, 3];
   const read = () => { return one.length; };
@@ -123,7 +128,7 @@ test("a closure can use other variables, and can begin to change one", SLOW, asy
   expect(app.outcome).toContain("is 2");
 });
 
-test("a field can become wider, and a class can move or get another field", SLOW, async () => {
+test.runIf(IS_HUNT)("a field can become wider, and a class can move or get another field", SLOW, async () => {
   using app = await appWith(`class Tank {
   level = 1;
   #rows = [7, 8];
@@ -136,7 +141,7 @@ export function part() { const tank = new Tank(); tank.level = 2; return tank.le
   expect(app.outcome).toContain("is 4.5");
 });
 
-test("a name can come to mean another function, and a table can change", SLOW, async () => {
+test.runIf(IS_HUNT)("a name can come to mean another function, and a table can change", SLOW, async () => {
   using app = await appWith(`const table = new Uint8Array([4, 5]);
 function first() { return 1; }
 export function part() { return first() + table[1]; }`);
@@ -147,7 +152,7 @@ export function part() { return first() + table[1]; }`);
   expect(app.outcome).toContain("is 8");
 });
 
-test("a warning goes when its cause does", SLOW, async () => {
+test.runIf(IS_HUNT)("a warning goes when its cause does", SLOW, async () => {
   using app = await appWith(`import { event } from "tardigrade/firmware";
 const IS_LOUD: boolean = true;
 export function part() { if (IS_LOUD) event("loud"); return 1; }`);
@@ -156,15 +161,19 @@ export function part() { if (IS_LOUD) event("loud"); return 1; }`);
   expect(app.outcome).not.toContain("does not declare");
 });
 
-test("a kind of value that an edit removes no longer decides how a cast is checked", SLOW, async () => {
-  using app = await appWith(`const state: { value: unknown } = { value: 1 };
+test.runIf(IS_HUNT)(
+  "a kind of value that an edit removes no longer decides how a cast is checked",
+  SLOW,
+  async () => {
+    using app = await appWith(`const state: { value: unknown } = { value: 1 };
 export function part() { state.value = "text"; const level = state.value as number; return level; }`);
-  expect(app.outcome).toContain("declared type");
-  await app.replace("part.ts", "value: 1", 'value: ""');
-  expect(app.outcome).toContain("is text");
-});
+    expect(app.outcome).toContain("declared type");
+    await app.replace("part.ts", "value: 1", 'value: ""');
+    expect(app.outcome).toContain("is text");
+  },
+);
 
-test("an edit can make a narrowing in another file stale", SLOW, async () => {
+test.runIf(IS_HUNT)("an edit can make a narrowing in another file stale", SLOW, async () => {
   using app = await appWith("export const part = () => 1;");
   await app.save({
     "state.ts": `export const state: { value: number | string } = { value: 6 };

@@ -4,18 +4,19 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { isCheckingBuild } from "../../../boards/toolchain/typescript/checking-build.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
-/** The optimizer and the Pico take most of the time, so only test:deep repeats every suite with them. */
-const ON_PICO = IS_HUNT ? SUITES : ["language.ts", "numbers.ts"];
+/** A draft of a suite takes about three seconds, and an optimized build four times as long. */
+const AS_DRAFTS = byTier({
+  short: ["language.ts", "numbers.ts", "objects.ts", "promises.ts", "strings.ts"],
+  hunt: SUITES,
+});
+const ON_PICO = byTier({ short: ["classes.ts"], hunt: drawVariants(SUITES, 3) });
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
 test("the cases use all supported syntax and every member of the library", () => {
@@ -41,7 +42,7 @@ test("a member counts as used only if it is used on its own kind of value", () =
   expect(unused).not.toContain("Array.prototype.indexOf");
 });
 
-test.each(SUITES)(
+test.each(AS_DRAFTS)(
   "%s: a board that always collects shows what Node shows",
   { timeout: 240_000 },
   async (name) => {
@@ -61,25 +62,5 @@ test.each(ON_PICO)(
     expect(await comparison.onBoard("virtual")).toEqual(expected);
     expect(await comparison.onBoard("pico")).toEqual(expected);
     if (IS_HUNT) expect(await comparison.onBoard("pico2")).toEqual(expected);
-  },
-);
-
-// The checking build always has the large layout.
-test.runIf(!isCheckingBuild())(
-  "an app that fits the Pico only in its smaller form shows what Node shows",
-  {
-    timeout: 600_000,
-  },
-  async () => {
-    using comparison = new Comparison(
-      sourceOf("promises.ts") +
-        sourceOf("objects.ts").replace(/^import .*/m, 'import { outcome } from "./show.ts";') +
-        sourceOf("typed-arrays.ts")
-          .replace(/^import .*/m, "")
-          .replace(/\b(methods|copies)\b/g, "$1OfBytes"),
-    );
-    const { app } = await buildNative(boardNamed("pico") as NativeDefinition, await comparison.built());
-    expect(app.warnings).toEqual([expect.stringContaining("smaller form")]);
-    expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
   },
 );

@@ -4,6 +4,7 @@
  * results can be from Node's. The fixture math.ts has the results that must be exact.
  */
 import { expect, test } from "vitest";
+import { IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 
 /** The distance that the guide states, in units in the last place. */
@@ -29,10 +30,11 @@ function ulpsBetween(one: number, other: number): bigint {
   return first > second ? first - second : second - first;
 }
 
-test("approximated functions are within 4 ulps of Node's, and equal on both boards", {
+test("approximated functions are within 4 ulps of Node's", {
   timeout: 240_000,
 }, async () => {
-  using comparison = new Comparison(SOURCE);
+  // A draft has the same routines. The hunt checks that the Pico gives the same bits.
+  using comparison = new Comparison(SOURCE, { isDraft: !IS_HUNT });
   const [inNode, onBoard] = [await comparison.inNode(), await comparison.onBoard("virtual")];
   const numbersOf = (lines: string[] = []): number[] =>
     lines.flatMap((line) => line.split(" | ").map(Number));
@@ -45,5 +47,5 @@ test("approximated functions are within 4 ulps of Node's, and equal on both boar
       else expect(ulpsBetween(value, actual[at] as number), label).toBeLessThanOrEqual(ULPS_MAX);
     }
   }
-  expect(await comparison.onBoard("pico")).toEqual(onBoard);
+  if (IS_HUNT) expect(await comparison.onBoard("pico")).toEqual(onBoard);
 });

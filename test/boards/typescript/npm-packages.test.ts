@@ -1,11 +1,10 @@
-// @module-tag slow
 /** Forty packages from npm, which were chosen before any was tried, work as in Node or are refused. */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { installedFixture } from "../../support/npm-fixture.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { drawVariants, IS_HUNT } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { LARGE, packageCase, REFUSED, VERSIONS } from "../../support/typescript/package-cases.ts";
 
@@ -35,7 +34,7 @@ describe.runIf(IS_HUNT)("installed from npm", { timeout: 600_000 }, () => {
     return () => rmSync(project, { recursive: true });
   }, 600_000);
 
-  test.each(WORKING)("%s shows on both boards what it shows in Node", async (name) => {
+  test.each(drawVariants(WORKING, 6))("%s shows on both boards what it shows in Node", async (name) => {
     using comparison = new Comparison(packageCase(name), { project, manifest: LARGE[name] ?? {} });
     const expected = await comparison.inNode();
     expect(expected.run?.length).toBeGreaterThan(0);
@@ -43,10 +42,13 @@ describe.runIf(IS_HUNT)("installed from npm", { timeout: 600_000 }, () => {
     expect(await comparison.onBoard("pico")).toEqual(expected);
   });
 
-  test.each(Object.entries(REFUSED))("%s is refused with its name and the reason", async (name, reason) => {
-    using comparison = new Comparison(packageCase(name), { project });
-    const refusal = await comparison.onBoard("pico").then(() => "It ran.", String);
-    expect(refusal).toMatch(reason);
-    expect(refusal).toContain(`In the package "${name}"`);
-  });
+  test.each(drawVariants(Object.entries(REFUSED), 2))(
+    "%s is refused with its name and the reason",
+    async (name, reason) => {
+      using comparison = new Comparison(packageCase(name), { project });
+      const refusal = await comparison.onBoard("pico").then(() => "It ran.", String);
+      expect(refusal).toMatch(reason);
+      expect(refusal).toContain(`In the package "${name}"`);
+    },
+  );
 });

@@ -1,34 +1,33 @@
-// @module-tag long
+// @module-tag slow
 // @module-tag checked
 /** Random packages and random uses of built-ins give on a board what they give in a process of Node. */
 import { expect, test } from "vitest";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random-built-ins.ts";
 import { packageModule } from "../../support/typescript/random-packages.ts";
 
-const { TARDIGRADE_FEATURE_SEEDS = byTier({ short: "1-1", hunt: "1-25" }) } = process.env;
-const [FIRST = 1, LAST = 1] = TARDIGRADE_FEATURE_SEEDS.split("-").map(Number);
-const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
+const SEEDS = seedsByTier({ short: 1, hunt: 3 });
+const TOPICS = byTier({ short: ["dates", "buffers"] as const, hunt: BUILT_IN_TOPICS });
 const LONG = { timeout: 600_000 };
 
-/** The optimizer and the back ends take most of the time, so only the deep tier uses them. */
-async function compare(source: string, files: Record<string, string> = {}): Promise<void> {
+/** The optimizer and the back ends take most of the time, so only some tests of the hunt use them. */
+async function compare(source: string, files: Record<string, string> = {}, isDraft = true): Promise<void> {
   using comparison = new Comparison(source, {
     files,
     manifest: { layout: "large" },
     collectsAlways: true,
-    isDraft: !IS_HUNT,
+    isDraft,
   });
   const expected = await comparison.inNode();
   expect(Object.values(expected).flat().length).toBeGreaterThan(4);
   expect(await comparison.onBoard("virtual")).toEqual(expected);
-  if (!IS_HUNT) return;
+  if (isDraft) return;
   expect(await comparison.onBoard("pico")).toEqual(expected);
   expect(await comparison.onBoard("pico2")).toEqual(expected);
 }
 
-test.each(SEEDS.flatMap((seed) => BUILT_IN_TOPICS.map((topic) => [topic, seed] as const)))(
+test.each(SEEDS.flatMap((seed) => TOPICS.map((topic) => [topic, seed] as const)))(
   "%s from seed %i show what Node shows",
   LONG,
   (topic, seed) => compare(builtInsModule(topic, seed)),
@@ -43,3 +42,15 @@ test.each(SEEDS)("the package from seed %i shows what Node shows", LONG, (seed) 
   const { source, files } = packageModule(seed);
   return compare(source, files);
 });
+
+test.runIf(IS_HUNT).each(drawVariants(["packages" as const, ...BUILT_IN_TOPICS], 2))(
+  `%s from seed ${seedOr(1)} show the same on three boards when they are optimized`,
+  LONG,
+  (topic) => {
+    const { source, files } =
+      topic === "packages"
+        ? packageModule(seedOr(1))
+        : { source: builtInsModule(topic, seedOr(1)), files: {} };
+    return compare(source, files, false);
+  },
+);

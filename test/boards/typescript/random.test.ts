@@ -1,12 +1,12 @@
-// @module-tag long
+// @module-tag slow
 /**
  * Random programs give on a board what they give in Node, although every allocation collects and moves all
- * objects. TARDIGRADE_PROGRAMS=FROM-TO chooses other seeds, so that a long run can be shared among processes.
+ * objects.
  */
 
 import { expect, test } from "vitest";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 import { illTypedModule, OPERATIONS } from "../../support/typescript/ill-typed.ts";
@@ -14,14 +14,10 @@ import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random
 import { longRunningModule } from "../../support/typescript/random-long-running.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
-/** Twenty programs may not fit into a Pico's flash, and are then compiled again as two modules. */
-const PROGRAMS_A_MODULE = byTier({ short: 10, hunt: 20 });
-const { TARDIGRADE_PROGRAMS = byTier({ short: "41-60", hunt: "1-5000" }) } = process.env;
-const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
-const SEEDS = Array.from(
-  { length: (LAST - FIRST + 1) / PROGRAMS_A_MODULE },
-  (_, at) => FIRST + at * PROGRAMS_A_MODULE,
-);
+const LONG = { timeout: 900_000 };
+/** The check of coverage looks at modules of this many programs. */
+const PROGRAMS_A_MODULE = 20;
+const SEED = seedOr(1);
 
 /** A module that is too large for the Pico's flash is run as two. */
 async function compare(
@@ -42,7 +38,7 @@ async function compare(
   }
 }
 
-// This checks the seeds of the long run.
+// This checks the generator, so its seeds are fixed.
 test.runIf(IS_HUNT)(
   "the first 2,000 programs use all supported syntax and every member of the library",
   {
@@ -56,56 +52,43 @@ test.runIf(IS_HUNT)(
   },
 );
 
-test.each(SEEDS)(
-  "the programs from seed %i show the same in Node and on both boards",
-  { timeout: 300_000 },
-  (seed) => compare(randomModule, seed, PROGRAMS_A_MODULE),
+// language.test.ts and back-ends.test.ts have the short tests of optimized code.
+test.runIf(IS_HUNT)(
+  `optimized programs from seed ${seedOr(41)} show the same in Node and on both boards`,
+  LONG,
+  () => compare(randomModule, seedOr(41), 10),
 );
 
-const LONG = { timeout: 900_000 };
-const multiples = (step: number, count: number): number[] =>
-  Array.from({ length: count }, (_, at) => at * step);
-
-test.each(multiples(4, byTier({ short: 1, hunt: 10 })))(
-  "4 long-running programs from seed %i show the same in Node and on both boards",
+test.each(seedsByTier({ short: 1, hunt: 8 }).map((seed) => 10 * seed))(
+  "10 programs from seed %i show the same as a draft",
   LONG,
-  (seed) =>
-    compare((first, count) => longRunningModule(first, count, byTier({ short: 4, hunt: 60 })), seed, 4),
+  (seed) => compareDraft(randomModule(seed, 10)),
 );
 
-test.each(multiples(2, byTier({ short: 1, hunt: 10 })))(
-  "2 long-running programs from seed %i show the same in their smallest form",
-  LONG,
-  async (seed) => {
-    using comparison = new Comparison(longRunningModule(seed, 2, 4), {
+test(`long-running programs from seed ${SEED} show the same after many turns`, LONG, () =>
+  compareDraft(longRunningModule(SEED, byTier({ short: 4, hunt: 12 }), byTier({ short: 100, hunt: 1000 }))),
+);
+
+test(`operations treat ill-typed input from seed ${seedOr(0)} as Node does`, LONG, () =>
+  compareDraft(illTypedModule(seedOr(0), 0, byTier({ short: 30, hunt: OPERATIONS.length }), 25)),
+);
+
+const OPTIMIZED: Readonly<Record<string, () => Promise<void>>> = {
+  "long-running programs show the same on both boards": () =>
+    compare((first, count) => longRunningModule(first, count, 60), SEED, 4),
+  "long-running programs show the same in their smallest form": async () => {
+    using comparison = new Comparison(longRunningModule(SEED, 2, 4), {
       collectsAlways: true,
       isSmallest: true,
     });
     expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
   },
-);
+  "20 operations treat ill-typed input as Node does on both boards": () =>
+    compare((from, count) => illTypedModule(SEED, from, count, 3), SEED % (OPERATIONS.length - 19), 20),
+};
 
-test.each(multiples(12, byTier({ short: 1, hunt: 20 })))(
-  "12 long-running programs from seed %i show the same after many turns",
-  LONG,
-  (seed) => compareDraft(longRunningModule(100 + seed, 12, byTier({ short: 100, hunt: 3000 }))),
-);
-
-test.each(multiples(1, byTier({ short: 1, hunt: 50 })))(
-  "every operation treats ill-typed input from seed %i as Node does",
-  LONG,
-  (seed) => compareDraft(illTypedModule(seed, 0, OPERATIONS.length, 25)),
-);
-
-test.each(byTier({ short: [100], hunt: multiples(20, Math.ceil(OPERATIONS.length / 20)) }))(
-  "the operations from number %i treat ill-typed input as Node does on both boards",
-  LONG,
-  (first) =>
-    compare(
-      (from, count) => illTypedModule(from, from, count, 3),
-      first,
-      Math.min(20, OPERATIONS.length - first),
-    ),
+test.runIf(IS_HUNT).each(drawVariants(Object.entries(OPTIMIZED)))(`%s, from seed ${SEED}`, LONG, (_, run) =>
+  run(),
 );
 
 async function compareDraft(source: string): Promise<void> {

@@ -4,9 +4,10 @@
 
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { Button, buildFirmware, SerialDevice } from "../../../host/exports/testing.ts";
+import { Button, SerialDevice } from "../../../host/exports/testing.ts";
+import { BOARDS_BY_TIER } from "../../support/boards/tier-boards.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { collectingDraft } from "../../support/typescript/drafts.ts";
+import { collectingDraft, quickFirmware } from "../../support/typescript/drafts.ts";
 
 const writeApp = appWriter();
 const write = (lines: readonly string[], more = {}) => writeApp(lines, { language: "typescript", ...more });
@@ -66,9 +67,9 @@ const HEAP = write(
   { heapBytes: 8000 },
 );
 
-describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
+describe.each(BOARDS_BY_TIER)("on the board %s", (board) => {
   test("timers, sleep and closures for the SDK run at their times and in Node's order", SLOW, async () => {
-    const app = await buildFirmware(TIMERS, { board });
+    const app = await quickFirmware(TIMERS, board);
     const {
       gateway,
       clock,
@@ -95,13 +96,13 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
       "  });",
       "}",
     ]);
-    const { gateway, clock } = await (await buildFirmware(path, { board })).start();
+    const { gateway, clock } = await (await quickFirmware(path, board)).start();
     await clock.advance("1s");
     expect(gateway.logs()).toEqual(["9"]);
   });
 
   test("garbage is collected for ever, and a leak warns and then names its line", SLOW, async () => {
-    const { gateway, clock } = await (await buildFirmware(HEAP, { board })).start({ allowTraps: true });
+    const { gateway, clock } = await (await quickFirmware(HEAP, board)).start({ allowTraps: true });
     // Without a collector, 1,000 turns would need 25 times the heap.
     await clock.advance("10s");
     const peak = await gateway.command("check");
@@ -129,7 +130,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
       ],
       { capabilities: ["commands", "log"] },
     );
-    const { gateway, clock } = await (await buildFirmware(path, { board })).start({ allowTraps: true });
+    const { gateway, clock } = await (await quickFirmware(path, board)).start({ allowTraps: true });
     expect([await gateway.command("count"), await gateway.command("count")]).toEqual([5, 6]);
     await expect(gateway.command("list")).rejects.toThrow();
     await clock.advance("61s");
@@ -138,7 +139,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
   });
 
   test("an exception that nothing catches reaches the gateway with its line and message", SLOW, async () => {
-    const { gateway, clock } = await (await buildFirmware(HEAP, { board })).start({ allowTraps: true });
+    const { gateway, clock } = await (await quickFirmware(HEAP, board)).start({ allowTraps: true });
     await expect(gateway.command("throw")).rejects.toThrow();
     await clock.advance("1s");
     expect(gateway.errors()).toEqual(["APP_EXCEPTION", "APP_TRAP"]);
@@ -158,12 +159,12 @@ test("a test on the virtual board fails with the line and message of an exceptio
     "  every(1000, () => read(index++));",
     "}",
   ]);
-  const { clock } = await (await buildFirmware(path)).start();
+  const { clock } = await (await quickFirmware(path)).start();
   await expect(clock.advance("3s")).rejects.toThrow(
     /app\.ts:4, TypeError: Cannot read properties of null or undefined/,
   );
   // Neither the closure nor the error needs a heap.
-  expect((await buildApp({ path, board: "virtual" })).heapBytes).toBeUndefined();
+  expect((await buildApp({ path, board: "virtual", isDraft: true })).heapBytes).toBeUndefined();
 });
 
 test("a rejection that nothing handles stops the app", SLOW, async () => {

@@ -1,11 +1,11 @@
-// @module-tag long
+// @module-tag hunt
 /** An app computes the same, and the SDK calls the same closures, wherever in the heap its objects lie. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { Button, buildFirmware, SerialDevice } from "../../../host/exports/testing.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { drawVariants } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { collectingDraft } from "../../support/typescript/drafts.ts";
 
@@ -45,9 +45,8 @@ const CALLBACKS = [
 
 describe.each(HEAPS)("with a heap of $heapBytes bytes", ({ heapBytes, fillerBytes }) => {
   const manifest = { language: "typescript", layout: "large", heapBytes };
-  const boards = IS_HUNT || heapBytes > 2 ** 17 ? ["virtual", "pico"] : ["virtual"];
 
-  test.each(boards)("each event runs its own closure on the board %s", LONG, async (board) => {
+  test.each(["virtual", "pico"])("each event runs its own closure on the board %s", LONG, async (board) => {
     const path = write([filler(fillerBytes), ...CALLBACKS], manifest);
     const firmware = await (board === "pico" ? buildFirmware(path, { board }) : collectingDraft(path));
     const peer = new SerialDevice({ tx: 8, rx: 9, baud: 9600 });
@@ -73,11 +72,8 @@ describe.each(HEAPS)("with a heap of $heapBytes bytes", ({ heapBytes, fillerByte
   });
 
   // language.test.ts runs all suites in a small heap.
-  const suites = byTier({
-    short: heapBytes > 2 ** 17 ? ["promises.ts"] : [],
-    hunt: ["arrays.ts", "classes.ts", "objects.ts", "promises.ts", "strings.ts", "typed-arrays.ts"],
-  });
-  test.each(suites)("%s shows what Node shows", LONG, async (name) => {
+  const suites = ["arrays.ts", "classes.ts", "objects.ts", "promises.ts", "strings.ts", "typed-arrays.ts"];
+  test.each(drawVariants(suites, 3))("%s shows what Node shows", LONG, async (name) => {
     const source = `${filler(fillerBytes)}\n${readFileSync(join(FIXTURES, name), "utf8")}`;
     using comparison = new Comparison(source, { isDraft: true, collectsAlways: true, manifest });
     expect(await comparison.onBoard("virtual")).toEqual(await comparison.inNode());

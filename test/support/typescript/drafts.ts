@@ -12,6 +12,14 @@ export async function collectingDraft(path: string): Promise<Firmware<Parts>> {
   return firmwareOf(await buildApp({ path, board: "virtual", isDraft: true, collectsAlways: true }), path);
 }
 
+/** Returns a draft for the virtual board, and an optimized build for a Pico, whose slot a draft would not fit. */
+export async function quickFirmware(
+  path: string,
+  board: "virtual" | "pico" | "pico2" = "virtual",
+): Promise<Firmware<Parts>> {
+  return firmwareOf(await buildApp({ path, board, isDraft: board === "virtual" }), path);
+}
+
 /** Runs only the front end on the app.ts in a folder. */
 export function translation(folder: string): Translation {
   return translate({

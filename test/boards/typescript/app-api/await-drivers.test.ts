@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import * as kit from "../../../../host/exports/testing.ts";
 import { dhtAnswerIn, SIGROK } from "../../../support/boards/sigrok.ts";
+import { BOARDS_BY_TIER } from "../../../support/boards/tier-boards.ts";
 import { apiAppWriter } from "../../../support/typescript/app-api.ts";
 import { collectingDraft } from "../../../support/typescript/drafts.ts";
 
@@ -95,7 +96,7 @@ async function start<One extends kit.Part>(on: string, part: One, others: Record
   return { board, clock, gateway, part, call };
 }
 
-describe.each(["virtual", "pico"])("on the %s board", { timeout: 240_000 }, (on) => {
+describe.each(BOARDS_BY_TIER)("on the %s board", { timeout: 240_000 }, (on) => {
   test.each([
     ["sht", { celsius: -12.5, humidity: 81 }, ...NOISE],
     ["aht", { celsius: 61.3, humidity: 93 }, ...NOISE],

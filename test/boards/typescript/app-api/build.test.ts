@@ -6,6 +6,7 @@ import { boardNamed, type NativeDefinition } from "../../../../boards/definition
 import { buildApp } from "../../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../../boards/toolchain/native/image.ts";
 import { appWriter } from "../../../support/boards/written-app.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 import { apiAppWriter } from "../../../support/typescript/app-api.ts";
 import { collectingDraft, translation } from "../../../support/typescript/drafts.ts";
 
@@ -79,19 +80,23 @@ test("each wrong option throws a message that names the rule", SLOW, async () =>
   expect(gateway.logs()).toEqual(rows.map(([, message]) => expect.stringContaining(message)));
 });
 
-test("a sensor's app takes at most 2 KB more flash than with the SDK alone", SLOW, async () => {
-  const flashOf = async (path: string) =>
-    (await buildNative(boardNamed("pico") as NativeDefinition, await buildApp({ path, board: "pico" }))).app
-      .flashBytes;
-  const source = (body: string) => `const air = new Bme280(new I2c(16, 17));
+test.runIf(IS_HUNT)(
+  "a sensor's app takes at most 2 KB more flash than with the SDK alone",
+  SLOW,
+  async () => {
+    const flashOf = async (path: string) =>
+      (await buildNative(boardNamed("pico") as NativeDefinition, await buildApp({ path, board: "pico" }))).app
+        .flashBytes;
+    const source = (body: string) => `const air = new Bme280(new I2c(16, 17));
     const temperature = metric("temperature", "Cel");
     export function setup() { every(5000, async () => { ${body} }); }`;
-  const withSdk = [
-    'import { every, I2c, metric, sendBatch } from "tardigrade/firmware";',
-    'import { Bme280 } from "tardigrade/firmware/drivers/bme280";',
-    source("if ((await air.measure()) < 0) return; temperature.record(air.celsius); sendBatch();"),
-  ];
-  const before = await flashOf(writeWithSdk(withSdk, { language: "typescript" }));
-  const after = await flashOf(write(source("temperature.record((await air.measure())?.celsius);")));
-  expect(after - before).toBeLessThanOrEqual(2048);
-});
+    const withSdk = [
+      'import { every, I2c, metric, sendBatch } from "tardigrade/firmware";',
+      'import { Bme280 } from "tardigrade/firmware/drivers/bme280";',
+      source("if ((await air.measure()) < 0) return; temperature.record(air.celsius); sendBatch();"),
+    ];
+    const before = await flashOf(writeWithSdk(withSdk, { language: "typescript" }));
+    const after = await flashOf(write(source("temperature.record((await air.measure())?.celsius);")));
+    expect(after - before).toBeLessThanOrEqual(2048);
+  },
+);

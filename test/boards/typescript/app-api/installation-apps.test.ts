@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** The apps of the example installations do the same with `tardigrade/app` as with the SDK alone. */
 import { basename } from "node:path";
 import { expect, test } from "vitest";

@@ -3,7 +3,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import {
   Button,
-  buildFirmware,
   Ds18b20,
   displayText,
   type Firmware,
@@ -12,6 +11,7 @@ import {
   Ssd1306,
 } from "../../../../host/exports/testing.ts";
 import { byTier } from "../../../support/tier.ts";
+import { quickFirmware } from "../../../support/typescript/drafts.ts";
 
 const EXAMPLE = "firmware/apps/tank";
 const WITH_SDK = "test/fixtures/apps/sdk-examples/tank";
@@ -22,13 +22,13 @@ const RUNS = [
   [WITH_SDK, "pico"],
 ] as const;
 
-describe.each(RUNS.slice(0, byTier({ short: 3, hunt: 4 })))(
+describe.each(RUNS.slice(0, byTier({ short: 1, hunt: 4 })))(
   "%s on %s",
   { timeout: 120_000 },
   (folder, on) => {
     let app: Firmware<unknown>;
     beforeAll(async () => {
-      app = await buildFirmware(`${folder}/app.ts`, { board: on });
+      app = await quickFirmware(`${folder}/app.ts`, on);
     }, 120_000);
     const start = () =>
       app.start({
