@@ -281,22 +281,25 @@ export const later = (limit: RateLimitOptions, time: TimeoutOptions) => [rateLim
 `;
   const COMPILERS = { "5.9": "typescript-5.9", newest: "typescript-native" };
   const KINDS = { node16: "node16", nodenext: "nodenext", esnext: "bundler" };
-  test.each(Object.entries(COMPILERS))("TypeScript %s: node16, nodenext and bundler", async (_, name) => {
-    const files = [write("typed.mts", program), write("typed.cts", program)];
-    const configs = Object.entries(KINDS).map(([module, moduleResolution]) => {
-      const compilerOptions = {
-        // Node's own declarations take the older compiler seconds: the newest checks ours and theirs.
-        skipLibCheck: name !== COMPILERS.newest,
-        ...{ module, moduleResolution, strict: true, noEmit: true, target: "es2022", lib: ["es2024"] },
-        ...{ types: ["node"], typeRoots: [join(ROOT, "node_modules/@types")] },
-        tsBuildInfoFile: `./${name}.${module}.tsbuildinfo`,
-      };
-      return write(`tsconfig.${name}.${module}.json`, JSON.stringify({ compilerOptions, files }));
-    });
-    // In one process, which reads the declarations once.
-    const tsc = join(ROOT, `node_modules/${name}/bin/tsc`);
-    const checked = await run(process.execPath, [tsc, "--build", "--verbose", ...configs]);
-    expect(checked.code, checked.stdout).toBe(0);
-    expect(checked.stdout.match(/Building project/g)).toHaveLength(configs.length);
-  });
+  test.each(Object.entries(COMPILERS).filter(([version]) => IS_HUNT || version === "newest"))(
+    "TypeScript %s: node16, nodenext and bundler",
+    async (_, name) => {
+      const files = [write("typed.mts", program), write("typed.cts", program)];
+      const configs = Object.entries(KINDS).map(([module, moduleResolution]) => {
+        const compilerOptions = {
+          // Node's own declarations take the older compiler seconds: the newest checks ours and theirs.
+          skipLibCheck: name !== COMPILERS.newest,
+          ...{ module, moduleResolution, strict: true, noEmit: true, target: "es2022", lib: ["es2024"] },
+          ...{ types: ["node"], typeRoots: [join(ROOT, "node_modules/@types")] },
+          tsBuildInfoFile: `./${name}.${module}.tsbuildinfo`,
+        };
+        return write(`tsconfig.${name}.${module}.json`, JSON.stringify({ compilerOptions, files }));
+      });
+      // In one process, which reads the declarations once.
+      const tsc = join(ROOT, `node_modules/${name}/bin/tsc`);
+      const checked = await run(process.execPath, [tsc, "--build", "--verbose", ...configs]);
+      expect(checked.code, checked.stdout).toBe(0);
+      expect(checked.stdout.match(/Building project/g)).toHaveLength(configs.length);
+    },
+  );
 });

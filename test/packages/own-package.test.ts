@@ -8,7 +8,7 @@ import { packUnlessLinkable } from "../../host/develop/own-package.ts";
 import { nextStep } from "../../host/terminal/next-step.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { outputOf } from "../support/environments/cache.ts";
-import { ROOT } from "../support/processes.ts";
+import { ROOT, run } from "../support/processes.ts";
 
 const folder = realpathSync(scratchFolder());
 const MANIFEST = { name: "tardigrade", version: "1.0.0", files: ["dist"] };
@@ -60,4 +60,13 @@ test("a next step leaves out default options, and never shows a password", () =>
   const stepFor = (url: string) => nextStep`tardi rollout ${siteOptionsOf({ url, site: "home" })}`;
   expect(stepFor("mqtt://127.0.0.1:1883")).toBe("tardi rollout");
   expect(stepFor("mqtt://ana:se@cret@barn:1883")).toBe("tardi rollout --url mqtt://ana:PASSWORD@barn:1883");
+});
+
+test("a global install of sources that npm cannot build names the remedy", async () => {
+  const script = join(folder, "sources/scripts/prepare.mjs");
+  cpSync(join(ROOT, "scripts/prepare.mjs"), script);
+  expect(await run("env", ["npm_config_global=true", process.execPath, script])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("npm pack GIT-URL"),
+  });
 });

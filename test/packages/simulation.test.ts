@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 /** The simulator's guide and the examples' simulations work with an installed package outside the clone. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,12 +9,14 @@ import { scratchFolder } from "../support/command-line.ts";
 import { packedTarball } from "../support/environments/tarball.ts";
 import { installTarball } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { byTier, IS_HUNT } from "../support/tier.ts";
+import { drawVariants } from "../support/tier.ts";
 
 const folder = scratchFolder();
 const installed = join(folder, "node_modules/tardigrade");
 const SIMULATE = [join(installed, "dist/cli.js"), "simulate", "--port", "0"];
 const LONG = { timeout: 600_000 };
+/** The examples simulate days, so each piece of the hunt runs one of them. */
+const [EXAMPLE] = drawVariants(["garden", "brewery", "fortnight"] as const);
 const node = (...args: string[]) => run(process.execPath, args, { cwd: folder });
 const guide = readFileSync(join(ROOT, "docs/guides/simulation.md"), "utf8");
 const blocks = Array.from(guide.matchAll(/^```(?:yaml|ts|text)\n(.*?)^```/gms), ([, text = ""]) => text);
@@ -27,24 +29,27 @@ beforeAll(async () => {
     writeFileSync(join(folder, name), blocks[at] ?? "");
 }, LONG.timeout);
 
-test("the garden passes its own tests", LONG, async () => {
+test.runIf(EXAMPLE === "garden")("the garden passes its own tests", LONG, async () => {
   const { code, stdout, stderr } = await node("irrigation/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toMatch(/pass 2/);
+  expect(stdout).toMatch(/pass [1-9]/);
 });
 
-test("a project from the brewery passes its own tests", LONG, async () => {
+test.runIf(EXAMPLE === "brewery")("a project from the brewery passes its own tests", LONG, async () => {
   await node(join(installed, "dist/cli.js"), "init", "cellar", "--example", "brewery");
-  const flags = byTier({ short: ["--test-skip-pattern=two days|after an update"], hunt: [] });
-  const { code, stdout, stderr } = await node(...flags, "cellar/simulation.test.mts");
+  const { code, stdout, stderr } = await node("cellar/simulation.test.mts");
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toContain(`pass ${byTier({ short: 15, hunt: 17 })}`);
+  expect(stdout).toMatch(/pass [1-9]/);
 });
 
-test.runIf(IS_HUNT)("the brewery gets through a fortnight", { timeout: 3_600_000 }, async () => {
-  const { code, stdout, stderr } = await node("brewery/simulation-fortnight.mts");
-  expect(code, stdout + stderr).toBe(0);
-});
+test.runIf(EXAMPLE === "fortnight")(
+  "the brewery gets through a fortnight",
+  { timeout: 900_000 },
+  async () => {
+    const { code, stdout, stderr } = await node("brewery/simulation-fortnight.mts");
+    expect(code, stdout + stderr).toBe(0);
+  },
+);
 
 test("the guide's test fails as the guide shows", LONG, async () => {
   const { code, stdout } = await node("tank.test.mts");

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 /** The gateway package and the concurrency package, each installed from its tarball into an empty folder. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";

@@ -1,33 +1,30 @@
-// @module-tag long
+// @module-tag slow
 // @needs curl namespaces
 /** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ROOT, run } from "../support/processes.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { byTier, drawVariants } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 import { firstPages } from "../support/tutorials/first-pages.ts";
 import { matchShown } from "../support/tutorials/shown-output.ts";
 import { readSteps } from "../support/tutorials/steps.ts";
 
 const FOLDER = join(ROOT, "docs/tutorials");
-/**
- * Only `npm run test:deep` runs these. Two wait for rollouts and leases for about a minute each, and the
- * steps of the third that need no ESP32 repeat what other tests cover. The fourth starts four servers.
- */
-const LONG = ["signed-update.md", "three-nodes.md", "esp32-c3.md", "cold-chain.md"];
-const pages = readdirSync(FOLDER).filter((page) => IS_HUNT || !LONG.includes(page));
-const tutorials = [
-  // The first page installs the package, which pack.test.ts covers.
-  {
-    name: "the manual's first pages",
-    files: firstPages()
-      .slice(1)
-      .map((page) => join(ROOT, page)),
-  },
-  ...pages.map((name) => ({ name, files: [join(FOLDER, name)] })),
-];
+// The first page installs the package, which pack.test.ts covers.
+const FIRST_PAGES = {
+  name: "the manual's first pages",
+  files: firstPages()
+    .slice(1)
+    .map((page) => join(ROOT, page)),
+};
+const OTHERS = readdirSync(FOLDER).map((name) => ({ name, files: [join(FOLDER, name)] }));
+/** Each tutorial starts dozens of processes, and some wait for a minute. So only the hunt has most of them. */
+const tutorials = byTier({
+  short: OTHERS.filter(({ name }) => name === "pico-sensor.md"),
+  hunt: [FIRST_PAGES, ...drawVariants(OTHERS)],
+});
 
 test.concurrent.each(tutorials)(
   "a reader can follow $name",

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 /** An app gets at least as far before it runs out of stack or heap as it did with each released compiler. */
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../host/exports/testing.ts";
@@ -29,14 +29,7 @@ const CAPACITIES: Readonly<Record<Name, { "0.3.0"?: number; "0.4.0": number }>> 
   "keys of a record": { "0.3.0": 707, "0.4.0": 889 },
   "waiting promises": { "0.3.0": 707, "0.4.0": 813 },
 };
-const SHORT_TIER: readonly Name[] = [
-  "brackets in a recursive parser",
-  "links in a recursive copy of a list",
-  "parsed records with 9 fields",
-  "small maps",
-  "empty sets",
-  "entries of a Map",
-];
+const SHORT_TIER: readonly Name[] = ["brackets in a recursive parser", "parsed records with 9 fields"];
 
 const write = appWriter();
 const LONG = { timeout: 240_000 };
@@ -68,24 +61,31 @@ test.each(["pico", "pico2"] as const)("a %s holds as many brackets as before", L
   expectCapacity("brackets in a recursive parser", board),
 );
 
-test("a Pico reports a recursion that outgrows its spare stack, and starts the app again", LONG, async () => {
-  const { gateway, clock } = await start(
-    `const sum = (n: number): number => (n > 0 ? n + sum(n - 1) : (console.log("bottom"), 0));
+test.runIf(IS_HUNT)(
+  "a Pico reports a recursion that outgrows its spare stack, and starts the app again",
+  LONG,
+  async () => {
+    const { gateway, clock } = await start(
+      `const sum = (n: number): number => (n > 0 ? n + sum(n - 1) : (console.log("bottom"), 0));
     function step(n: number) { return sum(150 * n * n); }`,
-    "pico",
-  );
-  expect(await gateway.command("step")).toBe(1);
-  await expect(gateway.command("step")).rejects.toThrow();
-  await clock.advance("61s");
-  expect(await gateway.command("step")).toBe(1);
-  await clock.advance(200);
-  expect([gateway.errors(), gateway.logs()]).toEqual([["APP_TRAP"], ["bottom", "bottom"]]);
-});
+      "pico",
+    );
+    expect(await gateway.command("step")).toBe(1);
+    await expect(gateway.command("step")).rejects.toThrow();
+    await clock.advance("61s");
+    expect(await gateway.command("step")).toBe(1);
+    await clock.advance(200);
+    expect([gateway.errors(), gateway.logs()]).toEqual([["APP_TRAP"], ["bottom", "bottom"]]);
+  },
+);
 
-test("maps find their keys while a full heap takes their indexes, and after that", LONG, async () => {
-  // With their indexes, the maps and the array would not fit together.
-  const { gateway } = await start(
-    `const maps = Array.from({ length: 10 }, () => new Map<number, number>());
+test.runIf(IS_HUNT)(
+  "maps find their keys while a full heap takes their indexes, and after that",
+  LONG,
+  async () => {
+    // With their indexes, the maps and the array would not fit together.
+    const { gateway } = await start(
+      `const maps = Array.from({ length: 10 }, () => new Map<number, number>());
     const match = /b/.exec("ab");
     let ballast: unknown;
     function step(n: number) {
@@ -97,8 +97,9 @@ test("maps find their keys while a full heap takes their indexes, and after that
       if (n % 2 === 0) ballast = new Uint8Array(5600);
       for (const map of maps) if (map.get(n + 7) !== 7 || map.has(n - 1) || match?.index !== 1) count = -9;
     }`,
-    "virtual",
-    { heapBytes: 12_000 },
-  );
-  for (let step = 1; step <= 6; step += 1) expect(await gateway.command("step")).toBe(step);
-});
+      "virtual",
+      { heapBytes: 12_000 },
+    );
+    for (let step = 1; step <= 6; step += 1) expect(await gateway.command("step")).toBe(step);
+  },
+);

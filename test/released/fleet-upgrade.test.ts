@@ -1,15 +1,15 @@
-// @module-tag slow
+// @module-tag hunt
 /** A site and a fleet server of a release are upgraded in either order, each with a backlog. */
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { openRealChain } from "../support/lives/real-chain.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { drawVariants } from "../support/tier.ts";
 import { quickProgramOf, removePrograms } from "./programs.ts";
 import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
 const TIMEOUT_MS = 600_000;
 afterAll(removePrograms);
 
-describe.runIf(IS_HUNT).each(releasedSince("0.3.0"))("version %s", (version) => {
+describe.each(drawVariants(releasedSince("0.3.0")))("version %s", (version) => {
   let released = "";
   beforeAll(async () => {
     released = await quickProgramOf(RELEASED_COMMITS[version]);

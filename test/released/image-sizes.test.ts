@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 /** An app that fitted its slot with a released compiler fits it today, if need be in its smallest form. */
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -34,7 +34,7 @@ const SIZES: Readonly<Record<Name, { "0.3.0": Sizes; "0.4.0": Sizes }>> = {
   "a search tree": { "0.3.0": [3244, 3566, 3460], "0.4.0": [4032, 5180, 4846] },
   "all of those": { "0.3.0": [39840, 42342, 40188], "0.4.0": [39608, 53788, 49852] },
 };
-const SHORT_TIER: readonly Name[] = ["maps and sets", "a type that can be wrong", "one Map"];
+const SHORT_TIER: readonly Name[] = ["a type that can be wrong", "one Map"];
 
 const write = appWriter();
 const MANIFEST = { language: "typescript", capabilities: ["commands", "log"] };
@@ -84,6 +84,8 @@ test("an app that overflows a Pico's slot is built and released in its smallest 
   const release = { key: `${path}.pem`, out: `${path}.wasm`, settle: 1, trial: 9 };
   writeFileSync(release.key, newKeyPem(), { mode: 0o600 });
   expect((await writeRelease(path, { ...release, board: ["pico"] })).warnings).toEqual(app.warnings);
+  // A release for another processor builds the app again in each form.
+  if (!IS_HUNT) return;
   const forSlot = (slotBytes: number) => writeRelease(path, { ...release, board: ["rv32imc"], slotBytes });
   const hosted = await forSlot(68_000);
   expect(hosted.warnings).toEqual([

@@ -1,14 +1,14 @@
-// @module-tag long
+// @module-tag hunt
 // @needs git namespaces
 /**
  * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken
  * back: nothing is lost and nothing comes twice. The versions are built from the repository's history.
  */
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { drawVariants } from "../support/tier.ts";
 import { lacks, programOf, quickProgramOf, removePrograms } from "./programs.ts";
 import { FIRST_REPLICATING_COMMIT, RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
@@ -30,15 +30,23 @@ test("a small site of the last release is upgraded node by node", OPTIONS, async
   await expectCleanRun("upgrade-short", "--from", await quickProgramOf(commit));
 });
 
-describe.runIf(IS_HUNT)("a site under load", () => {
-  const whole = { what: "in the end", lost: 0, forwardedTwice: 0 };
-  test("of the first release is upgraded", OPTIONS, async () => {
-    expect(await upgrade(RELEASED_COMMITS["0.1.0"], [])).toMatchObject(whole);
-  });
-  test("whose gateways copy each other's logs is upgraded, and taken back", OPTIONS, async () => {
-    expect(await upgrade(FIRST_REPLICATING_COMMIT, ["copies", "back"])).toMatchObject(whole);
-  });
-  test.each(releasedSince("0.2.0"))("of %s is upgraded node by node", OPTIONS, async (version) => {
-    await expectCleanRun("upgrade", "--from", await programOf(RELEASED_COMMITS[version]));
-  });
-});
+const WHOLE = { what: "in the end", lost: 0, forwardedTwice: 0 };
+const UNDER_LOAD: readonly (readonly [string, () => Promise<void>])[] = [
+  [
+    "of the first release is upgraded",
+    async () => expect(await upgrade(RELEASED_COMMITS["0.1.0"], [])).toMatchObject(WHOLE),
+  ],
+  [
+    "whose gateways copy each other's logs is upgraded, and taken back",
+    async () => expect(await upgrade(FIRST_REPLICATING_COMMIT, ["copies", "back"])).toMatchObject(WHOLE),
+  ],
+  ...releasedSince("0.2.0").map(
+    (version) =>
+      [
+        `of ${version} is upgraded node by node`,
+        async () => expectCleanRun("upgrade", "--from", await programOf(RELEASED_COMMITS[version])),
+      ] as const,
+  ),
+];
+
+test.each(drawVariants(UNDER_LOAD))("a site under load %s", OPTIONS, (_, work) => work());
