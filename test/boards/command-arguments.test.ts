@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Arguments that an app declares: told in the hello, and held against by the board itself, whatever the
  * gateway lets through.

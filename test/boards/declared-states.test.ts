@@ -2,12 +2,13 @@
 /** States that an app describes, on the wire and through a real gateway. */
 import { expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { buildFirmware } from "../../host/testing/firmware.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { statesDescribedIn } from "../../protocols/state-descriptions.ts";
 import { PROTOCOL_MINOR } from "../../protocols/table.ts";
 import { boardRig } from "../support/boards/board-rig.ts";
 import { appWriter } from "../support/boards/written-app.ts";
+import { IS_HUNT } from "../support/tier.ts";
+import { quickFirmware } from "../support/typescript/drafts.ts";
 
 const write = appWriter();
 const IMPORTS =
@@ -29,12 +30,12 @@ const INITIAL = { lamp: false, doorOpen: true, setPoint: -20, mode: "cool", phas
 test.each([
   ["assemblyscript", "virtual"],
   ["typescript", "virtual"],
-  ["typescript", "pico"],
+  ...(IS_HUNT ? [["typescript", "pico"] as const] : []),
 ] as const)(
   "an app in %s on the board %s describes its states, and the gateway holds users to that",
   { timeout: 120_000 },
   async (language, board) => {
-    const { gateway, clock } = await (await buildFirmware(write(FREEZER, { language }), { board })).start();
+    const { gateway, clock } = await (await quickFirmware(write(FREEZER, { language }), board)).start();
     await clock.advance("1s");
     expect(gateway.device().states).toEqual(
       [
@@ -116,7 +117,7 @@ test.each([
   ],
 ])("the build refuses a wrong description: %s", async (message, lines) => {
   await expect(
-    buildApp({ path: write(lines, { language: "assemblyscript" }), board: "virtual" }),
+    buildApp({ path: write(lines, { language: "assemblyscript" }), board: "virtual", isDraft: true }),
   ).rejects.toThrow(message);
 });
 

@@ -1,8 +1,10 @@
+// @module-tag slow
 /** Commands that outlast their handler and report progress: on the wire, and through a real gateway. */
 import { expect, test } from "vitest";
-import { buildFirmware } from "../../host/testing/firmware.ts";
 import { ERRORS, PROTOCOL_MINOR } from "../../protocols/table.ts";
 import { boardRig } from "../support/boards/board-rig.ts";
+import { BOARDS_BY_TIER } from "../support/boards/tier-boards.ts";
+import { quickFirmware } from "../support/typescript/drafts.ts";
 
 async function started(minor = PROTOCOL_MINOR) {
   const rig = await boardRig("test/fixtures/apps/deferred/app.ts", { minor });
@@ -78,16 +80,13 @@ test("an older gateway gets only the result", async () => {
   expect([percents(), answers(1)]).toMatchObject([[], [{ code: 0, result: 42 }]]);
 });
 
-test.each(["virtual", "pico"] as const)(
-  "an app in TypeScript reports progress on the %s board",
-  async (board) => {
-    const app = await buildFirmware(new URL("../fixtures/apps/blind/app.ts", import.meta.url), { board });
-    const { gateway } = await app.start();
-    const percents: number[] = [];
-    expect(await gateway.command("close", {}, { onProgress: (percent) => percents.push(percent) })).toBe(180);
-    expect(percents).toEqual([0, 25, 50, 75, 100]);
-    await expect(gateway.command("close", {}, { timeoutMs: 1000 })).rejects.toThrow(
-      "had done 25 % of close after 1000 ms, and was not stopped",
-    );
-  },
-);
+test.each(BOARDS_BY_TIER)("an app in TypeScript reports progress on the %s board", async (board) => {
+  const app = await quickFirmware("test/fixtures/apps/blind/app.ts", board);
+  const { gateway } = await app.start();
+  const percents: number[] = [];
+  expect(await gateway.command("close", {}, { onProgress: (percent) => percents.push(percent) })).toBe(180);
+  expect(percents).toEqual([0, 25, 50, 75, 100]);
+  await expect(gateway.command("close", {}, { timeoutMs: 1000 })).rejects.toThrow(
+    "had done 25 % of close after 1000 ms, and was not stopped",
+  );
+});

@@ -7,6 +7,9 @@ import { withCrcA } from "../../boards/parts/rc522.ts";
 import * as kit from "../../host/exports/testing.ts";
 import { seededRandom } from "../../host/world/random.ts";
 import { ERRORS } from "../../protocols/table.ts";
+import { BOARDS_BY_TIER } from "../support/boards/tier-boards.ts";
+import { seedOr } from "../support/tier.ts";
+import { quickFirmware } from "../support/typescript/drafts.ts";
 
 const I2C = { sda: 2, scl: 3 };
 const ARGUMENT = -ERRORS.ARGUMENT.number;
@@ -21,8 +24,8 @@ test("the simulated card's CRC is that of the command HLTA in ISO 14443-3", () =
   expect(withCrcA([0x50, 0x00])).toEqual([0x50, 0x00, 0x57, 0xcd]);
 });
 
-describe.each(["virtual", "pico"] as const)("%s", async (kind) => {
-  const app = await kit.buildFirmware("test/fixtures/apps/drivers/app.ts", { board: kind });
+describe.each(BOARDS_BY_TIER)("%s", async (kind) => {
+  const app = await quickFirmware("test/fixtures/apps/drivers/app.ts", kind);
 
   async function wired<Part extends kit.Part>(part: Part) {
     const started = await app.start({ parts: { part } });
@@ -93,7 +96,7 @@ describe.each(["virtual", "pico"] as const)("%s", async (kind) => {
 
   test("no damaged NMEA sentence gives a wrong position, a trap, or the loss of the next one", async () => {
     const { part, clock, gateway } = await wired(new kit.SerialDevice({ tx: 6, rx: 7, baud: 57_600 }));
-    const random = seededRandom(1);
+    const random = seededRandom(seedOr(1));
     const damaged = (text: string, by: string) => {
       const at = random.u32() % text.length;
       return text.slice(0, at) + by + text.slice(at + 1);

@@ -1,11 +1,13 @@
+// @module-tag slow
 /** The package's apps in AssemblyScript on a virtual board. Those in TypeScript have tests beside them. */
 import { describe, expect, test } from "vitest";
 import { readHistogram } from "../../host/core/histogram-bytes.ts";
-import { buildFirmware, Lead } from "../../host/exports/testing.ts";
+import { Lead } from "../../host/exports/testing.ts";
 import { boardRig } from "../support/boards/board-rig.ts";
+import { quickFirmware } from "../support/typescript/drafts.ts";
 
 describe("check", async () => {
-  const firmware = await buildFirmware("firmware/apps/check/app.ts", { board: "virtual" });
+  const firmware = await quickFirmware("firmware/apps/check/app.ts");
   /** An answer with two figures has the first above this. */
   const FIRST = 2 ** 26;
 
@@ -43,7 +45,7 @@ describe("check", async () => {
 });
 
 test("drill leaves out a thermometer that does not answer, and traps when its jumper is set", async () => {
-  const firmware = await buildFirmware("firmware/apps/drill/app.ts", { board: "virtual" });
+  const firmware = await quickFirmware("firmware/apps/drill/app.ts");
   const { gateway, board, clock } = await firmware.start();
   board.setAnalog(1, 0.8);
   board.setAnalog(2, 0);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The firmware's MQTT client (firmware/mqtt), packet by packet and in simulated time. */
 import assert from "node:assert/strict";
 import fc from "fast-check";

@@ -43,6 +43,7 @@ async function baseOfTomorrow(): Promise<WebAssembly.Module> {
   const { wasm, diagnostics } = await compile({
     entry: join(root, "firmware/system/index.ts"),
     root,
+    isDraft: true,
     virtual: new Map([
       changed("assembly/codec/newer-fields.ts", (source) =>
         source

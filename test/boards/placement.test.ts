@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The SDK's placements on the virtual board: what a device says of a key's owner, the host says too. */
 import { expect, test } from "vitest";
 import { PLACEMENT_APP, placementDigests, REFUSED } from "../support/boards/placement-digests.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The SDK's policies as an app sees them, on the virtual board; their decisions are compared with Node's in
  * test/boards/native/decisions.test.ts.

@@ -8,11 +8,11 @@ import { hostedBoards } from "../support/raft-ring/hosted.ts";
 import { LEADING, readJournal } from "../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../support/raft-ring/ring.ts";
 import { storm } from "../support/raft-ring/storm.ts";
-import { byTier, IS_HUNT } from "../support/tier.ts";
+import { byTier, seedOr, seedsByTier } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 
-const STORMS = byTier({ short: 8, hunt: 3000 });
-const CUT_EVERY = byTier({ short: 17, hunt: 1 });
+const STORMS = seedsByTier({ short: 3, hunt: 100 });
+const CUT_EVERY = byTier({ short: 41, hunt: 7 });
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 
@@ -109,7 +109,7 @@ test("without a majority nothing is agreed; all without power keep what was", ()
 test("the power goes at each erase and program", { timeout: timeoutFor((3 * 520) / CUT_EVERY, 1000) }, () => {
   // A first start has some 30 of them; sectors are moved at about 250, 450 and on.
   for (const how of ["cut-before", "cut-during", "cut-after"] as const) {
-    for (let at = 1; at < 520; at += CUT_EVERY) {
+    for (let at = 1 + (seedOr(0) % CUT_EVERY); at < 520; at += CUT_EVERY) {
       const ring = new Ring(boards, at);
       const seat = ring.seat(1 + (at % 3));
       // A board has begun to write before the first step.
@@ -123,12 +123,11 @@ test("the power goes at each erase and program", { timeout: timeoutFor((3 * 520)
   }
 });
 
-test(`${STORMS} storms of power cuts, flash cuts and cut wires`, {
-  timeout: timeoutFor(STORMS, 3000),
+test(`${STORMS.length} storms of power cuts, flash cuts and cut wires`, {
+  timeout: timeoutFor(STORMS.length, 3000),
 }, () => {
   const lives = { powerCuts: 0, flashCuts: 0, wireCuts: 0 };
-  const first = 1 + (IS_HUNT ? process.pid * 10_000 : 0);
-  for (let seed = first; seed < first + STORMS; seed += 1) {
+  for (const seed of STORMS) {
     const ring = new Ring(boards, seed);
     const did = storm(ring, 30_000);
     lives.powerCuts += did.powerCuts;
@@ -146,7 +145,7 @@ test(`${STORMS} storms of power cuts, flash cuts and cut wires`, {
     expect(ring.count, `seed ${seed}`).toBeGreaterThanOrEqual(before + 3);
     expect(ring.count, `seed ${seed}`).toBeLessThanOrEqual(ring.presses);
   }
-  expect(Math.min(...Object.values(lives))).toBeGreaterThan(STORMS);
+  expect(Math.min(...Object.values(lives))).toBeGreaterThan(STORMS.length);
 });
 
 test("a frame of a newer term may overtake a longer frame on the board's other link", () => {

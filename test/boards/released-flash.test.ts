@@ -14,7 +14,7 @@ import { prepareUpdate } from "../../boards/toolchain/release/prepare.ts";
 import { IMAGES, LOGGER, loggerFlash, OUTAGE } from "../released/board-images.ts";
 import { releasedSince } from "../released/versions.ts";
 import { DEVICE } from "../support/gateway/serial-world.ts";
-import { byTier } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { releaseOf } from "../support/updates/releases.ts";
 import { UpdateWorld } from "../support/updates/update-world.ts";
 
@@ -22,6 +22,8 @@ const SECTOR_BYTES = 4096;
 const BOARDS = ["pico", "pico2"] as const;
 /** An emulated board needs seconds to check an update's signature. */
 const UPDATED_BOARDS = BOARDS.slice(0, byTier({ short: 1, hunt: 2 }));
+const FLASHED = BOARDS.flatMap((board) => LAYOUTS.map((layout) => [board, layout] as const));
+const VERSIONS = releasedSince("0.3.0");
 const released = (name: string): Buffer => gunzipSync(readFileSync(join(IMAGES, name)));
 
 async function expectStorage(world: UpdateWorld): Promise<void> {
@@ -43,10 +45,10 @@ async function expectBacklog(world: UpdateWorld): Promise<void> {
   }
 }
 
-describe.each(releasedSince("0.3.0"))("version %s", (version) => {
+describe.each(VERSIONS)("version %s", (version) => {
   const release = released(`release-${version}.wasm.gz`);
 
-  test.each(BOARDS.flatMap((board) => LAYOUTS.map((layout) => [board, layout] as const)))(
+  test.each(byTier({ short: FLASHED.slice(0, 1), hunt: FLASHED }))(
     "a %s keeps its data when it is flashed with today's %s layout",
     async (board, layout) => {
       const [flash, firmware] = [
@@ -64,7 +66,7 @@ describe.each(releasedSince("0.3.0"))("version %s", (version) => {
     },
   );
 
-  test.each(UPDATED_BOARDS)(
+  test.runIf(IS_HUNT || version === VERSIONS.at(-1)).each(UPDATED_BOARDS)(
     "a %s delivers its backlog, runs today's update and rolls back",
     async (board) => {
       const world = await UpdateWorld.withPico({
@@ -89,7 +91,7 @@ describe.each(releasedSince("0.3.0"))("version %s", (version) => {
     for (const board of boards) expect(await prepareUpdate(release, board)).toMatchObject({ sequence: 5 });
   });
 
-  test.each(["virtual", ...UPDATED_BOARDS] as const)(
+  test.each(["virtual", ...(IS_HUNT ? BOARDS : [])] as const)(
     "its release runs on today's %s board",
     async (board) => {
       const world = await (board === "virtual"

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Time zones, stored numbers, capabilities and alarms in depth; they are the same code on every board. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Two boards of the shipped firmware and a gateway, in simulated time, with commands and shadows between
  * them, cut links, resets, restarts of the gateway and a wall clock that is set: a cause has the smaller
@@ -12,7 +13,7 @@ import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../support/gateway/gateway-world.ts";
-import { byTier } from "../support/tier.ts";
+import { seedsByTier } from "../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const ms = (stamp: bigint) => Number(stamp >> 16n);
@@ -181,7 +182,7 @@ const isDrift = (message: Message) => message.kind === "error" && message.code =
 
 test("cause is below effect, and no stamp leads the highest wall clock of all, in any run", async () => {
   const counts = { records: 0, ofDevices: 0, heard: 0, after: 0, kills: 0, refused: 0, drifts: 0 };
-  for (let seed = 1; seed <= byTier({ short: 20, hunt: 200 }); seed += 1) {
+  for (const seed of seedsByTier({ short: 20, hunt: 1000 })) {
     const { site, records } = await run(seed);
     const bound = (wallMsMax: number) =>
       wallMsMax + (site.kills > 0 ? AHEAD_MS : 0) + site.kills * COUNT_MS + 1;

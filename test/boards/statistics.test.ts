@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The SDK's statistics, samplers and clocks as an app sees them, on the virtual board. */
 import { describe, expect, test } from "vitest";
 import { openCore } from "../../host/core/core.ts";

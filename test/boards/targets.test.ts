@@ -6,14 +6,14 @@ import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { ANY_BOARD } from "../../boards/toolchain/component/app-component.ts";
 import { firmwareFile } from "../../boards/toolchain/component/files.ts";
-import { buildFirmware } from "../../host/exports/testing.ts";
 import { CAPABILITIES, ERRORS } from "../../protocols/table.ts";
 import { appWriter } from "../support/boards/written-app.ts";
+import { quickFirmware } from "../support/typescript/drafts.ts";
 
 const FREEZER = "test/fixtures/apps/freezer/app.ts";
 const write = appWriter();
 const buildFor = (name: string, path: string) =>
-  buildApp({ path, board: "virtual", pins: wifiBoard(name) ?? { ...ANY_BOARD, name } });
+  buildApp({ path, board: "virtual", isDraft: true, pins: wifiBoard(name) ?? { ...ANY_BOARD, name } });
 const refusal = (building: Promise<unknown>) =>
   building.then(
     () => "built",
@@ -21,7 +21,7 @@ const refusal = (building: Promise<unknown>) =>
   );
 
 test("the freezer builds unchanged for a Pico, a Pico W and an ESP32-C3", async () => {
-  expect((await buildApp({ path: FREEZER, board: "pico" })).warnings).toEqual([]);
+  expect((await buildApp({ path: FREEZER, board: "pico", isDraft: true })).warnings).toEqual([]);
   for (const name of ["pico-w", "esp32-c3"]) expect((await buildFor(name, FREEZER)).warnings).toEqual([]);
 });
 
@@ -31,7 +31,7 @@ test("a feature that a target lacks or may lack is named with its line", async (
     expect.stringMatching(/app.ts:31: The app uses Storage/),
     expect.stringMatching(/app.ts:17: The app uses 1-Wire, which needs the port's `timed_pins`/),
   ]);
-  const sleeper = buildApp({ path: "test/fixtures/apps/sleeper/app.ts", board: "pico" });
+  const sleeper = buildApp({ path: "test/fixtures/apps/sleeper/app.ts", board: "pico", isDraft: true });
   expect(await refusal(sleeper)).toMatch(
     /app.ts:16: The app uses powerDownFor\(\), which the board pico does not/,
   );
@@ -100,7 +100,7 @@ test("an ESP32-C3 has six PWM outputs at four frequencies, in the build and on t
   expect((await buildFor("esp32-c3", path)).warnings).toEqual(
     [4, 5].map((line) => expect.stringContaining(`app.ts:${line}: The board esp32-c3 has 6 PWM outputs`)),
   );
-  const { gateway } = await (await buildFirmware(path)).start();
+  const { gateway } = await (await quickFirmware(path)).start();
   expect(gateway.values("status")).toEqual([-ERRORS.POOL_FULL.number, -ERRORS.POOL_FULL.number]);
 });
 
@@ -113,7 +113,7 @@ test("the virtual board has the pins, the features and the deep sleep of the boa
     "new Output(48).write(true); time.record(wallMs()); sendBatch();",
     "every(5000, () => { sleep.powerDownFor(55_000); }); }",
   ];
-  const { board, clock, gateway } = await (await buildFirmware(write(source, { board: "esp32-s3" }))).start();
+  const { board, clock, gateway } = await (await quickFirmware(write(source, { board: "esp32-s3" }))).start();
   expect([board.pin(48), gateway.latest("uart")]).toEqual([1, -ERRORS.NOT_SUPPORTED.number]);
   await clock.advance("190s");
   const seconds = gateway.values("time").map((ms) => ms && Math.round((ms - Date.UTC(2026, 0)) / 1000));
@@ -134,7 +134,7 @@ test.each([
     "const heater = new Output(4), fan = new Pwm(5);",
     "export function setup(): void { after(5000, () => { heater.write(true); fan.write(30_000); }); }",
   ];
-  const { board, clock } = await (await buildFirmware(write(source, { board: name }))).start();
+  const { board, clock } = await (await quickFirmware(write(source, { board: name }))).start();
   const pins = () => [board.pin(4), board.pin(5)];
   for (const isLinked of [true, false]) {
     if (!isLinked) await board.cutLink();

@@ -31,7 +31,7 @@ function app(
   writeFileSync(join(home, "app.ts"), source);
   return join(home, "app.ts");
 }
-const build = (source: string) => buildApp({ path: app(source), board: "virtual" });
+const build = (source: string) => buildApp({ path: app(source), board: "virtual", isDraft: true });
 const refused = (code: string, words: RegExp) =>
   expect.objectContaining({ code, message: expect.stringMatching(words) });
 

@@ -25,6 +25,8 @@ if (HARDWARE !== undefined)
   boards.push({ name: "serial", open: () => serialTarget(HARDWARE), canCutPower: false });
 for (const board of boards) {
   boardSuite(board);
+  // The Pico 2 shares most of its port with the Pico. native/pico2.test.ts has what differs.
+  if (board.name === "pico2" && !IS_HUNT) continue;
   stampSuite(board);
   laterSuite(board);
   // Hardware has the other app in its flash, and no parts.

@@ -1,8 +1,8 @@
-// @module-tag slow
-/** The suites on QEMU's micro:bit. They run in the wall's time, so only test:deep has them. */
+// @module-tag hunt
+// @needs qemu-arm
+/** The suites on QEMU's micro:bit. They run in the wall's time, so only the hunt has them. */
 import { describe } from "vitest";
 import { MICROBIT, microbitTarget } from "../support/boards/microbit-target.ts";
-import { IS_HUNT } from "../support/tier.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";
 import { laterSuite } from "./later-suite.ts";
 import { serviceSuite } from "./service-suite.ts";
@@ -13,7 +13,7 @@ const board: BoardSuite = { name: "microbit", open: microbitTarget, canCutPower:
 const { ram } = MICROBIT;
 const enlarged = { ...MICROBIT, ram: { ...ram, bytes: 32_768, app: { ...ram.app, bytes: 16_384 } } };
 
-describe.runIf(IS_HUNT)("on QEMU", () => {
+describe("on QEMU", () => {
   for (const suite of [boardSuite, stampSuite, laterSuite]) suite(board);
   serviceSuite({ ...board, open: (options) => microbitTarget(options, enlarged) });
 });

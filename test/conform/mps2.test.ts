@@ -1,5 +1,5 @@
 // @needs qemu-arm
-/** The suites on the Cortex-M3 under QEMU. It runs in the wall's time, so the long ones are deep. */
+/** The suites on the Cortex-M3 under QEMU. It runs in the wall's time, so the hunt has the long ones. */
 import { mps2Target } from "../support/boards/mps2-target.ts";
 import { IS_HUNT } from "../support/tier.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { byTier, IS_HUNT } from "../support/tier.ts";
+import { byTier, seedOr } from "../support/tier.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -28,7 +28,7 @@ test("floating point and division for a Cortex-M0+ agree with the machine's", ()
       "-lm",
     ]);
     const rounds = byTier({ short: 400_000, hunt: 20_000_000 });
-    const seed = IS_HUNT ? process.pid : 1;
+    const seed = seedOr(1);
     const cases = Number(execFileSync(program, [`${rounds}`, `${seed}`], { encoding: "utf8" }));
     expect(cases).toBeGreaterThan(rounds * 50);
   } finally {

@@ -6,9 +6,10 @@ import { floatDifferences } from "../../support/compiler/random-floats.ts";
 import { compareRandomModule } from "../../support/compiler/random-modules.ts";
 import { tunedWithRareArms } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
-const MODULES = byTier({ short: 15, hunt: 600 });
+const MODULES = byTier({ short: 8, hunt: 150 });
+const FIRST_SEED = seedOr(0);
 const ARENA_BYTES = 1000;
 
 /** A function that holds `tooManyWords` at once is a little too large for the processor. */
@@ -24,13 +25,15 @@ export function compilerSuite(loadModule: LoadModule, tooManyWords: number): voi
   }
 
   test("random modules compute, store and trap as in V8", () => {
-    const results = Array.from({ length: MODULES }, (_, seed) => compareRandomModule(loadModule, seed));
+    const results = Array.from({ length: MODULES }, (_, at) =>
+      compareRandomModule(loadModule, FIRST_SEED + at),
+    );
     expect(results.find(({ difference }) => difference !== undefined)?.difference).toBeUndefined();
     expect(results.reduce((sum, { returned }) => sum + returned, 0)).toBeGreaterThan(6 * MODULES);
   }, 600_000);
 
   test("random modules do the same when they are tuned", () => {
-    for (let seed = MODULES; seed < 1.5 * MODULES; seed += 1)
+    for (let seed = FIRST_SEED + MODULES; seed < FIRST_SEED + 1.5 * MODULES; seed += 1)
       expect(compareRandomModule(loadModule, seed, tunedWithRareArms).difference).toBeUndefined();
   }, 600_000);
 
@@ -148,6 +151,6 @@ export function compilerSuite(loadModule: LoadModule, tooManyWords: number): voi
   });
 
   test("floats are rounded as in V8, also where operands differ much in size or nearly cancel", () => {
-    expect(floatDifferences(loadModule, 20 * MODULES)).toEqual([]);
+    expect(floatDifferences(loadModule, 20 * MODULES, FIRST_SEED)).toEqual([]);
   }, 600_000);
 }

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { buildOwn } from "../../../boards/toolchain/build.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+import { seedOr } from "../../support/tier.ts";
 
 type Bits = number | bigint;
 const ARENA = { address: 1000, bytes: 100 };
@@ -43,7 +44,7 @@ const { instance } = await WebAssembly.instantiate((await buildOwn("runtime")).w
 const call = (name: string, ...values: Bits[]) =>
   (instance.exports[name] as (...all: Bits[]) => Bits)(...values);
 
-const random = seededRandom(1);
+const random = seededRandom(seedOr(1));
 const MAGNITUDES = [
   ...[0, 0.5, 1.5, 2.5, 2 ** 31 + 1, Number.MAX_VALUE, Number.POSITIVE_INFINITY, Number.NaN],
   // Each power of two comes with its neighbours in both formats.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A trap names its line and its functions, alike on the virtual board and the emulated Pico. */
 import { describe, expect, test } from "vitest";
 import { buildFirmware } from "../../../host/testing/firmware.ts";

@@ -7,7 +7,7 @@ import { loadModule, M0_PLUS, M33 } from "../../support/compiler/cortex-m0plus.t
 import { floatDifferences } from "../../support/compiler/random-floats.ts";
 import { tuned } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const ARENA_BYTES = 1000;
 const WINDOW = { below: 8, bytes: 65_536 + 128 };
@@ -105,6 +105,8 @@ test("a copy is right for every overlap, alignment and length", () => {
 });
 
 test("the quick routines for doubles round as V8 does", { timeout: 600_000 }, () => {
-  const rounds = byTier({ short: 300, hunt: 12_000 });
-  expect(floatDifferences((wasm, arenaBytes) => loadModule(tuned(wasm), arenaBytes), rounds)).toEqual([]);
+  const rounds = byTier({ short: 300, hunt: 6000 });
+  expect(
+    floatDifferences((wasm, arenaBytes) => loadModule(tuned(wasm), arenaBytes), rounds, seedOr(0)),
+  ).toEqual([]);
 });

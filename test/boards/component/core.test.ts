@@ -37,7 +37,7 @@ test("gives the known answers, keeps Raft's history, and passes a million items 
   );
 });
 
-test.for<Machine>(IS_HUNT ? ["cortex-m3", "rv32imc"] : ["rv32imc"])(
+test.runIf(IS_HUNT).for<Machine>(["cortex-m3", "rv32imc"])(
   "decides the same on %s, and its lock-free structures lose and tear nothing under interrupts",
   async (name) => {
     const image = await machineImage(name, files, [...CHECKS, "core-interrupts.c"]);

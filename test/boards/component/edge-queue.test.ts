@@ -10,6 +10,7 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { keyOf } from "../../support/component/programs.ts";
+import { seedOr, seedsByTier } from "../../support/tier.ts";
 
 const HEADER = `#include <stdbool.h>
 #include <stdint.h>
@@ -91,7 +92,7 @@ test("ten minutes of a flow meter at 225 Hz arrive unchanged", () => {
 });
 
 test("every debouncer counts a bouncing contact exactly, whenever the app takes the edges", () => {
-  for (let seed = 1; seed <= 40; seed += 1) {
+  for (const seed of seedsByTier({ short: 15, hunt: 400 })) {
     const random = seededRandom(seed);
     const edges = signal(63, 4000, () =>
       random.chance(0.2) ? 15_000 + random.below(30_000) : random.below(2 ** (5 + random.below(7))) + 1,
@@ -118,7 +119,7 @@ test.each([
   [2, true],
   [9, true],
 ])("noise on %i pins loses edges, and reports that: %s", (pins, loses) => {
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   const noise = () => [10, 200, 2000, 6000, 30_000][random.below(5)] as number;
   const edges = ascending(Array.from({ length: pins }, (_, pin) => signal(pin, 9000, noise)).flat());
   const got = played(edges);

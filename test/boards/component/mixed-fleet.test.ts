@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs arm-gcc lwip mbedtls qemu-arm qemu-riscv riscv-gcc socat
 /** One `tardi update` for a virtual board, an emulated Pico, and two hosts under QEMU that speak MQTT. */
 

@@ -24,11 +24,11 @@ import {
   startTlsSite,
 } from "../../support/gateway/tls-site.ts";
 import { openTcpProxy } from "../../support/tcp-proxy.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { drawVariants, IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-/** `test:deep` runs both processors with both brokers. mixed-fleet.test.ts always connects both. */
-const MACHINES: readonly NetworkedMachine[] = IS_HUNT ? ["cortex-m3", "rv32imc"] : ["rv32imc"];
+/** Compiling lwIP and Mbed TLS is slow, so only the hunt does it, for one processor at a time. */
+const MACHINES: readonly NetworkedMachine[] = drawVariants(["rv32imc", "cortex-m3"]);
 const PATIENCE = { limitMs: 120_000 };
 const SLOW = { timeout: 600_000 };
 const authority = certificateAuthority("ours");
@@ -52,11 +52,11 @@ async function outcomeOf(opening: Promise<NetworkedBoard>): Promise<string | und
   return outcome();
 }
 
-describe.concurrent.each(MACHINES)("on %s with lwIP", (machine) => {
+describe.runIf(IS_HUNT).concurrent.each(MACHINES)("on %s with lwIP", (machine) => {
   const boardAt = (port: number, settings: Partial<NetworkSettings> = {}) =>
     emulatedBoard(machine, { ...GOOD, brokers: `mqtts://${QEMU_BROKER}:${port}`, ...settings }, port);
 
-  test.for(IS_HUNT ? BROKER_KINDS : (["mosquitto"] as const))(
+  test.for(BROKER_KINDS)(
     "the greenhouse gets an address, and loses no reading through ten restarts of the %s broker",
     SLOW,
     async (kind, context) => {

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs arm-gcc cmake python
 /** A project of the Pico SDK with an exported component, built for both chips and run on rp2350js. */
 
@@ -20,7 +20,6 @@ import {
   picoProgram,
   picoSdkBoard,
 } from "../../support/component/pico-sdk.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 import { BROKEN_APP, KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 import { UpdateSender } from "../../support/updates/sender.ts";
 
@@ -173,34 +172,30 @@ test("an RP2040 takes a Pico W's signed update, and rolls back one that traps", 
   expect(later.of("telemetry")[1]?.readings).toMatchObject([{ value: 2 }]);
 });
 
-test.runIf(IS_HUNT)(
-  "a pico2 takes a signed update, and runs it from its flash",
-  { timeout: 900_000 },
-  async () => {
-    const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk", { key: KEY.publicKey });
-    const program = await picoProgram("pico2", files);
-    // The emulator lacks QMI's register ATRANS0, which says in sectors which part of the flash is mapped.
-    const mapping = (first: number, count: number) => (chip: Chip) => {
-      const read = chip.readUint32.bind(chip);
-      chip.readUint32 = (address) => (address === 0x400d_0034 ? (count << 16) | first : read(address));
-    };
-    const inPartition = await picoSdkBoard(program, mapping(2, 500));
-    let printed = "";
-    inPartition.onBytes = (bytes) => (printed += Buffer.from(bytes));
-    await inPartition.powerOn();
-    await inPartition.run(1000, () => printed.endsWith("."));
-    expect(printed).toContain("does not run in a partition");
-    const board = await picoSdkBoard(program, mapping(0, 1024));
-    const boot = async () => {
-      const sender = new UpdateSender(board);
-      await board.powerOn();
-      await sender.rig.open();
-      return sender;
-    };
-    expect(await (await boot()).send(await updateOf("cortex-m4f", 5))).toBeUndefined();
-    await board.powerCut();
-    const updated = await boot();
-    expect(await updated.settled()).toBe("1.5.0");
-    expect(updated.rig.of("telemetry")[1]?.readings).toMatchObject([{ value: 2 }]);
-  },
-);
+test("a pico2 takes a signed update, and runs it from its flash", { timeout: 900_000 }, async () => {
+  const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk", { key: KEY.publicKey });
+  const program = await picoProgram("pico2", files);
+  // The emulator lacks QMI's register ATRANS0, which says in sectors which part of the flash is mapped.
+  const mapping = (first: number, count: number) => (chip: Chip) => {
+    const read = chip.readUint32.bind(chip);
+    chip.readUint32 = (address) => (address === 0x400d_0034 ? (count << 16) | first : read(address));
+  };
+  const inPartition = await picoSdkBoard(program, mapping(2, 500));
+  let printed = "";
+  inPartition.onBytes = (bytes) => (printed += Buffer.from(bytes));
+  await inPartition.powerOn();
+  await inPartition.run(1000, () => printed.endsWith("."));
+  expect(printed).toContain("does not run in a partition");
+  const board = await picoSdkBoard(program, mapping(0, 1024));
+  const boot = async () => {
+    const sender = new UpdateSender(board);
+    await board.powerOn();
+    await sender.rig.open();
+    return sender;
+  };
+  expect(await (await boot()).send(await updateOf("cortex-m4f", 5))).toBeUndefined();
+  await board.powerCut();
+  const updated = await boot();
+  expect(await updated.settled()).toBe("1.5.0");
+  expect(updated.rig.of("telemetry")[1]?.readings).toMatchObject([{ value: 2 }]);
+});

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +13,6 @@ import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { FIXTURES, STRICT } from "../../support/component/programs.ts";
 import { condaForge } from "../../support/programs.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const APP = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
@@ -108,19 +107,17 @@ async function firstReadings(rig: StreamRig) {
   return readings().slice(0, READINGS);
 }
 
-test.runIf(IS_HUNT)(
-  "on Renode's nRF52840 the greenhouse sends the readings that a virtual board sends",
-  { timeout: 900_000 },
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), "tardigrade-renode-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    await buildFirmware(folder);
-    const virtual = new StreamRig(await virtualTarget({ app: APP, series: SERIES }));
-    await virtual.board.powerOn();
-    const expected = await firstReadings(virtual);
-    expect(expected).toHaveLength(READINGS);
-    const rig = new StreamRig(await renodeBoard(folder));
-    expect(await firstReadings(rig)).toEqual(expected);
-    expect(rig.hello).toMatchObject({ board: "nrf52840", app: "greenhouse" });
-  },
-);
+test("on Renode's nRF52840 the greenhouse sends the readings that a virtual board sends", {
+  timeout: 900_000,
+}, async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-renode-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  await buildFirmware(folder);
+  const virtual = new StreamRig(await virtualTarget({ app: APP, series: SERIES }));
+  await virtual.board.powerOn();
+  const expected = await firstReadings(virtual);
+  expect(expected).toHaveLength(READINGS);
+  const rig = new StreamRig(await renodeBoard(folder));
+  expect(await firstReadings(rig)).toEqual(expected);
+  expect(rig.hello).toMatchObject({ board: "nrf52840", app: "greenhouse" });
+});

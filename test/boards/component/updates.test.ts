@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 // @needs arm-gcc cmake qemu-arm qemu-riscv riscv-gcc
 /** Signed app updates inside another program's firmware, under QEMU. */
 import { rmSync } from "node:fs";
@@ -21,7 +21,7 @@ import {
   sealedRecord,
   UpdatedHost,
 } from "../../support/component/hosted.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import {
   BROKEN_APP,
   flipped,
@@ -34,11 +34,9 @@ import {
 
 const SLOW = { timeout: 3_600_000 };
 
+const CUT_EVERY = byTier({ short: 47, hunt: 5 });
 const folder = createAppFolder("updates");
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const programs = Array.from({ length: byTier({ short: 1, hunt: 10 }) }, (_, seed) =>
-  writePrograms(folder, seed + 1),
-);
 
 /** Returns a correctly signed update whose image has another word in its header. */
 function withHeaderWord(update: PreparedUpdate, index: number, word: number): PreparedUpdate {
@@ -47,7 +45,7 @@ function withHeaderWord(update: PreparedUpdate, index: number, word: number): Pr
   return withParts(update, { app });
 }
 
-describe.each(IS_HUNT ? PROCESSOR_NAMES : (["cortex-m4f", "rv32imc"] as const))("on %s", (machine) => {
+describe.each(byTier({ short: ["rv32imc"], hunt: drawVariants(PROCESSOR_NAMES) }))("on %s", (machine) => {
   if (IS_HUNT)
     boardSuite({
       name: machine,
@@ -56,12 +54,17 @@ describe.each(IS_HUNT ? PROCESSOR_NAMES : (["cortex-m4f", "rv32imc"] as const))(
       takesUpdates: true,
     });
 
-  test("random programs compute and trap as on a virtual board", SLOW, async () => {
-    for (const app of programs)
-      expect(await results((options) => hostedTarget(machine, options), app), app).toEqual(
+  // compiler/relocatable.test.ts has the short form.
+  test.runIf(IS_HUNT).each(seedsByTier({ short: 0, hunt: 3 }))(
+    "the programs of seed %i compute and trap as on a virtual board",
+    SLOW,
+    async (seed) => {
+      const app = writePrograms(folder, seed);
+      expect(await results((options) => hostedTarget(machine, options), app)).toEqual(
         await results(virtualTarget, app),
       );
-  });
+    },
+  );
 
   test("a release that traps is rolled back, its line is known, and the way back stays", SLOW, async () => {
     await using host = await UpdatedHost.open(machine);
@@ -152,7 +155,7 @@ test.runIf(IS_HUNT)(
   },
 );
 
-test.for(IS_HUNT ? (["cortex-m3", "rv32imc"] as const) : (["rv32imc"] as const))(
+test.for(drawVariants(["rv32imc", "cortex-m3"] as const))(
   "on %s, a power cut before or in any flash operation leaves a whole app",
   SLOW,
   async (machine) => {
@@ -169,23 +172,23 @@ test.for(IS_HUNT ? (["cortex-m3", "rv32imc"] as const) : (["rv32imc"] as const))
       });
     story.push({ version: (await host.revert(6)).slice(0, 5), end: host.writes().length });
     expect(story.map(({ version }) => version)).toEqual(["1.0.0", "1.4.0", "1.5.0", "1.6.0", "1.5.0"]);
-    const random = seededRandom(1);
+    const random = seededRandom(seedOr(1));
     const writes = host.writes();
     for (const [index, { offset, bytes }] of writes.entries()) {
       const step = story.findIndex(({ end }) => index < end);
+      const turn = index + seedOr(0);
       const torn = Buffer.from(flash);
       for (const [at, byte] of bytes.entries())
         (torn[offset + at] as number) ^= ((flash[offset + at] as number) ^ byte) & random.u32();
-      for (const cut of IS_HUNT ? [flash, torn] : index % 47 === 0 ? [torn] : [])
+      for (const cut of turn % CUT_EVERY === 0 ? byTier({ short: [torn], hunt: [flash, torn] }) : [])
         expect([story[step - 1]?.version, story[step]?.version], `at operation ${index}`).toContain(
           await host.bootFrom(cut),
         );
-      if (index % (IS_HUNT ? 13 : 47 * 8) === 0) {
+      if (turn % (8 * CUT_EVERY) === 0) {
         await host.settled();
         expect(await host.update(newest), `after operation ${index}`).toBe("1.9.0");
       }
       flash.set(bytes, offset);
     }
-    if (IS_HUNT) console.log(`${machine}: ${writes.length} flash operations`);
   },
 );

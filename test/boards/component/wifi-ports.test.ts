@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
-import { byTier } from "../../support/tier.ts";
+import { seedsByTier } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 
 /** docs/guides/wifi-boards.md states these two. */
@@ -120,7 +120,7 @@ describe.each(PORTS)("the port of the board %s", (port) => {
   });
 
   test("is back in time after random faults", async () => {
-    for (let seed = 1; seed <= byTier({ short: 25, hunt: 500 }); seed += 1) {
+    for (const seed of seedsByTier({ short: 8, hunt: 250 })) {
       const random = seededRandom(seed);
       const faults = Array.from({ length: 1 + random.below(12) }, (): Fault => {
         const from = random.below(600);

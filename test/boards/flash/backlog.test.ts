@@ -12,7 +12,7 @@ import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, seedOr } from "../../support/tier.ts";
 
 /** Its board records a rising count once a second. The test notes when. */
 class Logger extends FlashWorld {
@@ -81,7 +81,7 @@ test("nothing is written while the link is up, and current readings overtake the
 });
 
 test("every value and every time is kept exactly", async () => {
-  const random = seededRandom(3);
+  const random = seededRandom(seedOr(3));
   const special = [0, -0, Number.NaN, Number.POSITIVE_INFINITY, 5e-324, 1e12, -1e12 + 1, 2 ** 53, 0.1 + 0.2];
   const kinds = [
     () => special[random.u32() % special.length] as number,
@@ -210,13 +210,13 @@ test("the backlog waits for a gateway that understands it, and damage is reporte
   expect(sorted(valuesIn(messages))).toEqual([...world.times.keys()].slice(6));
 });
 
-test.each(IS_HUNT ? CUTS : (["cut-during"] as const))(
+test.each(byTier({ short: ["cut-during"], hunt: drawVariants(CUTS) }))(
   "a %s any flash operation loses nothing that had left RAM, and repeats nothing",
   { timeout: 600_000 },
   async (when) => {
     let cuts = 0;
     for (let hasCut = true; hasCut; cuts += 1) {
-      const world = await new Logger(cuts + 1, { isPure: true }).begin(3 * 4096);
+      const world = await new Logger(cuts + seedOr(1), { isPure: true }).begin(3 * 4096);
       world.more = (call) => [1, 2].map(() => call("log", 2, "x".repeat(160)));
       world.cut = { write: world.writes + cuts + 1, when };
       const [mayBeLost, { board, times }] = [new Set<number>(), world];
@@ -241,7 +241,7 @@ test.each(IS_HUNT ? CUTS : (["cut-during"] as const))(
         [...times.keys()].filter((one) => !mayBeLost.has(one) || values.includes(one)),
       );
     }
-    if (IS_HUNT) console.log({ when, cuts });
+
     expect(cuts).toBeGreaterThan(80);
   },
 );

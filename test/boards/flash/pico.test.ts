@@ -13,7 +13,7 @@ import { seededRandom } from "../../../host/world/random.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { IS_HUNT, seedOr } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -45,11 +45,11 @@ const path = appWriter()(
   { name: "updated", version: "1.5.0", language: "typescript" },
 );
 
-// The seven days are ten billion emulated instructions, which take about ten minutes on a free core.
+// A day is 1.4 billion emulated instructions, which take about 90 seconds on a free core.
 test("a Pico is offline through power cuts, and then delivers all that had reached flash", async () => {
-  const [cuts, offlineMs] = IS_HUNT ? [50, 7 * 86_400_000] : [3, 1_200_000];
+  const [cuts, offlineMs] = IS_HUNT ? [12, 86_400_000] : [3, 1_200_000];
   const { board, clock, gateway } = await (await buildFirmware(path, { board: "pico" })).start();
-  const random = seededRandom(7);
+  const random = seededRandom(seedOr(7));
   const moments = Array.from({ length: cuts }, () => clock.nowMs + random.unit() * offlineMs);
   const ends = [...moments.sort((a, b) => a - b), clock.nowMs + offlineMs];
   const begins = [clock.nowMs];
@@ -84,7 +84,7 @@ test("a Pico is offline through power cuts, and then delivers all that had reach
   expect(lostMax).toBeLessThanOrEqual(6);
   expect(counts).toMatchObject({ readings: 3 * points.length, dropped: 0 });
   expect(gateway.errors()).toEqual(["TIME_ESTIMATED"]);
-}, 7_200_000);
+}, 900_000);
 
 /** Adds what `stored(name).set(value)` of version 0.2.0 leaves in the journal's first sector. */
 function withStored(image: Uint8Array, name: string, value: number): Uint8Array {

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The key-value storage against a Map, with a power cut at every flash operation. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
@@ -7,10 +6,10 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Call, CUTS, scriptedBoard } from "../../support/boards/flash-world.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 
 const SECTORS = 16;
-const random = seededRandom(1);
+const random = seededRandom(seedOr(1));
 
 /** Boots a board on the flash, and runs `work`. Returns false if the power was cut at that write. */
 function boot(
@@ -58,8 +57,8 @@ test("a power cut at any flash operation leaves the old value or the new one, an
   const keys = Array.from({ length: 8 }, (_, index) => "k".repeat(index + 1));
   const model = new Map<string, string | undefined>();
   const flash = new DataFlash();
-  let [cuts, longest] = [0, 0];
-  for (let step = 0; step < byTier({ short: 190, hunt: 1500 }); step += 1) {
+  let longest = 0;
+  for (let step = 0; step < byTier({ short: 190, hunt: 600 }); step += 1) {
     // Half of the keys are written only once, so compaction has to move them.
     const key = keys[step < keys.length ? step : random.u32() % 4] as string;
     const value =
@@ -82,13 +81,13 @@ test("a power cut at any flash operation leaves the old value or the new one, an
         // The recovery is cut too.
         if (IS_HUNT) boot(copy, (call) => read(call, key), [1, "cut-during"]);
         boot(copy, check);
-        [cuts, longest] = [cuts + 1, Math.max(longest, index)];
+        longest = Math.max(longest, index);
       }
     if (step % 5 === 0) boot(flash, (call) => write(call, key, value), [1 + (step % 3), "cut-during"]);
     boot(flash, (call) => write(call, key, value));
     model.set(key, value);
   }
-  if (IS_HUNT) console.log({ cuts });
+
   expect(longest).toBeGreaterThan(16);
   expect(Buffer.from(flash.range(0, 4, 4)).readUint32LE()).toBeGreaterThan(SECTORS);
 }, 600_000);

@@ -18,7 +18,7 @@ import { abiEntries, baseKindOf } from "../../../boards/toolchain/native/module.
 import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 const watch = { step: (_chip: RP2040): void => {} };
 // A board asks whether it sleeps before it runs, and its fast path before each instruction. This one only
@@ -45,10 +45,14 @@ beforeAll(() => {
 });
 
 /** A Pico without Wi-Fi cannot run check-wifi. */
-const SHIPPED = globSync(`firmware/apps/${IS_HUNT ? "*" : "{cellar-pump,energy-meter}"}/app.ts`, {
+const SHIPPED = globSync("firmware/apps/*/app.ts", {
   exclude: ["firmware/apps/check-wifi/**"],
 });
-const APPS = ["test/fixtures/apps/inspected", "test/fixtures/apps/inspected-heap", ...SHIPPED.map(dirname)];
+const APPS = [
+  "test/fixtures/apps/inspected",
+  "test/fixtures/apps/inspected-heap",
+  ...drawVariants(SHIPPED.sort().map(dirname), 4),
+];
 /** Commands that end the board, or take long. */
 const SPARED = /command (fail|memory|flash|burst)/;
 
@@ -129,7 +133,7 @@ function entryOf(entries: readonly Entry[], { way, id }: Run, command: string): 
   return entries.find(({ name }) => name === ["", "setup", "setup", timer, command, "shadow changed"][way]);
 }
 
-test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
+test.each(byTier({ short: APPS.slice(0, 1), hunt: APPS }))("%s", { timeout: 300_000 }, async (folder) => {
   const app = await builtApp(`${folder}/app.ts`);
   const { entries } = await inspect(app);
   if (app.manifest.language === "typescript")

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What `tardi inspect` says, of each kind of file, and of two versions. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,6 +11,7 @@ import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
 import { writeImage } from "../../../host/develop/image-folder.ts";
 import { rolloutText } from "../../../host/terminal/rollout-text.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { flipped, KEY } from "../../support/updates/releases.ts";
 import { RolloutFleet } from "../../support/updates/rollout-fleet.ts";
 
@@ -81,13 +83,17 @@ test.each([
   await expect(inspectCommand({ app: fileOf("bad.wasm", bytes) }, {})).rejects.toThrow(message);
 });
 
-test("an app whose setup() may collect garbage stays within the limit of steps", {
-  timeout: 300_000,
-}, async () => {
-  const { entries } = await inspect(await builtApp("test/fixtures/apps/freezer/app.ts"));
-  expect(entries[0]?.touches).toContainEqual({ verb: "drives", what: "pin 7", isExact: true });
-  expect(entries.map(({ name }) => name)).toContain("command target");
-});
+test.runIf(IS_HUNT)(
+  "an app whose setup() may collect garbage stays within the limit of steps",
+  {
+    timeout: 300_000,
+  },
+  async () => {
+    const { entries } = await inspect(await builtApp("test/fixtures/apps/freezer/app.ts"));
+    expect(entries[0]?.touches).toContainEqual({ verb: "drives", what: "pin 7", isExact: true });
+    expect(entries.map(({ name }) => name)).toContain("command target");
+  },
+);
 
 test("pins and names stay known after a saved string, and on their way through the heap", {
   timeout: 120_000,

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What `tardi inspect` says about buses, storage and topics. Each row is the callback of one timer. */
 import { expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";

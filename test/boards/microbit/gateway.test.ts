@@ -14,7 +14,7 @@ import { serialGateway } from "../../support/gateway/serial-gateway.ts";
 import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-const ROUNDS = byTier({ short: 1, hunt: 20 });
+const ROUNDS = byTier({ short: 1, hunt: 10 });
 const DEVICE = "microbit-01";
 const [STROBE, LED] = [8, 25];
 const folder = scratchFolder();

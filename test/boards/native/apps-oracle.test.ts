@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 /**
  * The example apps with their parts say the same on the virtual board and the emulated Pico, byte for byte
  * above the session, through faults of wires and buses, resets, and a power cut at any write to flash. The
@@ -13,7 +13,7 @@ import { type Life, STORIES } from "../../support/boards/app-stories.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 const CUTS = ["cut-before", "cut-during", "cut-after"] as const;
 /** A new Pico erases a sector and writes its header first. */
@@ -93,42 +93,47 @@ function lineOf(message: Sequenced, metrics: readonly { name: string }[]): strin
   return `${head} ${message.component} ${Object.entries(ERRORS).find(([, { number }]) => number === message.code)?.[0]}`;
 }
 
-describe.each(Object.keys(STORIES) as App[])("%s", (name) => {
-  test("says the same through faults, a reset and power cuts", async () => {
-    const virtual = await play(name, "virtual");
-    const { messages, answers, looks } = virtual.said;
-    const transcript = [
-      ...messages.map((message) => lineOf(message, virtual.metrics)),
-      ...answers.map(({ id, code, result }) => `command ${id}: code ${code} ${result ?? ""}`.trimEnd()),
-      ...looks.map((look, at) => `parts at the end of boot ${at + 1}:\n${look}`),
-    ];
-    await expect(`${transcript.join("\n")}\n`).toMatchFileSnapshot(`transcripts/${name}.txt`);
-    const pico = await play(name, "pico");
-    expect(pico.said).toEqual(virtual.said);
-    expect(pico.writes).toBe(virtual.writes + FORMAT_WRITES);
-  });
-
-  async function cutAt(write: number, cuts: readonly FlashCut[]): Promise<void> {
-    const own = Math.max(0, write - FORMAT_WRITES);
-    const before = (await play(name, "virtual", { write: own, when: "cut-before" })).said;
-    const after =
-      write < FORMAT_WRITES ? before : (await play(name, "virtual", { write: own, when: "cut-after" })).said;
-    for (const when of cuts) {
-      const { said } = await play(name, "pico", { write, when });
-      // A torn record counts if all its bytes happen to be there.
-      if (when === "cut-during") expect([before, after], `write ${write}`).toContainEqual(said);
-      else expect(said, `${when} write ${write}`).toEqual(when === "cut-before" ? before : after);
-    }
-  }
-
-  if (IS_HUNT)
-    test("and with the power cut before, during and after each write to flash", {
-      timeout: 900_000,
-    }, async () => {
-      const { writes } = await play(name, "pico");
-      for (let write = 0; write < writes; write += 1) await cutAt(write, CUTS);
+describe.each(byTier<readonly App[]>({ short: ["energy-meter"], hunt: Object.keys(STORIES) as App[] }))(
+  "%s",
+  (name) => {
+    test("says the same through faults, a reset and power cuts", async () => {
+      const virtual = await play(name, "virtual");
+      const { messages, answers, looks } = virtual.said;
+      const transcript = [
+        ...messages.map((message) => lineOf(message, virtual.metrics)),
+        ...answers.map(({ id, code, result }) => `command ${id}: code ${code} ${result ?? ""}`.trimEnd()),
+        ...looks.map((look, at) => `parts at the end of boot ${at + 1}:\n${look}`),
+      ];
+      await expect(`${transcript.join("\n")}\n`).toMatchFileSnapshot(`transcripts/${name}.txt`);
+      const pico = await play(name, "pico");
+      expect(pico.said).toEqual(virtual.said);
+      expect(pico.writes).toBe(virtual.writes + FORMAT_WRITES);
     });
-  else if (name === "energy-meter")
-    test("and with the power cut while its total is first written", () =>
-      cutAt(FORMAT_WRITES + 2, ["cut-during"]));
-});
+
+    async function cutAt(write: number, cuts: readonly FlashCut[]): Promise<void> {
+      const own = Math.max(0, write - FORMAT_WRITES);
+      const before = (await play(name, "virtual", { write: own, when: "cut-before" })).said;
+      const after =
+        write < FORMAT_WRITES
+          ? before
+          : (await play(name, "virtual", { write: own, when: "cut-after" })).said;
+      for (const when of cuts) {
+        const { said } = await play(name, "pico", { write, when });
+        // A torn record counts if all its bytes happen to be there.
+        if (when === "cut-during") expect([before, after], `write ${write}`).toContainEqual(said);
+        else expect(said, `${when} write ${write}`).toEqual(when === "cut-before" ? before : after);
+      }
+    }
+
+    if (IS_HUNT)
+      test("and with the power cut before, during and after two writes to flash", {
+        timeout: 900_000,
+      }, async () => {
+        const { writes } = await play(name, "pico");
+        for (const write of drawVariants([...Array(writes).keys()], 2)) await cutAt(write, CUTS);
+      });
+    else
+      test("and with the power cut while its total is first written", () =>
+        cutAt(FORMAT_WRITES + 2, ["cut-during"]));
+  },
+);

@@ -15,7 +15,7 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
 import { evaluate, STRUCT_PRELUDE, structPrograms } from "../../support/compiler/struct-programs.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const ARENA_BYTES = 200;
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-bases-"));
@@ -100,7 +100,7 @@ function modelled(steps: Parameters<typeof evaluate>[0], at: number, seed: numbe
 }
 
 test("random functions over structs compute and trap as the slow model does, wherever the struct lies", async () => {
-  const random = seededRandom(20);
+  const random = seededRandom(seedOr(20));
   const programs = structPrograms(random, byTier({ short: 30, hunt: 400 }));
   const addresses = [
     ...Array.from({ length: ARENA_BYTES + 12 }, (_, at) => at),

@@ -1,11 +1,10 @@
 // @module-tag slow
 /**
- * `tardi boards check` against an emulated Pico: one that is well passes, and what is planted in board, wires
- * or line is found, the right cause first. Five defects always, all of them in `npm run test:deep`. The
- * figures that reports show beside a board's are written anew by `TARDIGRADE_REWRITE=1 npm run test:deep --
- * test/boards/native/board-check.test.ts`.
+ * `tardi boards check` passes a sound emulated Pico, and names the cause of each planted defect first.
+ * The hunt tries all defects. This command rewrites the figures that reports show beside a board's:
+ *
+ *     TARDIGRADE_REWRITE=1 TARDIGRADE_TIER=hunt npm test -- test/boards/native/board-check.test.ts
  */
-
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The port held to rules of docs/internals/porting.md one at a time. The strict emulator throws at a breach;
  * test/boards/pico/strict.test.ts shows that it does.

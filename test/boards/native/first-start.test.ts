@@ -11,7 +11,7 @@ import { RESET_REASONS } from "../../../protocols/table.ts";
 import { BLOCK_BYTES, BootDrive } from "../../support/boards/boot-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 const START_MS = 700;
@@ -26,7 +26,7 @@ async function blocks(): Promise<readonly Uint8Array[]> {
 test("blocks may come in any order and more than once; the last one missing restarts the chip", async () => {
   const all = await blocks();
   const wanted = flashOf(PICO, await nativeBuild(GREENHOUSE));
-  for (let seed = 1; seed <= 8; seed += 1) {
+  for (const seed of seedsByTier({ short: 3, hunt: 50 })) {
     const random = seededRandom(seed);
     const order = [...all.keys(), ...all.keys()].map((at) => [random.u32(), at] as const);
     const flash = new Uint8Array(PICO.flash.bytes).fill(0xff);
@@ -39,7 +39,7 @@ test("blocks may come in any order and more than once; the last one missing rest
       const isLast = missing.delete(at) && missing.size === 0;
       expect(drive.write(all[at] as Uint8Array)).toBe(isLast);
     }
-    expect(Buffer.compare(flash, wanted)).toBe(0);
+    expect(Buffer.compare(flash, wanted), `seed ${seed}`).toBe(0);
   }
 });
 

@@ -13,7 +13,7 @@ import { builtApp } from "../../support/boards/board-rig.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { DEVICE } from "../../support/gateway/serial-world.ts";
-import { byTier } from "../../support/tier.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { APP, KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -84,7 +84,7 @@ const HOARDER = write(
   { language: "typescript", layout: "large", heapBytes: 180_000 },
 );
 
-test.each(["virtual", ...PICO_BOARDS] as const)(
+test.runIf(IS_HUNT).each(["virtual", ...PICO_BOARDS] as const)(
   "a %s board collects a heap with 135 KB of live data",
   async (board) => {
     const { gateway, clock } = await (
@@ -99,11 +99,11 @@ test.each(["virtual", ...PICO_BOARDS] as const)(
 );
 
 describe("updates", () => {
-  test.each(PICO_BOARDS.slice(0, byTier({ short: 1, hunt: 2 })))(
+  test.runIf(IS_HUNT).each(PICO_BOARDS)(
     "a large %s takes an app that is larger than a classic slot, and rolls it back",
     async (board) => {
       const world = await largeWorld(board);
-      const characters = byTier({ short: 32_000, hunt: 90_000 });
+      const characters = 90_000;
       const release = await releaseOf(5, { boards: [board] }, tableApp(characters, { layout: "large" }));
       expect(
         await world.update(await updateOf(board, 4).then((one) => ({ ...one, board: `${board}-large` }))),

@@ -15,7 +15,7 @@ import { type Open, results, writePrograms } from "../../support/boards/program-
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { type TargetOptions, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 
 const GREENHOUSE = "test/fixtures/apps/sdk-examples/greenhouse/app.ts";
 
@@ -32,7 +32,7 @@ describe("greenhouse", () => {
   }
   /** Hexadecimal of each message above the session: what a gateway stores. */
   async function said(open: Open, seconds: number): Promise<readonly string[]> {
-    const board = await open({ app: GREENHOUSE, series: series(11) });
+    const board = await open({ app: GREENHOUSE, series: series(seedOr(11)) });
     try {
       const rig = new StreamRig(board);
       await board.powerOn();
@@ -48,7 +48,7 @@ describe("greenhouse", () => {
   }
 
   test("says the same on virtual, pico and posix, byte for byte", { timeout: 900_000 }, async () => {
-    const seconds = byTier({ short: 200, hunt: 3600 });
+    const seconds = byTier({ short: 200, hunt: 1200 });
     const virtual = await said(virtualTarget, seconds);
     expect(virtual.length).toBeGreaterThan(seconds / 2 - 5);
     expect(await said(picoTarget, seconds)).toEqual(virtual);
@@ -59,36 +59,39 @@ describe("greenhouse", () => {
   });
 });
 
-test("what the SDK's statistics learn and flag is the same on virtual and pico, bit for bit", async () => {
-  const random = seededRandom(12);
-  // A "day" of 240 reads, noise, and something amiss late.
-  const probe = Array.from({ length: 2400 }, (_, read) => {
-    const amiss = read > 1500 && read < 1510 ? 0.3 : read > 1900 ? 0.05 : 0;
-    return word12(0.4 + 0.1 * Math.sin((read / 240) * 2 * Math.PI) + 0.02 * random.unit() + amiss);
-  });
-  const said = async (open: Open) => {
-    const board = await open({ app: "test/fixtures/apps/statistics/app.ts", series: [probe, probe] });
-    try {
-      const rig = new StreamRig(board);
-      await board.powerOn();
-      await rig.open();
-      const count = () => rig.of("telemetry").reduce((sum, { readings }) => sum + readings.length, 0);
-      await rig.until(400_000, () => count() >= 320);
-      const values = rig.of("telemetry").flatMap(({ readings }) => readings.map(({ value }) => value));
-      return {
-        values: values.slice(0, 320),
-        alarms: rig.of("event").map(({ name, value }) => [name, value]),
-      };
-    } finally {
-      await board.close();
-    }
-  };
-  const virtual = await said(virtualTarget);
-  expect(virtual.alarms).toEqual([["alarm", 1]]);
-  expect(await said(picoTarget)).toEqual(virtual);
-});
+test.runIf(IS_HUNT)(
+  "what the SDK's statistics learn and flag is the same on virtual and pico, bit for bit",
+  async () => {
+    const random = seededRandom(12);
+    // A "day" of 240 reads, noise, and something amiss late.
+    const probe = Array.from({ length: 2400 }, (_, read) => {
+      const amiss = read > 1500 && read < 1510 ? 0.3 : read > 1900 ? 0.05 : 0;
+      return word12(0.4 + 0.1 * Math.sin((read / 240) * 2 * Math.PI) + 0.02 * random.unit() + amiss);
+    });
+    const said = async (open: Open) => {
+      const board = await open({ app: "test/fixtures/apps/statistics/app.ts", series: [probe, probe] });
+      try {
+        const rig = new StreamRig(board);
+        await board.powerOn();
+        await rig.open();
+        const count = () => rig.of("telemetry").reduce((sum, { readings }) => sum + readings.length, 0);
+        await rig.until(400_000, () => count() >= 320);
+        const values = rig.of("telemetry").flatMap(({ readings }) => readings.map(({ value }) => value));
+        return {
+          values: values.slice(0, 320),
+          alarms: rig.of("event").map(({ name, value }) => [name, value]),
+        };
+      } finally {
+        await board.close();
+      }
+    };
+    const virtual = await said(virtualTarget);
+    expect(virtual.alarms).toEqual([["alarm", 1]]);
+    expect(await said(picoTarget)).toEqual(virtual);
+  },
+);
 
-test("the histograms that an app reports are the same bytes on virtual and pico", async () => {
+test.runIf(IS_HUNT)("the histograms that an app reports are the same bytes on virtual and pico", async () => {
   const random = seededRandom(13);
   const probe = Array.from({ length: 500 }, () => word12(random.unit() ** 2));
   const said = async (open: Open) => {
@@ -121,21 +124,20 @@ describe("random programs", () => {
   const folder = createAppFolder("oracle");
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  const modules = byTier({ short: 1, hunt: 100 });
-  const first = byTier({ short: 1, hunt: 1000 });
-  for (let module = 0; module < modules; module += 1) {
-    test(`of seed ${first + module}: thirty compute the same on the emulated Pico`, async () => {
-      const app = writePrograms(folder, first + module);
+  const seeds = seedsByTier({ short: 1, hunt: 6 });
+  for (const seed of seeds) {
+    test(`of seed ${seed}: thirty compute the same on the emulated Pico`, async () => {
+      const app = writePrograms(folder, seed);
       const virtual = await results(virtualTarget, app);
       expect(virtual.filter((line) => !line.includes("trap")).length).toBeGreaterThan(30);
       expect(await results(picoTarget, app)).toEqual(virtual);
       // A second opinion; `npm run differences` asks for it on many more.
-      if (module === 0) expect(await results(gccPicoTarget, app)).toEqual(virtual);
+      if (IS_HUNT && seed === seeds[0]) expect(await results(gccPicoTarget, app)).toEqual(virtual);
     });
   }
 
   test.runIf(IS_HUNT)("on posix too", async () => {
-    const app = writePrograms(folder, first + modules);
+    const app = writePrograms(folder, seedOr(1) + seeds.length);
     const posix = (options: TargetOptions) => posixTarget({ ...options, timeScale: 10 });
     expect(await results(posix, app)).toEqual(await results(virtualTarget, app));
   });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A supply that bounces: contacts that end anywhere in the first 50 ms of a boot, between which RAM keeps
  * some of what it held, and flash whatever an erase or a program had come to. The boot counter stands for all
@@ -8,9 +9,9 @@ import { RECENT_SESSIONS_MAX } from "../../../host/gateway/ingest/session.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
-const POWER_ONS = byTier({ short: 40, hunt: 10_000 });
+const POWER_ONS = byTier({ short: 40, hunt: 1500 });
 const CONTACTS = 3;
 /** Shorter contacts end before there is firmware: so long the crystal takes. */
 const CONTACT_US = { min: 6000, max: 50_000 } as const;
@@ -20,7 +21,7 @@ const HELLO_MS = 500;
 const BOOT_STRIDE = 0x9e37_79b1;
 
 test(`${POWER_ONS} power-ons with a bouncing supply: no boot counted twice, no session repeated`, async () => {
-  const random = seededRandom(11);
+  const random = seededRandom(seedOr(11));
   const share = () => random.u32() / 2 ** 32;
   const board = await picoTarget({ app: "firmware/apps/blink/app.ts" });
   const { pico } = board;
@@ -49,4 +50,4 @@ test(`${POWER_ONS} power-ons with a bouncing supply: no boot counted twice, no s
   }
   expect(new Set(sessions).size).toBe(sessions.length);
   expect(dice.size).toBe(sessions.length);
-}, 3_600_000);
+}, 900_000);

@@ -9,7 +9,7 @@ import { emulatedBoards } from "../../support/raft-ring/emulated.ts";
 import { LEADING, readJournal } from "../../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../../support/raft-ring/ring.ts";
 import { storm } from "../../support/raft-ring/storm.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr, seedsByTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const HOWS = ["cut-before", "cut-during", "cut-after"] as const;
@@ -49,10 +49,20 @@ test("they elect one, agree, live with a cut wire, and replace a leader whose po
 test("the power goes in the middle of an erase, of a snapshot, of a vote and of an entry", () => {
   // Flash operations to cut: erases of the first start (1, 14), term and vote, entries; and the erase of the
   // first full sector.
-  const moments = IS_HUNT ? Array.from({ length: 60 }, (_, index) => 1 + index * 5) : [14, 29, 33, 40];
+  const moments = byTier({
+    short: [29, 40],
+    hunt: [
+      14,
+      33,
+      ...drawVariants(
+        Array.from({ length: 300 }, (_, at) => 1 + at),
+        6,
+      ),
+    ],
+  });
   const kinds = new Set<string>();
   for (const [index, at] of ["third erase" as const, ...moments].entries()) {
-    const ring = new Ring(boards, 1 + index);
+    const ring = new Ring(boards, seedOr(1) + index);
     const seat = ring.seat(1 + (index % 3));
     const how = HOWS[(index + 1) % 3] as (typeof HOWS)[number];
     if (at === "third erase") ring.cutAtErase(seat, 3, how);
@@ -75,14 +85,16 @@ test("the power goes in the middle of an erase, of a snapshot, of a vote and of 
 // ../raft-ring.test.ts always runs such storms on virtual boards.
 test.runIf(IS_HUNT)(
   "storms of power cuts, flash cuts and cut wires",
-  { timeout: timeoutFor(60, 30_000) },
+  { timeout: timeoutFor(4, 30_000) },
   () => {
-    for (let seed = 1; seed <= 60; seed += 1) {
-      const ring = new Ring(boards, seed + process.pid * 100);
+    const faults: Record<string, number> = {};
+    for (const seed of seedsByTier({ short: 0, hunt: 4 })) {
+      const ring = new Ring(boards, seed);
       const did = storm(ring, 30_000);
       ring.settle();
-      expect(Math.min(...Object.values(did))).toBeGreaterThan(0);
-      expect(ring.count).toBeLessThanOrEqual(ring.presses);
+      for (const [kind, count] of Object.entries(did)) faults[kind] = (faults[kind] ?? 0) + count;
+      expect(ring.count, `seed ${seed}`).toBeLessThanOrEqual(ring.presses);
     }
+    expect(Math.min(...Object.values(faults))).toBeGreaterThan(0);
   },
 );

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** An emulated Pico in a simulated site, from the command line. */
 import { expect, test } from "vitest";
 import { MAIN, run } from "../../support/processes.ts";

@@ -1,6 +1,6 @@
-// @module-tag long
+// @module-tag hunt
 /**
- * The base under what a field does to it: an hour of greenhouse on the emulated Pico (a day in test:deep)
+ * The base under what a field does to it: the greenhouse runs on the emulated Pico, for hours,
  * with cut links, resets, power cuts (some in the middle of a flash operation) and traps. Nothing is lost
  * beyond what is stated, and RAM stays what the build said.
  */
@@ -10,10 +10,10 @@ import { ERRORS } from "../../../protocols/table.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { seedOr } from "../../support/tier.ts";
 
 const APP = "test/fixtures/apps/greenhouse-trap/app.ts";
-const HOURS = byTier({ short: 0.25, hunt: 24 });
+const HOURS = 3;
 const SAMPLE_US = 1_000_000;
 /** The boot ROM copies the second stage there. */
 const BOOT2_COPY = 0x41f00;
@@ -25,8 +25,8 @@ interface Ended {
   readonly kept: boolean;
 }
 
-test(`${HOURS} h of link cuts, resets, power cuts and traps`, async () => {
-  const random = seededRandom(IS_HUNT ? process.pid : 5);
+test(`${HOURS} h of link cuts, resets, power cuts and traps, with seed ${seedOr(5)}`, async () => {
+  const random = seededRandom(seedOr(5));
   let cutNext = false;
   const board = await picoTarget({
     app: APP,
@@ -125,7 +125,7 @@ test(`${HOURS} h of link cuts, resets, power cuts and traps`, async () => {
   for (const [from, to] of free)
     expect(Buffer.compare(ram.subarray(from, to), pristine.subarray(from, to)), `RAM from ${from}`).toBe(0);
   await board.close();
-}, 3_600_000);
+}, 900_000);
 
 function byBoot(messages: readonly Sequenced[]): ReadonlyMap<number, readonly Sequenced[]> {
   const boots = new Map<number, Sequenced[]>();

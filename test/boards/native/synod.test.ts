@@ -1,10 +1,11 @@
+// @module-tag slow
 /** Single-decree Paxos as an app has it, in storms that the app itself makes. */
 import { expect, test } from "vitest";
 import { nativeBuild, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, seedOr } from "../../support/tier.ts";
 
 const APP = "test/fixtures/apps/synod/app.ts";
 
@@ -18,10 +19,13 @@ async function digests(board: TargetBoard, runs: readonly (readonly [number, num
   return told;
 }
 
-const THOUSANDS = byTier({ short: 1, hunt: 5 });
+const THOUSANDS = byTier({ short: 1, hunt: 100 });
 
 test(`in ${THOUSANDS},000 storms one value that was proposed is chosen, and all learn it`, async () => {
-  const runs = Array.from({ length: THOUSANDS }, (_, at) => [1000 * at + 1, 1000 * at + 1000] as const);
+  const runs = Array.from(
+    { length: THOUSANDS },
+    (_, at) => [1000 * at + seedOr(1), 1000 * at + seedOr(1) + 999] as const,
+  );
   for (const digest of await digests(await virtualTarget({ app: APP }), runs))
     expect(digest).toBeGreaterThan(1000);
 });

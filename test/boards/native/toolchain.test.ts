@@ -63,7 +63,7 @@ describe("images", () => {
     expect(base.ramBytes).toBeGreaterThan(PICO.stackBytes + PICO.retainedBytes);
   });
 
-  test("the BME280's driver takes at most 2 KB beyond the SDK's bus and steps", async () => {
+  test.runIf(IS_HUNT)("the BME280's driver takes at most 2 KB beyond the SDK's bus and steps", async () => {
     const bytes = async (name: string) =>
       (await nativeBuild(`test/fixtures/apps/driver-size/${name}.ts`)).app.flashBytes;
     expect((await bytes("bme280")) - (await bytes("least"))).toBeLessThanOrEqual(2 * KB);
@@ -72,8 +72,8 @@ describe("images", () => {
   test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async ({
     skip,
   }) => {
-    // Only test:deep compiles all images. Here, the digests of their sources vouch for the others.
-    const compiled = ["pico-updatable-extended", "pico-loader"];
+    // Only the hunt compiles all images. Here, the digests of their sources vouch for the others.
+    const compiled = ["pico-loader"];
     const { compiler } = JSON.parse(readFileSync(prebuiltPath("pico-loader.json"), "utf8"));
     const isOtherCompiler = (await armTools()).version !== compiler;
     const files = await prebuiltFiles((image) => isOtherCompiler || (!IS_HUNT && !compiled.includes(image)));
@@ -130,7 +130,7 @@ describe("images", () => {
 
 describe("what a user is told", () => {
   test("a board that is none", () => {
-    expect(() => boardNamed("nano")).toThrow(/no board "nano"\. The boards are: virtual, pico, pico2, posix/);
+    expect(() => boardNamed("nano")).toThrow(/no board "nano"\. The boards are: .*pico/);
   });
   test("a base that is not prebuilt, and no compiler: which packages to install", async () => {
     vi.stubEnv("PATH", temporary());

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** An app's own topics on the emulated Pico, opposite a current gateway and an older one. */
 import { expect, onTestFinished, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";

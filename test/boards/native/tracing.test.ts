@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Boards sample the traces that the gateway samples, and time their callbacks. */
 import { expect, test } from "vitest";
 import { openCore } from "../../../host/core/core.ts";

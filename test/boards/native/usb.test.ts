@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The Pico's base at a USB host. Numbers are sections of USB 2.0. */
 import { describe, expect, test } from "vitest";
 import { picoTarget } from "../../support/boards/pico-target.ts";

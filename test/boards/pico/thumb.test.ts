@@ -9,6 +9,7 @@ import { installCore } from "../../../boards/simulators/pico/core.ts";
 import { createThumb } from "../../../boards/simulators/pico/thumb.ts";
 import { Violations } from "../../../boards/simulators/pico/violation.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+import { seedOr } from "../../support/tier.ts";
 
 const STATES = 3;
 const DATA = RAM_START + 0x2000;
@@ -71,7 +72,7 @@ function difference(one: Subject, other: Subject): string {
 }
 
 test("every opcode does what it does in rp2040js", () => {
-  const random = seededRandom(1);
+  const random = seededRandom(seedOr(1));
   const both = [subject(), subject()] as const;
   const clock = { nanos: 0 };
   const thumb = createThumb({

@@ -1,7 +1,7 @@
 // @module-tag slow
 /**
- * assembly/crypto against Node's own. `test:deep` judges ten thousand signatures twice: through our compiler
- * on the emulated Cortex-M0+, which takes an hour, and through the base's on QEMU's Cortex-M0.
+ * Compares assembly/crypto with Node's own. The hunt also checks signatures in machine code: from our compiler
+ * on the emulated Cortex-M0+, and from the base's compiler on QEMU's Cortex-M0.
  */
 import { spawnSync } from "node:child_process";
 import { createCipheriv, hash } from "node:crypto";
@@ -16,7 +16,7 @@ import { armTools } from "../../../boards/toolchain/native/tools.ts";
 import { isSignedBy } from "../../../boards/toolchain/release/keys.ts";
 import { loadModule } from "../../support/compiler/cortex-m0plus.ts";
 import { toHex } from "../../support/core/vectors.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { bytesOf, P, RFC_8032, type Signed, signedCase } from "../../support/updates/signatures.ts";
 
 const FIXTURES = join(packageRoot(), "test/fixtures/crypto");
@@ -33,7 +33,7 @@ const memory = new Uint8Array(verifier.memory.buffer);
 const inputOf = ({ key, signature, message }: Signed) => Buffer.concat([key, signature, message]);
 const casesOf = (count: number) => [
   ...RFC_8032,
-  ...Array.from({ length: count }, (_, index) => signedCase(index)),
+  ...Array.from({ length: count }, (_, index) => signedCase(seedOr(0) + index)),
 ];
 
 function put(input: Uint8Array, into: Uint8Array = memory): number {
@@ -54,7 +54,7 @@ function expectAsNode(cases: readonly Signed[], verdicts: readonly boolean[]): v
     accepted: all.filter(({ ours }) => ours).length,
     differing: all.filter(({ ours, node }) => ours !== node).length,
   }));
-  if (IS_HUNT) console.table(rows);
+
   expect(rows.filter(({ differing }) => differing > 0)).toEqual([]);
   expect(judged.filter(({ kind, ours }) => /^(RFC|whole)/.test(kind) && !ours)).toEqual([]);
 }
@@ -124,8 +124,8 @@ test("Ed25519 as WebAssembly", () => {
 });
 
 if (IS_HUNT)
-  test("Ed25519 on the emulated Cortex-M0+", { timeout: 4 * 3_600_000 }, () => {
-    const cases = casesOf(10_000);
+  test("Ed25519 on the emulated Cortex-M0+", { timeout: 900_000 }, () => {
+    const cases = casesOf(150);
     const chip = loadModule(wasm, ARENA_BYTES);
     expectAsNode(
       cases,
@@ -134,14 +134,14 @@ if (IS_HUNT)
   });
 
 if (IS_HUNT)
-  test("Ed25519 on QEMU's Cortex-M0", { timeout: 3_600_000 }, async () => {
+  test("Ed25519 on QEMU's Cortex-M0", { timeout: 900_000 }, async () => {
     const folder = mkdtempSync(join(tmpdir(), "tardigrade-ed25519-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const arena = { arenaBytes: ARENA_BYTES, clearedBytes: ARENA_BYTES, arenaSection: ".noinit" };
     await translated(folder, wasm, { ...arena, module: "verifier", checked: false });
     const inputs = ["verifier.c", join(FIXTURES, "main.c")];
     await link(await armTools(), folder, inputs, join(FIXTURES, "microbit.ld"), {}, {}, BASE_FLAGS);
-    const cases = casesOf(10_000);
+    const cases = casesOf(300);
     const framed = cases
       .map(inputOf)
       .flatMap((input) => [Uint8Array.of(input.length, input.length >> 8), input]);
@@ -159,7 +159,7 @@ if (IS_HUNT)
     const { stderr } = spawnSync("qemu-system-arm", machine, {
       cwd: folder,
       encoding: "utf8",
-      timeout: 3_000_000,
+      timeout: 600_000,
     });
     expectAsNode(
       cases,

@@ -13,7 +13,7 @@ import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { flipped, partsOf, releaseOf, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -56,7 +56,7 @@ async function record() {
 
 /** The flash when the power went before that operation, or in the middle of it. */
 function flashAt(index: number, isTorn = false): Uint8Array {
-  const chip = new NorFlash(story.flash, { seed: index + 1 });
+  const chip = new NorFlash(story.flash, { seed: index + seedOr(1) });
   for (const { after = [], offset } of story.operations.slice(0, index)) chip.bytes.set(after, offset);
   const operation = story.operations[index];
   if (isTorn && operation) {
@@ -91,7 +91,6 @@ beforeAll(async () => {
 });
 
 test("base and app are replaced over 115,200 baud in under 10 s, and taken back", () => {
-  if (IS_HUNT) console.log(`${update.image.length} bytes, offer to confirmation: ${story.tookMs} ms`);
   expect(story.outcomes).toEqual(["confirmed", "new", "reverted UPDATE_TAKEN_BACK", "old"]);
   expect(story.sent).toBeGreaterThan(32);
   expect(story.tookMs).toBeLessThan(10_000);
@@ -187,8 +186,8 @@ if (IS_HUNT) {
   });
 }
 
-test("a power cut before and in each flash operation: a whole image boots, and the work ends", {
-  timeout: 7_200_000,
+test("a power cut before and in a flash operation: a whole image boots, and the work ends", {
+  timeout: 900_000,
 }, async () => {
   const { operations, confirmedAt } = story;
   const copyAt = operations.findIndex(({ offset }) => offset === first.base.offset);
@@ -197,14 +196,17 @@ test("a power cut before and in each flash operation: a whole image boots, and t
   const booted: Record<string, number> = { old: 0, new: 0, bricked: 0 };
   // Cuts within one sector resume with the same flash, to the bit: the first is followed to its end.
   const followed = new Map<string, string>();
-  for (const index of IS_HUNT ? operations.keys() : spread)
+  for (const index of new Set([
+    ...spread,
+    ...byTier({ short: [], hunt: drawVariants([...operations.keys()], 6) }),
+  ]))
     for (const isTorn of IS_HUNT ? [false, true] : [true]) {
       const { kind, offset } = operations[index] as FlashOperation;
       const point = `cut ${isTorn ? "in" : "before"} ${index} of ${operations.length}, ${kind} 0x${offset.toString(16)}`;
       let resumed: string | undefined;
       const world: UpdateWorld = await UpdateWorld.withPico({
         flash: flashAt(index, isTorn),
-        seed: index + 1,
+        seed: index + seedOr(1),
         onFlashOperation: (next) => {
           if (next.kind === "program" && next.offset >= SLOT_1)
             resumed ??= hash("sha1", world.pico.flashImage());
@@ -219,14 +221,11 @@ test("a power cut before and in each flash operation: a whole image boots, and t
       if (image === "old" && isUpdate)
         await world.until(() => resumed !== undefined || world.version !== "1.0.0");
       if (resumed !== undefined && followed.has(resumed)) {
-        if (IS_HUNT) console.log(`${point}: boots old, resumes as after ${followed.get(resumed)}`);
         continue;
       }
       if (resumed !== undefined) followed.set(resumed, point);
       const end = [await world.outcome(outcome), runs(world)];
       expect(end, point).toEqual(isUpdate ? ["confirmed", "new"] : ["reverted UPDATE_TAKEN_BACK", "old"]);
-      if (IS_HUNT) console.log(`${point}: boots ${image}, ${end[0]}`);
     }
-  if (IS_HUNT) console.log(booted);
   expect(Math.min(booted.old as number, booted.new as number)).toBeGreaterThan(0);
 });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Keys, the release file, and what a gateway refuses before it sends a byte. */
 
 import { generateKeyPairSync, hash } from "node:crypto";

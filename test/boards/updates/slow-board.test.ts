@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import { RealTimePico } from "../../../boards/simulators/pico/real-time.ts";
 import { UpdateSender } from "../../../host/gateway/features/updates/sender.ts";

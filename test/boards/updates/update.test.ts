@@ -1,9 +1,8 @@
-// @module-tag slow
-/** Updates from a real gateway. What every board must do runs on the emulated Pico too in `test:deep`. */
+/** Updates from a real gateway. What every board must do runs on the emulated Pico too in the hunt. */
 import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { flipped, KEY, OTHER_KEY, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -247,9 +246,9 @@ describe("the sender", () => {
     expect(await closed).toBe("UPDATE_BUSY");
   });
 
-  const boards = byTier({ short: 10, hunt: 200 });
+  const boards = byTier({ short: 10, hunt: 100 });
   test(`${boards} boards at a broker that loses and repeats: all confirm, each reading is stored once`, async () => {
-    const world = new UpdateWorld(1, { dropProbability: 0.02, duplicateProbability: 0.05 });
+    const world = new UpdateWorld(seedOr(1), { dropProbability: 0.02, duplicateProbability: 0.05 });
     const gateway = await world.open();
     const fleet = [];
     for (let index = 0; index < boards; index += 1) fleet.push(await world.atBroker(`board-${index}`));

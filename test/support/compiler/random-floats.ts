@@ -52,14 +52,14 @@ function fillPairs(words: BigUint64Array, type: Type, seed: number): void {
 }
 
 /** Each round tries one operation on 256 pairs of each type. Returns a line for each round that differs. */
-export function floatDifferences(loadModule: LoadModule, rounds: number): string[] {
+export function floatDifferences(loadModule: LoadModule, rounds: number, firstSeed = 0): string[] {
   return (["f32", "f64"] as const).flatMap((type) => {
     const wasm = moduleOf(type);
     const ours = loadModule(wasm, PAIRS * PAIR_BYTES);
     const v8 = new WebAssembly.Instance(new WebAssembly.Module(wasm)).exports;
     const wanted = new BigUint64Array((v8.memory as WebAssembly.Memory).buffer, 0, 3 * PAIRS);
     const all = operations(type);
-    return [...new Array(rounds).keys()].flatMap((seed) => {
+    return Array.from({ length: rounds }, (_, at) => firstSeed + at).flatMap((seed) => {
       const index = seed % all.length;
       fillPairs(wanted, type, seed);
       ours.writeArena(new Uint8Array(wanted.buffer, 0, wanted.byteLength));
@@ -70,7 +70,7 @@ export function floatDifferences(loadModule: LoadModule, rounds: number): string
       const hex = (words: BigUint64Array) => Array.from(words, (word) => word.toString(16)).join(" ");
       return at < 0
         ? []
-        : `${all[index]}: ${hex(got.subarray(at - 2, at + 1))}, but V8 has ${wanted[at]?.toString(16)}`;
+        : `seed ${seed}, ${all[index]}: ${hex(got.subarray(at - 2, at + 1))}, but V8 has ${wanted[at]?.toString(16)}`;
     });
   });
 }

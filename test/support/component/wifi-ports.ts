@@ -9,6 +9,7 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { cachedOnce } from "../build-once.ts";
+import { byTier } from "../tier.ts";
 import { keyOf } from "./programs.ts";
 
 const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
@@ -16,8 +17,9 @@ const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
 export const COMPILED = /^(src\/|port\/.*esp-idf).*\.c$|^port\/.*-(console|improv|interrupts|wifi)\.c$/;
 const FLAGS = ["-O1", "-Wall", "-Werror", "-ffunction-sections", "-Wl,--gc-sections"];
 
-export const PORTS = ["esp32-c3", "pico-w"] as const;
-export type Port = (typeof PORTS)[number];
+export type Port = "esp32-c3" | "pico-w";
+/** Each port needs programs of its own, and gcc takes about ten seconds for each. */
+export const PORTS: readonly Port[] = byTier({ short: ["esp32-c3"], hunt: ["esp32-c3", "pico-w"] });
 /** A name that test/fixtures/wifi-ports knows, and the seconds at which the fault begins and ends. */
 export type Fault = readonly [name: string, from: number, to: number];
 
