@@ -37,7 +37,7 @@ async function open() {
     alerts.push({ id, message: id, severity: "warning", devices: [device], ...fields });
   const upkeepAfter = async (ms: number) => {
     await clock.advance(ms);
-    tick?.(clock.wallMs());
+    tick?.();
     await clock.settle();
   };
   return { service, save, place, raise, upkeepAfter, alerts, steps, time };
