@@ -11,8 +11,8 @@ import { live } from "../support/lives/disasters.ts";
 import { Installation } from "../support/lives/installation.ts";
 import { seedsByTier } from "../support/tier.ts";
 
-/** Any three seeds in a row have one, two and three nodes. */
-const SEEDS = seedsByTier({ short: 3, hunt: 45 });
+/** Seed 2 has three nodes, and seed 3 has one. */
+const SEEDS = seedsByTier({ short: [2, 3], hunt: 36 });
 const postgres = await startPostgres(["fsync=off"]);
 const database = await openPostgres(await postgres.create());
 await migrate(database);

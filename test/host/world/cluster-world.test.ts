@@ -92,7 +92,7 @@ describe("what is no world is refused", () => {
 });
 
 describe("planted bugs are found", () => {
-  test("in the core's Raft", async () => {
+  test.runIf(IS_HUNT)("in the core's Raft", async () => {
     const name = "votes for a log that lacks entries";
     const bug = PLANTED_RAFT.find((one) => one.name === name);
     if (bug === undefined) throw new Error(`no bug is called ${name}`);

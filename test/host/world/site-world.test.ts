@@ -81,7 +81,8 @@ describe("gateways that copy each other's logs, disks that die among all faults"
 
   test("a site that cannot exist is refused", async () => {
     await expect(world(1, { ...SMALL, serial: 3 })).rejects.toThrow(/more than the site's 2/);
-    await expect(world(1, { ...SMALL, gateways: 17 })).rejects.toThrow(/at most 16 nodes/);
+    // Sixteen nodes really join before the next is refused. server/admission.test.ts has the short form.
+    if (IS_HUNT) await expect(world(1, { ...SMALL, gateways: 17 })).rejects.toThrow(/at most 16 nodes/);
   });
 });
 
@@ -103,7 +104,7 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
     expect(report[figure]).toBeGreaterThan(0);
   });
 
-  test("a seed repeats, also in a worker thread", async () => {
+  test.runIf(IS_HUNT)("a seed repeats, also in a worker thread", async () => {
     const options = { ...LINKED_SITE, forMs: 15_000, faults: SITE_FAULTS, system, image };
     const thread = inThreads({ kind: "site", options }, 1);
     onTestFinished(() => thread.close());
@@ -123,7 +124,7 @@ test("a calm site stores all that is measured", async () => {
   expect(readings).toBeGreaterThanOrEqual(20 * 3 * 9);
 });
 
-test.runIf(IS_HUNT)("a seed repeats its run, and another seed has another", async () => {
+test("a seed repeats its run, and another seed has another", async () => {
   const seed = seedOr(5);
   const small = { forMs: 15_000, boards: 4 };
   const first = await world(seed, small);

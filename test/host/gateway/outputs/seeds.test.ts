@@ -7,7 +7,7 @@ import { DeviceLedger, type OutputLedger, SiteLedger, Spans } from "../../../sup
 import { describeFailure, measureShare, playSeed } from "../../../support/outputs/seed.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 1, hunt: 12 });
+const SEEDS = seedsByTier({ short: [2], hunt: 12 });
 
 test.each(SEEDS)("each output is as last decided, or an alert names it, with seed %i", async (seed) => {
   const { failures, verdicts } = await playSeed(seed);
