@@ -1,5 +1,5 @@
 // @module-tag long
-/** Simulated sites with the shipped firmware keep every reading under all faults. The hunt tries more seeds. */
+/** Simulated sites with the shipped firmware keep every reading under all faults. */
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";

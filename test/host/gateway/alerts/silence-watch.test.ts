@@ -1,4 +1,4 @@
-/** When a device counts as silent. Only the watch and the presence board run here, so that hours are cheap. */
+/** When a device counts as silent. Only the watch and the presence board run here, so hours are cheap. */
 import { expect, test } from "vitest";
 import { every } from "../../../../host/gateway/every.ts";
 import type { Finding } from "../../../../host/gateway/features/alerts/watches/findings.ts";
