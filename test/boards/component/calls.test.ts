@@ -1,6 +1,7 @@
 // @needs arm-gcc gcc
 /** An exported component in a program for this machine: calls, drivers and compiler flags. */
 import { spawn } from "node:child_process";
+import { IS_HUNT } from "../../support/tier.ts";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +13,6 @@ import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 type Compiler = readonly [string, ...string[]];
@@ -127,13 +127,13 @@ test.for([
   [PROTOCOL_MINOR, 67],
   [12, undefined],
 ])("a gateway of protocol 1.%i gets the port's signal as %s", async ([minor, signal]) => {
-  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"]), minor);
+  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", ...RECKLESS]), minor);
   const report = () => rig.received.find((one) => one.kind === "resources");
   await rig.until(0, () => report() !== undefined);
   expect(report()?.signalMinusDbm).toBe(signal);
 });
 
-test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
+test.runIf(IS_HUNT)("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
   const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
   expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
 });

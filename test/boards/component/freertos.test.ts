@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc freertos lwip mbedtls openssl qemu-arm socat
 /** The component under the real FreeRTOS kernel, at ESP-IDF's tick and at the usual one. */
 import { describe, expect, test } from "vitest";

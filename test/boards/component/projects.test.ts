@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag own-process
 /**
  * The commands for a Wi-Fi board. Shell scripts stand in for the vendors' tools, and note how they are

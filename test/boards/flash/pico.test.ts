@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** The backlog and the key-value storage as an app in TypeScript uses them, on the emulated Pico. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

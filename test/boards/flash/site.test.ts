@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Simulated sites under all faults, whose boards keep a backlog in flash. */
 import { expect, test } from "vitest";
 import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";

@@ -1,6 +1,7 @@
 // @needs arm-gcc
 /** What fits into a micro:bit's 16 KB, and what the user is told about the rest. */
 import { globSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { IS_HUNT } from "../../support/tier.ts";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { COMPACT_LIMITS } from "../../../boards/definitions/app-limits.ts";
@@ -19,7 +20,6 @@ import { MICROBIT, qemuMicrobit } from "../../support/boards/microbit-target.ts"
 import { stackBounds } from "../../support/boards/stack-bound.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 const SIZES = readFileSync("firmware/system/sizes.ts", "utf8");
@@ -30,7 +30,7 @@ test("the limits in the build's messages are those of the compact system", () =>
   for (const [name, limit] of Object.entries(COMPACT_LIMITS)) expect(sizeOf(name), name).toBe(limit);
 });
 
-describe("the stack", () => {
+describe.runIf(IS_HUNT)("the stack", () => {
   /** The schema has lists of maps, and no lists inside those. */
   const LEVELS: Record<string, number> = {
     "assembly/codec/message/encodeMap": 2,

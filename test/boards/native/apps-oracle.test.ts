@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The example apps with their parts say the same on the virtual board and the emulated Pico, byte for byte
  * above the session, through faults of wires and buses, resets, and a power cut at any write to flash. The

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The decision traces of protocols/vectors, replayed by native code on the emulated Cortex-M0+: what Node
  * decides, a device decides.

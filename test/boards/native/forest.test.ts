@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** A forest that was trained on the host, compiled into an app. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The base on a chip at its worst: flash that takes its longest, a cache that starts empty, a gateway that
  * talks while the board starts.

@@ -89,7 +89,7 @@ test("the boot counter never goes back, wherever the power goes", async () => {
     { flash: undefined, least: 1 },
     { flash: nearlyFull as Uint8Array, least: 50 },
   ];
-  const indices = IS_HUNT ? Array.from({ length: 24 }, (_, index) => index + 1) : [1, 3, 5, 6, 9];
+  const indices = IS_HUNT ? Array.from({ length: 24 }, (_, index) => index + 1) : [1, 5];
   for (const { flash, least } of cases) {
     for (const index of indices) {
       for (const how of ["cut-before", "cut-during", "cut-after"] as const) {

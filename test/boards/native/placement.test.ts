@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** The SDK's placements compiled for the Cortex-M0+, with its arithmetic: the same owners as on the host. */
 import { expect, test } from "vitest";
 import { picoTarget } from "../../support/boards/pico-target.ts";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc
 /**
  * Three emulated Picos in a ring, UART to UART, with the flash image: they elect, agree, and keep what they

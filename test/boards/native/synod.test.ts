@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Single-decree Paxos as an app has it, in storms that the app itself makes. */
 import { expect, test } from "vitest";
 import { nativeBuild, picoTarget } from "../../support/boards/pico-target.ts";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc qemu-arm qemu-riscv riscv-gcc
 /** The random programs give what Node gives on RISC-V, on Arm and as exported C, in QEMU. */
 

@@ -52,7 +52,7 @@ test.runIf(IS_HUNT)(
   },
 );
 
-// language.test.ts and back-ends.test.ts have the short tests of optimized code.
+// language.test.ts has the short test of optimized code.
 test.runIf(IS_HUNT)(
   `optimized programs from seed ${seedOr(41)} show the same in Node and on both boards`,
   LONG,

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag checked
 /** The quick forms of numbers, arrays, keys and strings give what Node gives. */
 import { describe, expect, test } from "vitest";
@@ -23,7 +23,6 @@ describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {
     }
   });
 
-  // back-ends.test.ts has the short form.
   test.runIf(IS_HUNT)(`show the same on the Pico, with seed ${seedOr(51)}`, LONG, async () => {
     using comparison = new Comparison(representationModule(subject, seedOr(51), 4));
     expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());

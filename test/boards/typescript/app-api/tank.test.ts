@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** The example tank does the same with `tardigrade/app` as with the SDK alone, and on both boards. */
 import { beforeAll, describe, expect, test } from "vitest";
 import {
