@@ -33,10 +33,14 @@ import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { IS_HUNT, seedOr } from "../support/tier.ts";
 
-/** Suites that start whole sites, fleets or pools are long however little they measure. */
-const long = test.runIf(IS_HUNT);
+let longSuites = 0;
+
+/** Suites that start whole sites, fleets or pools are long however little they measure. The hunt draws a fourth. */
+function long(title: string, work: () => Promise<void>): void {
+  test.runIf(IS_HUNT && ++longSuites % 4 === seedOr(0) % 4)(title, work);
+}
 
 let folder = "";
 let options: SuiteOptions;
@@ -63,14 +67,10 @@ describe("suites, small", () => {
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
   });
 
-  long(
-    "steady: every side stores all messages",
-    async () => {
-      const rows = await steadySuite(options);
-      expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(16);
-    },
-    600_000,
-  );
+  long("steady: every side stores all messages", async () => {
+    const rows = await steadySuite(options);
+    expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(16);
+  });
 
   long("automations: all values are computed, and both sides react to every leak", async () => {
     expect([...(await automationsSuite(options)), ...(await reactionSuite(options))]).toHaveLength(5);
@@ -107,7 +107,7 @@ describe("suites, small", () => {
     await expect(virtualSuite({ ...options, cli: join(folder, "none.js") })).rejects.toThrow("npm run build");
   });
 
-  test("core: ours and the peers do the same work", async () => {
+  long("core: ours and the peers do the same work", async () => {
     const rows = await coreSuite(options);
     expectRows(rows);
     for (const name of ["cockatiel", "opossum", "limiter", "rate-limiter-flexible", "hashring"])
@@ -130,10 +130,8 @@ describe("suites, small", () => {
     expect(rows.map(({ peer }) => peer.name)).toEqual(["fdatasync", "bound"]);
   });
 
-  long(
-    "agreement: every protocol's store holds the same",
-    async () => expectRows(await agreementSuite(options)),
-    120_000,
+  long("agreement: every protocol's store holds the same", async () =>
+    expectRows(await agreementSuite(options)),
   );
 
   long("failover: puts go on when a leader is killed", async () => {

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs chromium postgresql
 /** Head office's pages while one shop floods, a freezer thaws in another, and a third is silent. */
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs chromium
 /** One node's dashboard shows and commands the devices of all three nodes. The nodes are real processes. */
 import type { ChildProcess } from "node:child_process";

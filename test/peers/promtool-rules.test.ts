@@ -10,7 +10,7 @@ import { run } from "../support/processes.ts";
 import { seedsByTier } from "../support/tier.ts";
 
 const folder = scratchFolder();
-const SEEDS = seedsByTier({ short: 2, hunt: 50 });
+const SEEDS = seedsByTier({ short: 1, hunt: 50 });
 /** Prometheus must also evaluate between two readings, where a duration may run out. */
 const EVERY_MS = 15_000;
 const CALM_MS = 300_000;

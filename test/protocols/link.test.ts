@@ -211,7 +211,7 @@ describe("firmware and host on one serial line", () => {
           await holdsOnceClean(await serialLine(seed, fault));
         },
       ),
-      { numRuns: byTier({ short: 40, hunt: 1_000 }) },
+      { numRuns: byTier({ short: 15, hunt: 1_000 }) },
     );
   });
 });

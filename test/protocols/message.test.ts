@@ -14,8 +14,9 @@ import type { Message } from "../../protocols/messages.generated.ts";
 import { LIMITS, MESSAGES } from "../../protocols/table.ts";
 import { type CoreMessageCodec, createMessageCodec } from "../support/core/core-message-codec.ts";
 import { fromHex, INVALID, SKIPPED, toHex, VALID } from "../support/core/vectors.ts";
+import { byTier } from "../support/tier.ts";
 
-const CASES = 100_000;
+const CASES = byTier({ short: 10_000, hunt: 1_000_000 });
 let core: CoreMessageCodec;
 
 beforeAll(() => {

@@ -6,6 +6,7 @@ import { createServer } from "node:net";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
 
@@ -77,7 +78,7 @@ async function debug(app: readonly string[], manifest: object) {
   return { dev, send, event, lineAt, breakAt };
 }
 
-test.each(["typescript", "assemblyscript"])(
+test.each(byTier({ short: ["typescript"], hunt: ["typescript", "assemblyscript"] }))(
   "in %s, a debugger stops at a line of app.ts, reads a local variable and steps",
   async (language) => {
     const { dev, send, event, lineAt, breakAt } = await debug(APP, { language });

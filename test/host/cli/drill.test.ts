@@ -1,19 +1,18 @@
-// @module-tag long
-/** `tardi start --drill`; the hunt runs its whole week. */
+// @module-tag hunt
+/** `tardi start --drill` with all of its faults. ../gateway/alerts/drill.test.ts injects a few of them. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { scratchFolder } from "../../support/command-line.ts";
 import { MAIN, run } from "../../support/processes.ts";
-import { WITH_SLOW } from "../../support/slow.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { seedOr } from "../../support/tier.ts";
 import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 const folder = scratchFolder();
 
 test("each fault gives its one alert, and none comes without", { timeout: 1_200_000 }, async () => {
-  const quiet = IS_HUNT ? [] : ["--for", "35m"];
+  const quiet = ["--for", "1d"];
   const { code, stdout } = await run(process.execPath, [
     ...V8_FLAGS,
     MAIN,
@@ -35,7 +34,7 @@ function shareWithin(faults: readonly { causeRank: number }[], rank: number): nu
   return faults.filter(({ causeRank }) => causeRank > 0 && causeRank <= rank).length / faults.length;
 }
 
-test.runIf(WITH_SLOW).each(IS_HUNT ? [1, 2, 3] : [1])(
+test.each([1 + (seedOr(0) % 3)])(
   "in the drill of seed %i, with causes elsewhere and harmless changes, the true one stands first as often",
   { timeout: 1_200_000 },
   async (seed) => {

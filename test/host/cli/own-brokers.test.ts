@@ -10,7 +10,7 @@ import { findBroker } from "../../../host/server/site/find-nodes.ts";
 import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
 import { installDebianPackages } from "../../../scripts/debian.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 const ATTIC = { gateway: "attic", node: 1, address: "10.0.0.7:7300", fingerprint: "" };
 const configWith = (mqtt: string): Config =>
@@ -84,13 +84,15 @@ if (IS_HUNT) {
     { name: "influxdb", proof: "/usr/bin/influxd" },
     { name: "curl", proof: "/usr/bin/curl" },
   ];
-  test.each([
-    ["an operator works through the uplink while its node is killed", "remote-operator.ts", ""],
-    ["a pulled plug costs no acknowledged reading", "pulled-plug.ts", ""],
-    ["moved boxes find together by mDNS", "moved-site.ts", "mdns"],
-    ["moved boxes find together by seeds in DNS", "moved-site.ts", "dns"],
-    ["a fleet server writes to InfluxDB", "fleet-influx.ts", ""],
-  ])("%s", options, async (_what, program, argument) => {
+  test.each(
+    drawVariants([
+      ["an operator works through the uplink while its node is killed", "remote-operator.ts", ""],
+      ["a pulled plug costs no acknowledged reading", "pulled-plug.ts", ""],
+      ["moved boxes find together by mDNS", "moved-site.ts", "mdns"],
+      ["moved boxes find together by seeds in DNS", "moved-site.ts", "dns"],
+      ["a fleet server writes to InfluxDB", "fleet-influx.ts", ""],
+    ]),
+  )("%s", options, async (_what, program, argument) => {
     expect(installDebianPackages(packages)).toBe(true);
     process.stdout.write(await apart([process.execPath, join(ROOT, "test/support/site", program), argument]));
   });

@@ -18,7 +18,7 @@ import { byTier } from "../../support/tier.ts";
  * A fifth of them fills what each node keeps of changes for watchers (16,384): from there on nothing may
  * grow.
  */
-const COMMANDS = byTier({ short: 120_000, hunt: 2_000_000 });
+const COMMANDS = byTier({ short: 60_000, hunt: 2_000_000 });
 const KEYS = 500;
 const VALUE_BYTES = 64;
 const ENTRIES = 4096;

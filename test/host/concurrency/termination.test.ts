@@ -11,7 +11,7 @@ import { PAIR, WIDE } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
 import { byTier, seedOr } from "../../support/tier.ts";
 
-const TIMES = byTier({ short: 50, hunt: 200 });
+const TIMES = byTier({ short: 24, hunt: 200 });
 
 test(`${TIMES} threads ended at random: ring, bytes, queue, stack, pool, deque, map and latest value stay whole`, async () => {
   const random = seededRandom(seedOr(21));

@@ -62,7 +62,7 @@ async function live(seed: number): Promise<{ world: GatewayWorld; devices: Devic
 }
 
 describe("nothing is lost and nothing is stored twice", () => {
-  test.each(seedsByTier({ short: 40, hunt: 400 }))("seed %i", async (seed) => {
+  test.each(seedsByTier({ short: 12, hunt: 400 }))("seed %i", async (seed) => {
     const { world, devices } = await live(seed);
     assert.deepEqual(
       devices.map((device) => device.held),

@@ -15,9 +15,10 @@ import {
   writtenPlace,
 } from "../../support/gateway/damage.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
-import { IS_HUNT } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 
-vi.setConfig({ testTimeout: IS_HUNT ? 1_800_000 : 300_000, hookTimeout: 240_000 });
+/** Each kind starts a gateway several times. The tests of the log and the state try all kinds in one process. */
+const KINDS = byTier<readonly DamageKind[]>({ short: ["a zeroed sector"], hunt: drawVariants(DAMAGE_KINDS) });
 const POLL = { timeout: 60_000, interval: 100 };
 const LOGIN = { username: "fleet", password: "fleet-password-123", reconnectPeriod: 0 };
 const root = scratchFolder();
@@ -99,32 +100,29 @@ describe("a gateway that runs alone", () => {
     [/^audit\.log$/, /damage in \S*audit\.log/],
   ];
 
-  test.each(DAMAGE_KINDS)(
-    "keeps its readings and its uplink after %s in any file, and reports it",
-    async (kind) => {
+  test.each(KINDS)("keeps its readings and its uplink after %s in any file, and reports it", async (kind) => {
+    putBack(alone);
+    const files = filesOf(alone);
+    expect(REPORTS.filter(([file]) => !files.some((name) => file.test(name)))).toEqual([]);
+    // The short run damages many files at once, but never a file together with the one that repairs it.
+    const groups = Map.groupBy(files, (name) => (IS_HUNT ? name : /^log\/|\.spare$|\.head$/.test(name)));
+    for (const names of groups.values()) {
       putBack(alone);
-      const files = filesOf(alone);
-      expect(REPORTS.filter(([file]) => !files.some((name) => file.test(name)))).toEqual([]);
-      // The short run damages many files at once, but never a file together with the one that repairs it.
-      const groups = Map.groupBy(files, (name) => (IS_HUNT ? name : /^log\/|\.spare$|\.head$/.test(name)));
-      for (const names of groups.values()) {
-        putBack(alone);
-        for (const name of names) damage(alone, name, kind);
-        await alone.start();
-        const poll = { ...POLL, message: `${names}\n${alone.said}` };
-        expect(alone.child?.exitCode, poll.message).toBeNull();
-        await expect.poll(() => alone.stored("old"), poll).toEqual(acknowledged);
-        for (const [file, alert] of REPORTS)
-          if (names.some((name) => file.test(name)))
-            await expect.poll(() => alone.alerts(), poll).toMatch(alert);
-        forwarded = "";
-        await alone.publish("new", (count) => count < 1);
-        await expect.poll(() => forwarded, poll).toMatch(/meter-new[^}]*"readings"/);
-        await alone.stop();
-        expect(alone.child?.exitCode, alone.said).toBe(0);
-      }
-    },
-  );
+      for (const name of names) damage(alone, name, kind);
+      await alone.start();
+      const poll = { ...POLL, message: `${names}\n${alone.said}` };
+      expect(alone.child?.exitCode, poll.message).toBeNull();
+      await expect.poll(() => alone.stored("old"), poll).toEqual(acknowledged);
+      for (const [file, alert] of REPORTS)
+        if (names.some((name) => file.test(name)))
+          await expect.poll(() => alone.alerts(), poll).toMatch(alert);
+      forwarded = "";
+      await alone.publish("new", (count) => count < 1);
+      await expect.poll(() => forwarded, poll).toMatch(/meter-new[^}]*"readings"/);
+      await alone.stop();
+      expect(alone.child?.exitCode, alone.said).toBe(0);
+    }
+  });
 
   test("finds damage while it runs, and repairs its state and its credentials", async () => {
     putBack(alone);
@@ -185,7 +183,7 @@ describe("a site of three nodes", () => {
     await cellar.stop();
   });
 
-  test.each(DAMAGE_KINDS)(
+  test.each(KINDS)(
     "loses nothing by %s in any file of a node, which runs or says how to replace it",
     async (kind) => {
       const files = filesOf(cellar).filter(

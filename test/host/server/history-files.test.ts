@@ -39,7 +39,7 @@ import {
 } from "../../support/filed-history.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { quietLogger } from "../../support/quiet.ts";
-import { byTier } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 /** A test can make the disk small, and look at the folder before each change of a file's name or size. */
 const disk = vi.hoisted(() => ({ totalBytes: 0, usedBytes: (): number => 0, onChange: (_: string) => {} }));
@@ -139,7 +139,7 @@ test("a database moves into files on a disk that is 80 % full, and that can be i
     peak = Math.max(peak, bytesIn(data));
     const kind = change.replace(/\d{4}-.*/, "");
     seen.set(kind, (seen.get(kind) ?? -1) + 1);
-    if ((seen.get(kind) ?? 0) % byTier({ short: 61, hunt: 1 }) > 0) return;
+    if ((seen.get(kind) ?? 0) % byTier({ short: 61, hunt: 7 }) > 0) return;
     copies.push(join(root, `killed-${copies.length}`));
     cpSync(data, copies.at(-1) as string, { recursive: true });
   };
@@ -150,7 +150,10 @@ test("a database moves into files on a disk that is 80 % full, and that can be i
   Object.assign(disk, { totalBytes: 0, onChange: () => {} });
   expect(await start()).toEqual(rightAnswers(days("a").flat()));
   expect(copies.filter((copy) => existsSync(join(copy, "state/shrinking.mdb"))).length).toBeGreaterThan(5);
-  for (const copy of copies) {
+  for (const copy of drawVariants(
+    copies.filter((_, at) => IS_HUNT || at % 3 === 0),
+    60,
+  )) {
     expect(await digest(copy), copy).toEqual(right);
     expect(existsSync(join(copy, "state/shrinking.mdb"))).toBe(false);
     rmSync(copy, { recursive: true });

@@ -1,12 +1,12 @@
 /** Debian's PostgreSQL in a temporary folder. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { chownSync, globSync, mkdtempSync, rmSync } from "node:fs";
+import { chownSync, existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { openPostgres } from "../../../host/fleet/database.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { PROGRAMS } from "../../../scripts/test-programs.ts";
-import { ended } from "../processes.ts";
+import { ended, ROOT } from "../processes.ts";
 import { until } from "../until.ts";
 
 /** A machine may have only the client programs of another version. */
@@ -15,14 +15,25 @@ const NOBODY = 65_534;
 /** It refuses to run as root. */
 export const USER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
 
+/** initdb costs more than most tests do, so its result is kept as an archive for each version. */
+function createDataFolder(cwd: string): void {
+  const archive = join(ROOT, `build/postgres-${basename(dirname(POSTGRES_BIN))}.tar`);
+  if (existsSync(archive)) {
+    execFileSync("tar", ["-xf", "-"], { ...USER, cwd, input: readFileSync(archive) });
+    return;
+  }
+  const args = "-D data -A trust -U test -E UTF8 --no-locale --no-sync".split(" ");
+  execFileSync(join(POSTGRES_BIN, "initdb"), args, { ...USER, cwd });
+  // Another test file may be doing the same.
+  const partial = `${archive}.${process.pid}`;
+  execFileSync("tar", ["-cf", partial, "data"], { cwd });
+  renameSync(partial, archive);
+}
+
 export async function startPostgres(settings: readonly string[] = []) {
   const [cwd, port] = [mkdtempSync(join(tmpdir(), "tardigrade-postgres-")), await freePort()];
   if (USER !== undefined) chownSync(cwd, NOBODY, NOBODY);
-  execFileSync(
-    join(POSTGRES_BIN, "initdb"),
-    "-D data -A trust -U test -E UTF8 --no-locale --no-sync".split(" "),
-    { ...USER, cwd },
-  );
+  createDataFolder(cwd);
   const urlOf = (name: string): string => `postgres://test@127.0.0.1:${port}/${name}`;
   const admin = await openPostgres(urlOf("postgres"));
   const args = [

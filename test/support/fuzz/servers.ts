@@ -17,7 +17,7 @@ const HEAP_MB = 256;
 /** Buffers, WebAssembly and mapped files lie outside the heap, so the whole process is measured too. */
 const RESIDENT_MB = 768;
 const STUCK_MS = 180_000;
-export const ROUNDS = byTier({ short: 3, hunt: 20 });
+export const ROUNDS = byTier({ short: 1, hunt: 20 });
 
 export const mutatorFor = (name: string): Mutator => new Mutator(seededRandom(seedOr(1)).fork(name));
 

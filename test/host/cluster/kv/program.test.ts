@@ -18,6 +18,7 @@ import { type KvEntry, KvMachine } from "../../../../host/cluster/kv/machine.ts"
 import { decodeResult, type KvResult } from "../../../../host/cluster/kv/result.ts";
 import type { Watcher } from "../../../../host/cluster/kv/watch.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
+import { byTier } from "../../../support/tier.ts";
 import { KvModel } from "./kv-model.ts";
 import { FaultyStore, snapshotOf } from "./kv-rig.ts";
 
@@ -303,7 +304,7 @@ test("does what the model does, whatever fails in between; replicas are byte-ide
           expect(snapshotOf(await replica(program.log, batch, early))).toEqual(bytes);
       },
     ),
-    { numRuns: 500 },
+    { numRuns: byTier({ short: 80, hunt: 2000 }) },
   );
   expect([...REACHED]).toEqual(
     expect.arrayContaining([
@@ -344,6 +345,6 @@ test("damaged commands get a code, the same on every replica", async () => {
           expect(decodeResult(results.encoded(at))).toEqual(results.at(at));
       },
     ),
-    { numRuns: 400 },
+    { numRuns: byTier({ short: 80, hunt: 2000 }) },
   );
 });

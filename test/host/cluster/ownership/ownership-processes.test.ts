@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * Three programs that share devices through three real nodes over TCP. A node's leader is killed meanwhile,
  * and one program falls silent. Real time: what is asserted is who owns what, never how fast.

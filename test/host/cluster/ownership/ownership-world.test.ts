@@ -9,7 +9,7 @@ import { DeviceOwnership } from "../../../../host/cluster/ownership/device-owner
 import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const GATEWAYS = 4;
@@ -207,18 +207,22 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(seedsByTier({ short: 6, hunt: 100 }), "all");
+    const { share, changes, refused } = await runSeeds(seedsByTier({ short: 4, hunt: 100 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);
     expect(refused).toBeGreaterThan(0);
   }, 300_000);
 
-  test("with deaths and pauses alone, each device changes hands and is served half of the time", async () => {
-    const { share, changes } = await runSeeds([1, 2, 3], "none");
-    expect(share).toBeGreaterThan(0.3);
-    expect(changes).toBeGreaterThan(3);
-  }, 300_000);
+  test.runIf(IS_HUNT)(
+    "with deaths and pauses alone, each device changes hands and is served half of the time",
+    async () => {
+      const { share, changes } = await runSeeds([1, 2, 3], "none");
+      expect(share).toBeGreaterThan(0.3);
+      expect(changes).toBeGreaterThan(3);
+    },
+    300_000,
+  );
 
   test("without faults and restarts, each device is served nearly all of the time", async () => {
     const { seen } = await run(1, "none", { restless: false });

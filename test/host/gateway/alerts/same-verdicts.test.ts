@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag slow
 /** Generated rules and series give the same alerts, whatever happens to the gateway meanwhile. */
 import { expect, test } from "vitest";
 import type { AlertView } from "../../../../host/gateway/features/alerts/types.ts";
@@ -12,7 +12,7 @@ import {
   siteStage,
   type Trouble,
 } from "../../../support/gateway/rule-scenarios.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 
 const isOfRule = ({ id }: AlertView): boolean => /^(rule|state|event) /.test(id);
 
@@ -48,7 +48,7 @@ async function expectSamePreviews(
 }
 
 // With seed 88, a backlog reaches further back than the replay after a restart.
-test.each(seedsByTier({ short: [1, 2, 3, 88], hunt: 12 }))(
+test.each(seedsByTier({ short: [2, 88], hunt: 12 }))(
   "restarts, edits and late data change nothing, seed %i",
   async (seed) => {
     const calm = await outcomeOf(gatewayStage, seed, []);
@@ -62,7 +62,7 @@ test.each(seedsByTier({ short: [1, 2, 3, 88], hunt: 12 }))(
   },
 );
 
-test.each(seedsByTier({ short: 1, hunt: 3 }))(
+test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 3 }))(
   "failovers change nothing, seed %i",
   { timeout: 600_000 },
   async (seed) => {

@@ -15,9 +15,9 @@ import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { World } from "../../../../host/simulation/world.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { byTier, seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 2, hunt: 40 });
+const SEEDS = seedsByTier({ short: 1, hunt: 40 });
 
 interface Changes {
   readonly onSending?: (node: SimulatedNode) => void;
@@ -122,7 +122,7 @@ const sentBy = (got: readonly (Notification & { node: string })[], ...nodes: str
 const openAt = ({ gateway }: SimulatedNode): string[] =>
   gateway.alerts().flatMap((one) => (one.clearedMs === undefined ? one.code : []));
 
-test.each(["attic", "barn"] as const)(
+test.each(byTier({ short: ["barn"], hunt: ["attic", "barn"] }))(
   "with %s partitioned both sides name who is unreachable, and no device",
   async (name) => {
     const { world, site, got } = await siteOf(1);
@@ -167,7 +167,7 @@ test("a device that falls silent long after a node has gone has an alert of its 
   expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
 });
 
-test.each(["loses the role", "dies"])(
+test.each(byTier({ short: ["loses the role"], hunt: ["loses the role", "dies"] }))(
   "the alert of a blocked forwarder ends when its node %s",
   async (how) => {
     const { world, site } = await siteOf(1);

@@ -7,6 +7,7 @@ import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.t
 import { ruleDecoder } from "../../../../host/gateway/links/plain/rule.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
 import { openedPlain } from "../../../support/gateway/plain-world.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const TOTAL = { name: "total", formula: 'sum(tag("meter").power)' };
 const ENERGY = {
@@ -87,25 +88,28 @@ test("a stale input makes a sum unknown, and never smaller", async () => {
   expect(new Set(values("computed", "total").filter(Number.isFinite))).toEqual(new Set([120, 130]));
 });
 
-test.each([1, 3])("a backlog and a kill leave the same sums as a calm run on %d nodes", async (nodes) => {
-  const play = async (hasFaults: boolean) => {
-    const { site, two, power, points } = await rig({ computed: [TOTAL] }, nodes);
-    if (hasFaults) two.disconnect();
-    for (let round = 0; round < 50; round += 1) {
-      power.two = round;
-      if (hasFaults && round === 20) two.connect();
-      if (hasFaults && round === 30) site.cutPower(40, site.ownerOf("computed"));
-      await site.pass(10);
-    }
-    expect(site.openAlerts()).toEqual([]);
-    return points("computed", "total")
-      .filter(({ value }) => Number.isFinite(value))
-      .map(({ timeMs, value }) => `${Math.round(timeMs / 1000)} ${value}`);
-  };
-  const calm = await play(false);
-  expect(calm.length).toBeGreaterThan(50);
-  expect(await play(true)).toEqual(calm);
-});
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
+  "a backlog and a kill leave the same sums as a calm run on %d nodes",
+  async (nodes) => {
+    const play = async (hasFaults: boolean) => {
+      const { site, two, power, points } = await rig({ computed: [TOTAL] }, nodes);
+      if (hasFaults) two.disconnect();
+      for (let round = 0; round < 50; round += 1) {
+        power.two = round;
+        if (hasFaults && round === 20) two.connect();
+        if (hasFaults && round === 30) site.cutPower(40, site.ownerOf("computed"));
+        await site.pass(10);
+      }
+      expect(site.openAlerts()).toEqual([]);
+      return points("computed", "total")
+        .filter(({ value }) => Number.isFinite(value))
+        .map(({ timeMs, value }) => `${Math.round(timeMs / 1000)} ${value}`);
+    };
+    const calm = await play(false);
+    expect(calm.length).toBeGreaterThan(50);
+    expect(await play(true)).toEqual(calm);
+  },
+);
 
 test("late input corrects results that were stored already, and the energy", async () => {
   const { site, two, power, points, values } = await rig({

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 /**
  * Three real processes with their own brokers and Raft. The one that runs an automation is killed in its
  * wait.

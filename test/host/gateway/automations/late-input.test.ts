@@ -18,7 +18,7 @@ const ALL = [
   { ...ENERGY, name: "chained", formula: "both", everySeconds: 30 },
 ];
 /** In the first two, the power is cut just after late input. */
-const SEEDS = seedsByTier({ short: [14, 15], hunt: 25 });
+const SEEDS = seedsByTier({ short: [14], hunt: 25 });
 
 /** An integral that goes on from a stored result may differ in its twelfth digit. */
 const roughly = (value: unknown): unknown =>

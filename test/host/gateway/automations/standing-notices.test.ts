@@ -5,6 +5,7 @@ import { addNotice, noticeOf } from "../../../../host/gateway/features/automatio
 import type { StateRecord } from "../../../../host/gateway/features/automations/runs/records.ts";
 import { playScenario } from "../../../support/automations/scenario.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const HOOK = { type: "webhook", url: "http://127.0.0.1/" };
 const RECEIVERS = [
@@ -77,7 +78,7 @@ test("whatever may be a pager gets the end of each notice without a key, and a c
   for (const name of ["program", "chat"]) expect(sent(name)).toEqual(["firing Open", "firing Open"]);
 });
 
-test.each([1, 3])(
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
   "other automations replace and withdraw a notice after power cuts of %i nodes",
   async (nodes) => {
     const lists = [[{ notify: "A", key: "door" }], [{ notify: "B", key: "door" }], [{ withdraw: "door" }]];
@@ -107,7 +108,7 @@ test.each([1, 3])(
 );
 
 test("a withdrawal is not lost, whenever the power fails during its run", async () => {
-  for (let afterMs = 0; afterMs < 160; afterMs += 8) {
+  for (let afterMs = 0; afterMs < 160; afterMs += byTier({ short: 24, hunt: 8 })) {
     const lists = [[{ notify: "A", key: "k" }], [{ publish: "go" }, { withdraw: "k" }]];
     const { site, run, sent } = await rig(lists);
     await run(1);

@@ -7,6 +7,7 @@ import { found } from "../../../../host/simulation/membership.ts";
 import type { SimulatedNode } from "../../../../host/simulation/node.ts";
 import { playScenario } from "../../../support/automations/scenario.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const TARGET = { name: "target", device: "tank", initial: 18, min: 0, max: 30, unit: "Cel" };
 const COUNT = { name: "count", initial: 0 };
@@ -169,7 +170,7 @@ automations: [{ name: x, device: b, event: press, steps: [{ device: a, set: { la
   expect(played.failure).toBeUndefined();
 });
 
-test.each([1, 3])(
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
   "a restore of %i nodes brings back the backup's variables, which count on",
   async (nodes) => {
     const steps = [{ set: { "site.count": "{{ site.count + 1 }}" } }];

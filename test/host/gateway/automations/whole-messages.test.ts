@@ -5,8 +5,8 @@ import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
 import { readAgain } from "../../../../host/gateway/features/forwarding/resend.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
+import { seedsByTier } from "../../../support/tier.ts";
 
-const FIRST_SEED = Number(process.env.SEED ?? 1);
 /** The sensor always sends one number as two readings and as a state. */
 const TORN = "light != copy || light != code";
 const fields = [
@@ -33,7 +33,7 @@ const SETTINGS = {
   ],
 };
 
-const CASES = [0, 1, 2, 3].map((at) => ({ seed: FIRST_SEED + at, nodes: at === 3 ? 3 : 1 }));
+const CASES = seedsByTier({ short: 2, hunt: 40 }).map((seed) => ({ seed, nodes: seed % 4 === 0 ? 3 : 1 }));
 
 test.each(CASES)("seed $seed on $nodes nodes gives each payload one verdict", async ({ seed, nodes }) => {
   const random = seededRandom(seed);

@@ -52,8 +52,8 @@ function restartBoard(): void {
 
 beforeEach(async () => {
   site = new TalkingSite({ logBytesMax: 1e9, everyMs: 5_000 });
-  site.copies = { catchUpBytesPerSecond: 3_000 };
-  site.segmentBytes = 16 * 1024;
+  site.copies = { catchUpBytesPerSecond: 1_200 };
+  site.segmentBytes = 8 * 1024;
   for (const name of BOXES) await site.open(name);
   board = await site.add("one", "attic");
   [settings, switched] = [{}, []];
@@ -68,7 +68,7 @@ beforeEach(async () => {
   await set("attic", { limit: 1, pump: true });
   await site.stop("cellar");
   for (const limit of [2, 3, 4]) {
-    await fillLog(250);
+    await fillLog(100);
     await set("attic", { limit, pump: limit === 3 });
   }
 });
@@ -130,7 +130,7 @@ async function sendOnlyTheLamp(): Promise<void> {
   await site.give(["one"], "attic");
   await site.stop("cellar");
   board.connect();
-  await fillLog(750);
+  await fillLog(300);
   await site.open("cellar");
   await site.give(["one"], "cellar");
   await site.pass(6_000);
@@ -211,7 +211,7 @@ test("a returning node does not switch a third-party plug back, and can switch i
   board.connect();
   await handTo("attic");
   await switchAt("attic", true);
-  await fillLog(250);
+  await fillLog(100);
   await switchAt("attic", false);
   expect(commands.splice(0)).toEqual(["ON", "OFF"]);
 

@@ -33,7 +33,7 @@ async function caughtUp(name: string): Promise<void> {
   await site.quiet();
 }
 
-const SEEDS = seedsByTier({ short: 2, hunt: 20 });
+const SEEDS = seedsByTier({ short: 1, hunt: 20 });
 
 test.each(SEEDS)(
   "charts, settings and devices of a time that no log has, over a bad network (seed %i)",

@@ -12,7 +12,7 @@ import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 6, hunt: 200 });
+const SEEDS = seedsByTier({ short: 2, hunt: 200 });
 const NAMES = ["attic", "barn", "cellar"] as const;
 const DEVICES = ["one", "two"] as const;
 const STEPS = 100;

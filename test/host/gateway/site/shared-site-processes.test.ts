@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs mosquitto
 /**
  * Two gateways, three nodes of the store and mosquitto, each a process; real devices' sessions over MQTT. One

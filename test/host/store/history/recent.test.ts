@@ -41,7 +41,7 @@ function rig(blockBytesMax?: number) {
 const blocksOf = (state: StateReader) => [...state.range({ from: "recent/block/", to: "recent/block0" })];
 
 test("queries cannot tell at which stage a reading is", async () => {
-  for (const seed of seedsByTier({ short: 12, hunt: 500 })) {
+  for (const seed of seedsByTier({ short: 4, hunt: 500 })) {
     const random = seededRandom(seed);
     const [{ state, add }, direct] = [rig(seed % 3 === 0 ? 100 : undefined), memoryState()];
     // Half of the seeds also compare packed columns with rows.
