@@ -91,7 +91,8 @@ export function readTestFile(path: string): TestFile {
       });
   return {
     path,
-    tags: declared(/^\/\/ @module-tag (\S+)/gm, "tag", TAGS),
+    // Each example app needs a build. Users get copies of these files, and their Vitest does not know our tags.
+    tags: path.startsWith("firmware/apps/") ? ["slow"] : declared(/^\/\/ @module-tag (\S+)/gm, "tag", TAGS),
     needs: declared(/^\/\/ @needs (.+)/gm, "program", PROGRAMS),
     declaredTests: text.match(/^\s*test[.(]/gm)?.length ?? 1,
   };

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Each rate limiter beside a slow, obvious model of it, and the token bucket's model over all the time there
  * is.

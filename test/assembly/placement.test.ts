@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Every placement beside a slow one: what the papers say, with arrays and whole numbers of any size. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Every suite runs small here, so that none can rot. Nothing is asserted about how fast anything is. */
 
 import { mkdtempSync, rmSync } from "node:fs";
@@ -33,13 +33,13 @@ import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
-import { IS_HUNT, seedOr } from "../support/tier.ts";
+import { seedOr } from "../support/tier.ts";
 
 let longSuites = 0;
 
 /** Suites that start whole sites, fleets or pools are long however little they measure. The hunt draws a fourth. */
 function long(title: string, work: () => Promise<void>): void {
-  test.runIf(IS_HUNT && ++longSuites % 4 === seedOr(0) % 4)(title, work);
+  test.runIf(++longSuites % 4 === seedOr(0) % 4)(title, work);
 }
 
 let folder = "";

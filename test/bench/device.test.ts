@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc
 /**
  * The device suite runs small here, so that it cannot rot. Cycles are exact, so the compiler is held to its

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The native suite runs small here, so that it cannot rot; cycles are exact, but nothing is asserted about
  * how many.
@@ -8,23 +8,19 @@ import { expect, test } from "vitest";
 import { nativeSuite } from "../../bench/native.ts";
 import { formatRows } from "../../bench/rows.ts";
 import { expectRows } from "../support/bench-rows.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
-test.runIf(IS_HUNT)(
-  "native: AssemblyScript, TypeScript and C compute the same on the emulated M0+",
-  async () => {
-    const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
-    expectRows(rows);
-    expect(rows).toHaveLength(50);
-    expect(formatRows(rows)).toMatch(
-      /^measurement +AssemblyScript +C -O2 +C -Os +TypeScript\n(.*\n)?CRC-32 of 1 KiB \(cycles\)( +\d+){4}$/im,
-    );
-    // Kernels: each with C at -O2, which has the goal, and at -Os.
-    expect(rows.filter(({ goal }) => goal === 0.4).map(({ unit }) => unit)).toEqual([
-      "cycles",
-      "cycles",
-      "cycles",
-    ]);
-    expect(rows.at(-1)).toMatchObject({ goal: 5 });
-  },
-);
+test("native: AssemblyScript, TypeScript and C compute the same on the emulated M0+", async () => {
+  const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
+  expectRows(rows);
+  expect(rows).toHaveLength(50);
+  expect(formatRows(rows)).toMatch(
+    /^measurement +AssemblyScript +C -O2 +C -Os +TypeScript\n(.*\n)?CRC-32 of 1 KiB \(cycles\)( +\d+){4}$/im,
+  );
+  // Kernels: each with C at -O2, which has the goal, and at -Os.
+  expect(rows.filter(({ goal }) => goal === 0.4).map(({ unit }) => unit)).toEqual([
+    "cycles",
+    "cycles",
+    "cycles",
+  ]);
+  expect(rows.at(-1)).toMatchObject({ goal: 5 });
+});

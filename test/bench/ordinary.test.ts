@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc
 /** Emulated cycles are exact, so the goals of the suite `ordinary` can be tested. */
 import { rmSync } from "node:fs";
@@ -9,7 +10,6 @@ import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
 import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
 const LONG = { timeout: 900_000 };
 
@@ -22,13 +22,9 @@ test("counting under string keys gives C's result in at most 3 times its cycles"
   expect(ours.cycles).toBeLessThan(3 * peer.cycles);
 });
 
-test.runIf(IS_HUNT)(
-  "TypeScript, C and MicroPython compute the same, and all goals are met",
-  LONG,
-  async () => {
-    const rows = await ordinarySuite({ rounds: 1, scale: 1, folder: tmpdir(), say: () => {} });
-    expectRows(rows);
-    expect(rows).toHaveLength(2 * Object.keys(PROGRAMS).length + 3);
-    expect(rows.filter(({ ratio, goal }) => ratio < (goal ?? 0))).toEqual([]);
-  },
-);
+test("TypeScript, C and MicroPython compute the same, and all goals are met", LONG, async () => {
+  const rows = await ordinarySuite({ rounds: 1, scale: 1, folder: tmpdir(), say: () => {} });
+  expectRows(rows);
+  expect(rows).toHaveLength(2 * Object.keys(PROGRAMS).length + 3);
+  expect(rows.filter(({ ratio, goal }) => ratio < (goal ?? 0))).toEqual([]);
+});

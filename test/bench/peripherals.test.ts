@@ -1,16 +1,11 @@
-// @module-tag slow
+// @module-tag hunt
 /** The peripherals suite runs small here. Its times are emulated, so its goals hold on any machine. */
 import { expect, test } from "vitest";
 import { peripheralsSuite } from "../../bench/peripherals.ts";
 import { expectRows } from "../support/bench-rows.ts";
-import { IS_HUNT } from "../support/tier.ts";
 
-test.runIf(IS_HUNT)(
-  "peripherals: SPI and a sensor at 500 Hz meet their goals",
-  async () => {
-    const rows = await peripheralsSuite({ rounds: 1, scale: 0.01, folder: "", say: () => {} });
-    expectRows(rows);
-    expect(rows.filter(({ ratio }) => ratio < 1)).toEqual([]);
-  },
-  300_000,
-);
+test("peripherals: SPI and a sensor at 500 Hz meet their goals", async () => {
+  const rows = await peripheralsSuite({ rounds: 1, scale: 0.01, folder: "", say: () => {} });
+  expectRows(rows);
+  expect(rows.filter(({ ratio }) => ratio < 1)).toEqual([]);
+}, 300_000);

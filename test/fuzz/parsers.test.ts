@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Damaged bytes for the parsers that end their connection at the first error. Through a real connection, each
  * case would wait for the next attempt to connect.

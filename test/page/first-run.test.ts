@@ -20,6 +20,7 @@ import { launchBrowser } from "../support/page/browser.ts";
 import { keyboardFaults, pressOn, typeInto } from "../support/page/keyboard.ts";
 import { expectUsable } from "../support/page/usable.ts";
 import { ended, MAIN, run, running } from "../support/processes.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const PASSWORD = "a long walk in Zürich";
@@ -290,7 +291,7 @@ test("only admins reach the new routes, and the audit log has their changes with
   await until("the token is refused", async () => (await api("operator", "/api/info")).status === 401);
 });
 
-test("a downloaded backup restores all of it, and a viewer can only look", async () => {
+test.runIf(IS_HUNT)("a downloaded backup restores all of it, and a viewer can only look", async () => {
   await press("Backup and nodes");
   const [download] = await Promise.all([page.waitForEvent("download"), press("Download a backup")]);
   await download.saveAs(join(folder, "backup.tar.gz"));

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs chromium postgresql
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
 

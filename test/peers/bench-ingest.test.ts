@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs mosquitto
 /** The suite ingest with mosquitto (Debian package), small. */
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs mosquitto postgresql prometheus
 /** A shop's whole life under two instances, with PostgreSQL, and mosquitto with the manual's access list. */
 import { execFileSync } from "node:child_process";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * One vector, four checks, in both languages: decode, encode, round trip, fed byte by byte through frames.
  */

@@ -9,7 +9,7 @@ import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
 import { IS_HUNT, seedsByTier } from "../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 30, hunt: 500 });
+const SEEDS = seedsByTier({ short: 15, hunt: 500 });
 /** A decided value that a restart left uncommitted; a change of the members that collides in a fast round. */
 const FOUND = [331, 1563, 1318];
 

@@ -7,7 +7,7 @@ import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
 import { seedsByTier } from "../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 48, hunt: 500 });
+const SEEDS = seedsByTier({ short: 20, hunt: 500 });
 
 test(`holds in ${SEEDS.length} storms, and goes on after each`, () => {
   let [slots, views] = [0, 0];

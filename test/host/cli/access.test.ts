@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Users, keys and the audit from the command line, beside a gateway that runs. */
 
 import { spawnSync } from "node:child_process";

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { byTier } from "../../support/tier.ts";
 import { watchedCommand } from "../../support/watched-command.ts";
 
 /** `long` does three times the work of `short`. */
@@ -52,7 +53,7 @@ function formatOf(profile: Profiler.Profile): unknown {
   return [typesOf(profile), typesOf(nodes[0]), nodes[0]?.callFrame];
 }
 
-test.each(["pico", "pico2"])(
+test.each(byTier({ short: ["pico"], hunt: ["pico", "pico2"] }))(
   "on a %s, a scenario's profile has each function's line, caller and cycles",
   { timeout: 120_000 },
   async (board) => {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the commands that build and simulate print for a person. Other tests read their JSON. */
 
 import { expect, test } from "vitest";

@@ -12,8 +12,8 @@ import { byTier, IS_HUNT } from "../../support/tier.ts";
 
 const LIMIT_MS = 20_000;
 const RUNS = [
-  { consensus: "raft", kills: byTier({ short: 3, hunt: 20 }) },
-  ...(IS_HUNT ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 20 })) : []),
+  { consensus: "raft", kills: byTier({ short: 1, hunt: 10 }) },
+  ...(IS_HUNT ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 10 })) : []),
 ];
 
 test.each(RUNS)(

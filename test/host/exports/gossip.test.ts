@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/gossip on real sockets, and a gateway in a group. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs postgresql
 /** Seeds of an administrator's actions. */
 import { afterAll, expect, test } from "vitest";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** What differs from a desired state and why, settings for offline devices, and a site's rules from above. */
 import { expect, test } from "vitest";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";

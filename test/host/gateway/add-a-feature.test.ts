@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Follows docs/internals/add-a-feature.md in a copy of the source, and asks the gateway that results. */
 import { spawn } from "node:child_process";
 import {

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
 
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Histograms of devices: what a gateway adds up is what devices recorded, each report once, whatever is lost,
  * repeated or restarted on the way.

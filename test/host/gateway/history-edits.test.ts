@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import type { GatewayHost } from "../../../host/gateway/features/feature.ts";
 import { adoptReplaced } from "../../../host/gateway/state/apply-history.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /**
  * Random lives: devices send, lose the link, reset warm or lose power, drop what their ring cannot hold; the
  * broker loses and repeats messages; the gateway is killed or loses power in the middle of disk operations.

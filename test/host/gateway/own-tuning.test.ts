@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The gateway tunes its own syncs to disk, under a steady stream of messages in simulated time. */
 import { expect, test } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The limits that keep one sender from stopping the others. */
 import fc from "fast-check";
 import mqttPacket, { type IPublishPacket } from "mqtt-packet";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** `tardi proxy` as a process, also under load while its settings, a service and itself change. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,7 +10,7 @@ import { PEER_PROCESS, proxySuite } from "../../../bench/proxy/proxy.ts";
 import { expectRows } from "../../support/bench-rows.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { ask, placeWith, service } from "../../support/proxy-rig.ts";
-import { byTier, IS_HUNT } from "../../support/tier.ts";
+import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 async function start(args: readonly string[], cwd?: string): Promise<{ child: Child; url: string }> {
@@ -112,7 +112,7 @@ test("a killed proxy fails only what it held; its twin serves on", { timeout: 12
   expect(loads.filter(({ connections }) => connections > 1).length).toBeGreaterThan(0);
 });
 
-test.runIf(IS_HUNT)("the benchmark, small", { timeout: 120_000 }, async () => {
+test("the benchmark, small", { timeout: 120_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   expectRows(await proxySuite({ rounds: 1, scale: 0.01, folder, cli: MAIN, say: () => undefined }));

@@ -152,7 +152,7 @@ describe("a gateway that runs alone", () => {
   });
 });
 
-describe("a site of three nodes", () => {
+describe.runIf(IS_HUNT)("a site of three nodes", () => {
   let acknowledged: number[] = [];
   const expectAll = (node: SiteNode, message = ""): Promise<void> =>
     vi.waitFor(async () => expect(await node.stored("old"), message).toEqual(acknowledged), POLL);

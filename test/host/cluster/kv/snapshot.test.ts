@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Snapshots and reads, on both stores. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

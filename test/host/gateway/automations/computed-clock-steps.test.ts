@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A step of the clock moves a computed value's results away from the times at which they are computed. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,9 +1,11 @@
+// @module-tag slow
 /** Each `notify` step is a message of its own, which arrives once and in order. */
 import { expect, test } from "vitest";
 import { resolvedBeyond } from "../../../../host/gateway/features/alerts/alert-manager.ts";
 import type { AlertView } from "../../../../host/gateway/features/alerts/types.ts";
 import { addNotice } from "../../../../host/gateway/features/automations/runs/notices.ts";
 import { AutomatedSite, report } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
 
 async function rig(steps: readonly object[], nodes = 1) {
   const automations = [{ name: "door", device: "lock", when: "user > 0", runsPerHour: 1000, steps }];
@@ -30,19 +32,22 @@ async function rig(steps: readonly object[], nodes = 1) {
   };
 }
 
-test.each([1, 3])("notices arrive at once, in order and without an end, with %i nodes", async (nodes) => {
-  const letters = [..."abcdefghijkl"];
-  const { site, unlock, notices } = await rig(
-    letters.map((one) => ({ notify: `{{ user }}${one}` })),
-    nodes,
-  );
-  await unlock(1, 2, 2);
-  await site.pass(2);
-  const expected = [1, 2, 2].flatMap((user) => letters.map((one) => `phone firing ${user}${one}`));
-  expect([notices(), site.openAlerts().length]).toEqual([expected, letters.length]);
-  await site.pass(330);
-  expect([notices(), site.openAlerts()]).toEqual([expected, []]);
-});
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
+  "notices arrive at once, in order and without an end, with %i nodes",
+  async (nodes) => {
+    const letters = [..."abcdefghijkl"];
+    const { site, unlock, notices } = await rig(
+      letters.map((one) => ({ notify: `{{ user }}${one}` })),
+      nodes,
+    );
+    await unlock(1, 2, 2);
+    await site.pass(2);
+    const expected = [1, 2, 2].flatMap((user) => letters.map((one) => `phone firing ${user}${one}`));
+    expect([notices(), site.openAlerts().length]).toEqual([expected, letters.length]);
+    await site.pass(330);
+    expect([notices(), site.openAlerts()]).toEqual([expected, []]);
+  },
+);
 
 test.each([1, 3])("undelivered notices outlast a power cut of each of %i nodes", async (nodes) => {
   const { site, unlock, notices } = await rig([{ notify: "{{ user }}" }], nodes);

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** A gateway cannot move the times that it stored before its last start, so an old event can look new. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";

@@ -1,4 +1,3 @@
-// @module-tag slow
 /** The gateway checks its rules again when a device describes itself, and when they change. */
 import { expect, test } from "vitest";
 import { AutomatedSite } from "../../../support/automations/site.ts";

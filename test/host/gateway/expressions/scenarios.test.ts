@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { joinLabels } from "../../../../host/gateway/features/expressions/functions.ts";
 import { runSiteScenario } from "../../../../host/testing/site-scenario.ts";
 import { readYaml } from "../../../../host/testing/yaml-entry.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 /** Runs a scenario that must pass, and returns its warnings. */
 async function passes(site: string, devices: string, steps: string): Promise<readonly string[] | undefined> {
@@ -87,7 +88,7 @@ alerts: { rules: [{ name: r, state: warm, equals: true }] }`,
   );
 });
 
-test("a window of days is weighted by time, and survives a power cut", () =>
+test.runIf(IS_HUNT)("a window of days is weighted by time, and survives a power cut", () =>
   passes(
     `computed: [{ name: top, state: top, formula: 'movingMax(device("a").t, 2d)' }]`,
     "a: { metrics: { t: 30 }, states: { pump: true }, every: 20m }",
@@ -105,7 +106,8 @@ test("a window of days is weighted by time, and survives a power cut", () =>
     - expect: site.top == 30
     - delay: 10m
     - expect: site.top == 10`,
-  ));
+  ),
+);
 
 test("since() and online() start runs while the device is quiet", () =>
   passes(

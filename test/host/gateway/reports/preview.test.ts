@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A preview of a rule that reads a whole group for each of its devices. */
 
 import { expect, test, vi } from "vitest";

@@ -7,6 +7,7 @@ import type { Patch } from "../../../../host/gateway/outside-values.ts";
 import { entriesOf } from "../../../../host/gateway/state/device-row.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 let site: TalkingSite;
 let board: DeviceModel;
@@ -84,7 +85,7 @@ test("a returning node does not switch a board back", async () => {
   expect(switched).toEqual([]);
 });
 
-test("a node with a new disk does not switch a board back", async () => {
+test.runIf(IS_HUNT)("a node with a new disk does not switch a board back", async () => {
   await site.open("cellar");
   await site.kill("cellar", { isDiskLost: true });
   await handToCellar();
@@ -146,7 +147,7 @@ test("a board that got only a new change gets the rest, also when there is nothi
   expect(settings).toEqual({ lamp: true, limit: 4, pump: false });
 });
 
-test("the board also gets the rest if the node crashes before it has caught up", async () => {
+test.runIf(IS_HUNT)("the board also gets the rest if the node crashes before it has caught up", async () => {
   await sendOnlyTheLamp();
   await site.kill("cellar");
   await site.open("cellar");

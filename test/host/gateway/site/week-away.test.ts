@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * Thirty days of a site with a hundred devices, of which a box misses seven. A device says three readings
  * every five minutes, and the log is as much smaller than by default as that is rarer than once a second: it
@@ -8,13 +8,12 @@ import { expect, test } from "vitest";
 import { CATCH_UP_BYTES_PER_SECOND } from "../../../../host/gateway/copies/budget.ts";
 import { DEFAULT_LIMITS } from "../../../../host/gateway/options.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 
 const DAY_MS = 86_400_000;
 const EVERY_S = 300;
 
-test.runIf(IS_HUNT)("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
+test("a week away", { timeout: timeoutFor(30, 600_000) }, async () => {
   const logBytesMax = Math.round(DEFAULT_LIMITS.logBytesMax / EVERY_S);
   const budget = CATCH_UP_BYTES_PER_SECOND / 30;
   const site = new TalkingSite({ logBytesMax, everyMs: EVERY_S * 1000 });

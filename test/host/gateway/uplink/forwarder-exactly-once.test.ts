@@ -1,4 +1,3 @@
-// @module-tag slow
 /** Every reading reaches a real broker once. peers/forwarder-mosquitto.test.ts repeats this on mosquitto. */
 import { describe } from "vitest";
 import { startAedes } from "../../../support/mqtt/brokers.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A fleet's limit at three real nodes over TCP, as a program uses it: the leader is killed meanwhile. Real
  * time: only the bound above is asserted, and that it goes on.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A real gateway whose file and dashboard are both edited. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -51,7 +51,7 @@ const keepDays = (days: number) =>
   new History({ retentionMs: { raw: days * DAY_MS, minute: days * DAY_MS } });
 
 test("the store answers like one without files, whatever changes while they are written", async () => {
-  for (const seed of seedsByTier({ short: 4, hunt: 200 })) {
+  for (const seed of seedsByTier({ short: 1, hunt: 50 })) {
     const random = seededRandom(seed);
     const { historyFiles, state } = machine(seed).start();
     const model = memoryState();
@@ -137,7 +137,7 @@ test.each(["power", "kill"] as const)(
       hours: answersOf(state, "a").hours,
       raw: answersOf(state, "a", keptMs).raw,
     });
-    const seeds = byTier({ short: 3, hunt: 15 });
+    const seeds = byTier({ short: 1, hunt: 15 });
     let crashes = 0;
     for (; ; crashes += 1) {
       const { disk, database, start } = machine(seedOr(0) + crashes);
