@@ -5,6 +5,7 @@ import { ERRORS } from "../../protocols/table.ts";
 import { createMessageCodec } from "../support/core/core-message-codec.ts";
 import { openTestCore } from "../support/core.ts";
 import { messageArbitrary, mutated, mutationsArbitrary } from "../support/messages.ts";
+import { byTier } from "../support/tier.ts";
 
 const core = openTestCore();
 const codec = createMessageCodec(core);
@@ -27,7 +28,7 @@ describe("any bytes", () => {
     return true;
   };
 
-  test("are a message or a status: 60,000 damaged messages", () => {
+  test("are a message or a status when they are damaged", () => {
     let accepted = 0;
     const damaged = fc.tuple(messageArbitrary, mutationsArbitrary);
     fc.assert(
@@ -35,7 +36,7 @@ describe("any bytes", () => {
         const encoded = codec.encode(message);
         if (encoded.ok && check(mutated(encoded.bytes, mutations))) accepted += 1;
       }),
-      { numRuns: 60_000 },
+      { numRuns: byTier({ short: 10_000, hunt: 500_000 }) },
     );
     // Most changes are refused, but a good share must come through, or the test says little.
     expect(accepted).toBeGreaterThan(10_000);
