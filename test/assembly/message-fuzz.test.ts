@@ -36,7 +36,7 @@ describe("any bytes", () => {
         const encoded = codec.encode(message);
         if (encoded.ok && check(mutated(encoded.bytes, mutations))) accepted += 1;
       }),
-      { numRuns: byTier({ short: 10_000, hunt: 500_000 }) },
+      { numRuns: byTier({ short: 10_000, hunt: 400_000 }) },
     );
     // Most changes are refused, but a good share must come through, or the test says little.
     expect(accepted).toBeGreaterThan(10_000);

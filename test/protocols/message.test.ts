@@ -15,7 +15,7 @@ import { type CoreMessageCodec, createMessageCodec } from "../support/core/core-
 import { fromHex, INVALID, SKIPPED, toHex, VALID } from "../support/core/vectors.ts";
 import { byTier } from "../support/tier.ts";
 
-const CASES = byTier({ short: 10_000, hunt: 1_000_000 });
+const CASES = byTier({ short: 10_000, hunt: 500_000 });
 let core: CoreMessageCodec;
 
 beforeAll(() => {

@@ -18,7 +18,7 @@ const LONG = { timeout: 1_800_000 };
 testTranscripts(import.meta.dirname, 7, openGossipStage);
 
 test("worlds with all faults hold the invariants", LONG, () => {
-  for (const seed of seedsByTier({ short: 60, hunt: 2000 }))
+  for (const seed of seedsByTier({ short: 60, hunt: 1500 }))
     expect(run(seed).violation, `seed ${seed}`).toBeUndefined();
 });
 

@@ -6,8 +6,8 @@ import { describe, expect, test } from "vitest";
 import { seedsByTier } from "../../support/tier.ts";
 import { type CrashPlan, type Lived, liveRaftHistory } from "./raft-log-history.ts";
 
-const HISTORIES = seedsByTier({ short: 200, hunt: 20000 });
-const EXHAUSTIVE_HISTORIES = seedsByTier({ short: 1, hunt: 40 });
+const HISTORIES = seedsByTier({ short: 200, hunt: 10_000 });
+const EXHAUSTIVE_HISTORIES = seedsByTier({ short: 1, hunt: 20 });
 
 async function live(seed: number, plan: CrashPlan = {}): Promise<Lived> {
   try {

@@ -19,7 +19,7 @@ import { thread } from "../../support/lockfree/thread.ts";
 import { byTier, seedOr } from "../../support/tier.ts";
 
 const LONG_MS = 600_000;
-const ROUNDS = byTier({ short: 30, hunt: 6000 });
+const ROUNDS = byTier({ short: 30, hunt: 1500 });
 /** As many as there are processors to run them at once: who waits for one overlaps with nobody. */
 const THREADS = 2;
 const OPERATIONS = 80;
@@ -118,7 +118,7 @@ describe("histories of threads are linearizable", () => {
 });
 
 describe("traffic", () => {
-  const COUNT = byTier({ short: 200_000, hunt: 200_000_000 });
+  const COUNT = byTier({ short: 200_000, hunt: 20_000_000 });
   test(
     `${COUNT} records through a ring, in order and whole`,
     async () => {

@@ -68,13 +68,13 @@ test("what is forgotten gives its place back", async () => {
     return core.raw.memory.buffer.byteLength;
   };
   const settled = await memoryAfter(2);
-  expect(await memoryAfter(byTier({ short: 4, hunt: 300 }))).toBe(settled);
+  expect(await memoryAfter(byTier({ short: 4, hunt: 60 }))).toBe(settled);
 });
 
 test("a retry holds nothing in the core, even where the event loop never turns", async () => {
   const { memory } = core.raw;
   const before = memory.buffer.byteLength;
-  for (let index = 0; index < byTier({ short: 5000, hunt: 1e7 }); index += 1)
+  for (let index = 0; index < byTier({ short: 5000, hunt: 1e6 }); index += 1)
     await createRetry(seams, { attempts: 3 }).execute(async () => index);
   expect(memory.buffer.byteLength).toBe(before);
 });

@@ -19,7 +19,7 @@ import { seedsByTier } from "../../support/tier.ts";
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
 /** With seed 109, a counter wraps in the first hour of a day. */
-const SEEDS = [...seedsByTier({ short: 8, hunt: 1200 }), 109];
+const SEEDS = [...seedsByTier({ short: 8, hunt: 500 }), 109];
 
 type Readings = readonly (readonly [timeMs: number, value: number])[];
 

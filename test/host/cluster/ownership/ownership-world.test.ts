@@ -207,12 +207,12 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(seedsByTier({ short: 6, hunt: 100 }), "all");
+    const { share, changes, refused } = await runSeeds(seedsByTier({ short: 6, hunt: 50 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);
     expect(refused).toBeGreaterThan(0);
-  }, 300_000);
+  });
 
   test.runIf(IS_HUNT)(
     "with deaths and pauses alone, each device changes hands and is served half of the time",

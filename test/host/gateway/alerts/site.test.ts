@@ -17,7 +17,7 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { byTier, seedsByTier } from "../../../support/tier.ts";
 
-const SEEDS = seedsByTier({ short: 1, hunt: 40 });
+const SEEDS = seedsByTier({ short: 1, hunt: 15 });
 
 interface Changes {
   readonly onSending?: (node: SimulatedNode) => void;

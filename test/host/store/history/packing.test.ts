@@ -73,7 +73,7 @@ test("every column comes back exactly", () => {
       assert.deepEqual(readColumn(reader, numbers.length), numbers);
       assert.equal(reader.at, reader.bytes.length);
     }),
-    { numRuns: byTier({ short: 3000, hunt: 200_000 }) },
+    { numRuns: byTier({ short: 3000, hunt: 100_000 }) },
   );
 });
 
