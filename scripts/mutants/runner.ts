@@ -6,7 +6,7 @@
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, mkdtempSync, openSync, writeFileSync } from "node:fs";
+import { chmodSync, closeSync, mkdtempSync, openSync, writeFileSync } from "node:fs";
 import { availableParallelism, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { ECONOMY } from "../run-vitest.ts";
@@ -45,6 +45,8 @@ export class Runner {
 
   async #start(): Promise<ChildProcess> {
     const scratch = mkdtempSync(join(tmpdir(), "mutants-"));
+    // PostgreSQL runs as another user, who must be able to enter the tests' temporary folders.
+    chmodSync(scratch, 0o755);
     const filesPath = join(scratch, "files.json");
     writeFileSync(filesPath, JSON.stringify(this.#tests));
     const logPath = join(this.#folder, "build/vitest.log");

@@ -55,9 +55,12 @@ export class Trials {
     for (const test of this.#ordered(mutant, related)) {
       const isAffordable = passed.length === 0 || this.#secondsOf(test) <= secondsLeft;
       if (!isAffordable || this.unusable.has(test.path)) continue;
+      const secondsBefore = secondsLeft;
       const run = await this.#confirmedRun(mutant, test, timed);
-      if (run?.outcome === "passed") passed.push(test.path);
-      else if (run !== undefined) {
+      // An unusable file must not take the time of those that could catch the mutant, unless there are many.
+      if (run === undefined) secondsLeft = Math.max(secondsLeft, secondsBefore / 2);
+      else if (run.outcome === "passed") passed.push(test.path);
+      else {
         this.#catches.set(mutant.file, [
           ...(this.#catches.get(mutant.file) ?? []),
           { line: mutant.line, test },
