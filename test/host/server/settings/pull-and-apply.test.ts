@@ -187,3 +187,8 @@ test("applying makes a version only for an edit that is valid, and says whether 
   expect(() => checkedWith(edit({ log: { level: "loud" } }), [])).toThrow(/yaml:2/);
   await expect(withGateway(file, {}, async () => {})).rejects.toThrow("not running");
 });
+
+test("a receiver that was removed on the gateway leaves the file", () => {
+  const removed = differenceAt("alerts.receivers", { name: "on-call", file: { name: "on-call" } });
+  expect(pulledValue(removed)).toBeUndefined();
+});

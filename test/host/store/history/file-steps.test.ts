@@ -128,3 +128,10 @@ test("writing pauses after it has copied a page and after it has deleted one, an
   expect(leftAtPauses).toEqual([1, 0]);
   expect(close).toHaveBeenCalledOnce();
 });
+
+test("the newest file is that of the highest generation, whatever the order of the names", async () => {
+  const { files, disk } = await filedDay();
+  for (const name of [10, 9].map(nameAt))
+    await (await disk.open(`history/${name}`, { create: true })).close();
+  expect(await files.newest()).toEqual([{ period, generation: 10 }]);
+});
