@@ -1,7 +1,6 @@
 // @needs arm-gcc gcc
 /** An exported component in a program for this machine: calls, drivers and compiler flags. */
 import { spawn } from "node:child_process";
-import { IS_HUNT } from "../../support/tier.ts";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +12,7 @@ import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 type Compiler = readonly [string, ...string[]];
@@ -133,10 +133,13 @@ test.for([
   expect(report()?.signalMinusDbm).toBe(signal);
 });
 
-test.runIf(IS_HUNT)("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
-  const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
-  expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
-});
+test.runIf(IS_HUNT)(
+  "the app does not start in a program whose start-up code flushes small numbers to zero",
+  async () => {
+    const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
+    expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
+  },
+);
 
 test("a Cortex-M7 gets no fused multiply-add, which gcc makes by default", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-fused-"));

@@ -1,13 +1,13 @@
 // @module-tag slow
 /** The key-value storage against a Map, with a power cut at every flash operation. */
 import assert from "node:assert/strict";
-import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 import { expect, test } from "vitest";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Call, CUTS, scriptedBoard } from "../../support/boards/flash-world.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 
 const SECTORS = 16;
 const random = seededRandom(seedOr(1));

@@ -1,7 +1,6 @@
 // @needs arm-gcc
 /** What fits into a micro:bit's 16 KB, and what the user is told about the rest. */
 import { globSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { IS_HUNT } from "../../support/tier.ts";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { COMPACT_LIMITS } from "../../../boards/definitions/app-limits.ts";
@@ -20,6 +19,7 @@ import { MICROBIT, qemuMicrobit } from "../../support/boards/microbit-target.ts"
 import { stackBounds } from "../../support/boards/stack-bound.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const folder = scratchFolder();
 const SIZES = readFileSync("firmware/system/sizes.ts", "utf8");
