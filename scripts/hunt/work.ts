@@ -78,7 +78,14 @@ export interface Invocation {
 export function invocationOf({ kind, path, seed }: Piece): Invocation {
   if (kind === "mutants")
     return {
-      args: ["scripts/mutants.ts", `--count=${MUTANTS_PER_PIECE}`, `--seed=${seed}`, "--jobs=1", path],
+      args: [
+        "scripts/mutants.ts",
+        `--count=${MUTANTS_PER_PIECE}`,
+        `--seed=${seed}`,
+        "--seconds=30",
+        "--jobs=1",
+        path,
+      ],
       env: {},
     };
   // The checking build is slow, so it runs the short form of each test.

@@ -4,7 +4,7 @@
  * Its clock counts the seconds of an idle machine: while three times as many processes want to run as there are
  * cores, a second counts as a third. So a busy machine neither looks like a hang nor shortens the list of tests.
  */
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, closeSync, mkdtempSync, openSync, writeFileSync } from "node:fs";
 import { availableParallelism, loadavg, tmpdir } from "node:os";
@@ -53,7 +53,9 @@ export class Runner {
     const log = openSync(logPath, "w");
     // The hunt's variables would give the tests their long form.
     const inherited = Object.entries(process.env).filter(([name]) => !/^TARDIGRADE_/.test(name));
-    const child = fork(join(import.meta.dirname, "vitest-process.ts"), [scratch], {
+    const program = [process.execPath, join(import.meta.dirname, "vitest-process.ts"), scratch];
+    const [command = "", ...args] = [...isolation(), ...program];
+    const child = spawn(command, args, {
       cwd: this.#folder,
       detached: true,
       stdio: ["ignore", log, log, "ipc"],
@@ -72,6 +74,18 @@ export class Runner {
     if (outcome !== "passed") throw new Error(`Vitest did not start. Its output is in ${logPath}.`);
     return child;
   }
+}
+
+/**
+ * A mutant may remove the guard that keeps a server on loopback. So the tests get a network with only loopback,
+ * where the system allows that. Returns the words to put before a command, which keeps its process id and user.
+ */
+function isolation(): readonly string[] {
+  const asUser = process.getuid?.() === 0 ? [] : ["--map-current-user", "--keep-caps"];
+  const args = [...asUser, "--net", "sh", "-c", 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$0" "$@"'];
+  if (spawnSync("unshare", [...args, "true"]).status === 0) return ["unshare", ...args];
+  console.log("No network namespace can be created here, so the mutants run in this machine's network.");
+  return [];
 }
 
 function replyOf(child: ChildProcess, secondsMax: number): Promise<Run> {
