@@ -3,15 +3,17 @@
  *
  * Nearly every test of the gateway imports nearly every source, so the imports alone choose badly. Three signs
  * are combined: a short way through the imports, rare words in both paths, and rare names and strings in both
- * texts. The texts are the lines around the mutant, its whole file, and the files that use it.
+ * texts. The texts are the lines around the mutant, its whole file, and the files that use it. A test that quotes
+ * a message beside the mutant gets a further share, because an error path often has only that one test.
  */
 import type { TestFile } from "../test-files.ts";
 import { dependentsOf, type Texts } from "./imports.ts";
 import type { Mutant } from "./operators.ts";
 
 const NEARBY_LINES = 12;
+const MESSAGE_LINES = 4;
 /** Each sign is scaled so that the best test has 1. A test's score is the sum of the signs with these weights. */
-const WEIGHTS = { imports: 1, path: 1, nearby: 2, file: 4, users: 1 } as const;
+const WEIGHTS = { imports: 1, path: 1, nearby: 2, file: 4, users: 1, message: 2 } as const;
 /** The score is divided by this power of the cost, so a test that costs five times as much needs a quarter more. */
 const COST_EXPONENT = 0.15;
 
@@ -30,6 +32,7 @@ export class RelatedTests {
   readonly #tests: readonly TestFile[];
   readonly #byText: WordIndex;
   readonly #byPath: WordIndex;
+  readonly #byPhrase: WordIndex;
 
   constructor(texts: Texts, importers: ReadonlyMap<string, readonly string[]>, tests: readonly TestFile[]) {
     this.#texts = texts;
@@ -37,17 +40,23 @@ export class RelatedTests {
     this.#tests = tests;
     this.#byText = new WordIndex(tests.map(({ path }) => [path, wordsOf(this.#textOf(path))]));
     this.#byPath = new WordIndex(tests.map(({ path }) => [path, wordsOfPath(path)]));
+    this.#byPhrase = new WordIndex(tests.map(({ path }) => [path, phrasesOf(this.#textOf(path))]));
   }
 
   /** Returns the tests that can reach the mutant, the most promising first. */
   of({ file, line }: Pick<Mutant, "file" | "line">): readonly TestFile[] {
     const text = this.#textOf(file);
-    const nearby = text.split("\n").slice(Math.max(0, line - NEARBY_LINES), line + NEARBY_LINES);
+    const around = (lines: number): string =>
+      text
+        .split("\n")
+        .slice(Math.max(0, line - lines), line + lines)
+        .join("\n");
     const users = (this.#importers.get(file) ?? []).filter((path) => !path.startsWith("test/"));
     const signs: Record<Sign, Scores> = {
       imports: this.#closenessTo(file),
       path: this.#byPath.match(wordsOfPath(file)),
-      nearby: this.#byText.match(wordsOf(nearby.join("\n"))),
+      nearby: this.#byText.match(wordsOf(around(NEARBY_LINES))),
+      message: this.#byPhrase.match(phrasesOf(around(MESSAGE_LINES))),
       file: this.#byText.match(wordsOf(text)),
       users: this.#byText.match(wordsOf(users.map((path) => this.#textOf(path)).join("\n"))),
     };
@@ -119,6 +128,12 @@ class WordIndex {
 
 function wordsOf(text: string): ReadonlySet<string> {
   return new Set(text.match(/[A-Za-z]\w{2,}/g));
+}
+
+/** Returns each three words in a row, outside comments. */
+function phrasesOf(text: string): ReadonlySet<string> {
+  const code = text.replaceAll(/^\s*(\/\/|\/?\*).*/gm, "");
+  return new Set(Array.from(code.matchAll(/\b(?=([a-z]+ [a-z]+ [a-z]+))/gi), ([, phrase = ""]) => phrase));
 }
 
 /** The file's whole name is a word too, and a plural matches its singular. */
