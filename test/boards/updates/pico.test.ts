@@ -91,6 +91,7 @@ beforeAll(async () => {
 });
 
 test("base and app are replaced over 115,200 baud in under 10 s, and taken back", () => {
+  if (IS_HUNT) console.log(`${update.image.length} bytes, offer to confirmation: ${story.tookMs} ms`);
   expect(story.outcomes).toEqual(["confirmed", "new", "reverted UPDATE_TAKEN_BACK", "old"]);
   expect(story.sent).toBeGreaterThan(32);
   expect(story.tookMs).toBeLessThan(10_000);

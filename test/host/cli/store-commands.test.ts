@@ -88,6 +88,7 @@ enrolment: { token: ${"e".repeat(32)} }
     /cluster join (\S+)/,
   );
   await shows("cluster owners pump", /barn +1 +100 % +serves.*pump +barn/s);
+  await prints("cluster owners --json", /"joining": ?\[\]/);
   await prints("config history --site", /version|No site-wide/);
   const version = await prints(
     "config set alerts.waitSeconds 77 --site",

@@ -55,6 +55,20 @@ describe("three gateways", () => {
     );
   });
 
+  test("a node that retires says how much of its log no other node has", async () => {
+    await say(5);
+    await pass(100);
+    for (const name of ["barn", "cellar"]) await rig.kill(name, { isDiskLost: true });
+    await say(5);
+    await pass(30_000);
+    const retired = rig.box("attic").gateway?.retire();
+    await pass(30_000);
+    expect(await retired).toEqual({
+      uncopiedBytes: expect.toSatisfy((bytes) => bytes > 0),
+      isRedundant: false,
+    });
+  });
+
   test("a box dies with its disk: its device goes on elsewhere, and its new disk has all again", async () => {
     await say(20);
     one.telemetry([said]);
