@@ -1,5 +1,5 @@
 /** Installs Debian packages for tests and benchmarks, but only in CI or with the user's consent. */
-import { spawnSync } from "node:child_process";
+import { type SpawnOptions, spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline/promises";
@@ -18,6 +18,11 @@ export interface DebianPackage {
 
 export const UNPACKED = join(import.meta.dirname, "../build/debian");
 const APT_GET = "/usr/bin/apt-get";
+/**
+ * A killed apt leaves the machine's packages half installed. The hunt finds a piece's processes by their group
+ * and their TMPDIR, so apt gets neither, and always finishes.
+ */
+const UNSTOPPABLE: SpawnOptions = { detached: true, env: { ...process.env, TMPDIR: undefined } };
 
 export function missingDebianPackages(packages: readonly DebianPackage[]): string[] {
   return packages
@@ -53,7 +58,7 @@ export function installWithApt(names: readonly string[]): void {
   console.error(`Installing ${names.join(", ")}. No service is started or enabled.`);
   // Test files run in parallel, and apt refuses to run twice.
   const args = ["/var/lib/apt", process.execPath, join(import.meta.dirname, "apt.ts"), ...names];
-  if (process.getuid?.() === 0) runQuietly("flock", args);
+  if (process.getuid?.() === 0) runQuietly("flock", args, UNSTOPPABLE);
   else runQuietly("sudo", ["flock", ...args]);
 }
 
@@ -85,9 +90,9 @@ function installMissing(packages: readonly DebianPackage[]): void {
 }
 
 /** Shows what a program has printed to its standard error only if it fails. */
-function runQuietly(command: string, args: readonly string[], cwd?: string): void {
+function runQuietly(command: string, args: readonly string[], options: SpawnOptions = {}): void {
   const { status, stderr, error } = spawnSync(command, args, {
-    cwd,
+    ...options,
     stdio: ["ignore", "ignore", "pipe"],
     encoding: "utf8",
     maxBuffer: 2 ** 28,
@@ -97,7 +102,7 @@ function runQuietly(command: string, args: readonly string[], cwd?: string): voi
 
 function unpack(names: readonly string[]): void {
   mkdirSync(UNPACKED, { recursive: true });
-  runQuietly(APT_GET, ["download", "-q", ...names], UNPACKED);
+  runQuietly(APT_GET, ["download", "-q", ...names], { cwd: UNPACKED });
   for (const file of globSync(join(UNPACKED, "*.deb"))) spawnSync("dpkg-deb", ["--extract", file, UNPACKED]);
 }
 
@@ -121,7 +126,7 @@ function unpackSources(names: readonly string[], suite?: string): void {
     `Dir::Cache=${apt}`,
   ].flatMap((setting) => ["-o", setting]);
   for (const command of [["update"], ["source", "--download-only", ...names]])
-    runQuietly(APT_GET, [...settings, "-q", ...command], apt);
+    runQuietly(APT_GET, [...settings, "-q", ...command], { cwd: apt });
   for (const name of names)
     for (const archive of globSync(join(apt, `${name}_*.orig.tar.?z`))) {
       mkdirSync(join(UNPACKED, name), { recursive: true });
