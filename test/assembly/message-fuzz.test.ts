@@ -29,6 +29,7 @@ describe("any bytes", () => {
   };
 
   test("are a message or a status when they are damaged", () => {
+    const numRuns = byTier({ short: 10_000, hunt: 400_000 });
     let accepted = 0;
     const damaged = fc.tuple(messageArbitrary, mutationsArbitrary);
     fc.assert(
@@ -36,10 +37,10 @@ describe("any bytes", () => {
         const encoded = codec.encode(message);
         if (encoded.ok && check(mutated(encoded.bytes, mutations))) accepted += 1;
       }),
-      { numRuns: byTier({ short: 10_000, hunt: 400_000 }) },
+      { numRuns },
     );
     // Most changes are refused, but a good share must come through, or the test says little.
-    expect(accepted).toBeGreaterThan(10_000);
+    expect(accepted).toBeGreaterThan(numRuns / 6);
   });
 
   test("are a message or a status: 40,000 random strings behind a valid head", () => {

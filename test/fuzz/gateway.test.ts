@@ -31,6 +31,7 @@ import {
 } from "../support/fuzz/servers.ts";
 import { connectDevice } from "../support/mqtt/mqtt-device.ts";
 import { MAIN, run } from "../support/processes.ts";
+import { IS_HUNT } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const LONG = { timeout: 3_600_000 };
@@ -325,7 +326,7 @@ test("a gateway survives an external broker", LONG, async () => {
   await running.surviving("the end", () => gateway.expectStored("meter-good", count));
 });
 
-test("a node survives another node of its site", LONG, async () => {
+test.runIf(IS_HUNT)("a node survives another node of its site", LONG, async () => {
   const [port, memberPort, other] = [await freePort(), await freePort(), scratchFolder()];
   const gateway = await prepare(`mqtt: ${JSON.stringify({ port, ...LOGIN })}`);
   const running = await gateway.start();

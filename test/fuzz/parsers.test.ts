@@ -88,7 +88,8 @@ test.each([4, 5] as const)(
       socket.resume().end(Buffer.concat([accepted, ...packets(mutator, "broker", protocolVersion)])),
     );
     let messages = 0;
-    for (let left = ROUNDS; left > 0; left -= 1)
+    const rounds = 3 * ROUNDS;
+    for (let left = rounds; left > 0; left -= 1)
       await Promise.all(
         times(10, () => {
           const connection = new Connection(
@@ -99,7 +100,7 @@ test.each([4, 5] as const)(
           return new Promise((resolve) => (connection.onEnd = resolve));
         }),
       );
-    expect(messages).toBeGreaterThan(ROUNDS);
+    expect(messages).toBeGreaterThan(rounds);
   },
 );
 

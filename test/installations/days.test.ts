@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenarioFiles } from "../../host/testing/scenario-files.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { byTier, drawVariants, seedOr } from "../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT, seedOr } from "../support/tier.ts";
 import { V8_FLAGS } from "../support/v8-flags.ts";
 
 const NAMES = ["cold-chain", "irrigation", "energy"];
@@ -24,7 +24,7 @@ const RUNS = byTier({
 }).map((one) => ({ ...one, seed: seedOr(1) }));
 
 // Each run has a process of its own, because it measures the heap.
-test.each(RUNS)(
+test.runIf(IS_HUNT).each(RUNS)(
   "$name runs for $days days with seed $seed",
   { timeout: 3_600_000 },
   async ({ name, days, seed }) => {

@@ -1,3 +1,4 @@
+// @module-tag hunt
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs chromium
 /** `tardi dev --web` with the weather station, in Chromium. */
 import { text } from "node:stream/consumers";

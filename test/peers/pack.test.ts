@@ -31,10 +31,12 @@ describe("in an empty folder", () => {
     const ran = await run("npx", ["tardi", "--help"], { cwd: folder });
     expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("gateway") });
   });
-  test.each<readonly [string, object]>([
-    ["--no-weather", { boards: { virtual: 1, pico: 1 } }],
-    ...(IS_HUNT ? [["--sites=1", { sites: 1 }] as const] : []),
-  ])("tardi start %s needs nothing else installed", { timeout: 300_000 }, async (option, expected) => {
+  test
+    .runIf(IS_HUNT)
+    .each<readonly [string, object]>([
+      ["--no-weather", { boards: { virtual: 1, pico: 1 } }],
+      ...(IS_HUNT ? [["--sites=1", { sites: 1 }] as const] : []),
+    ])("tardi start %s needs nothing else installed", { timeout: 300_000 }, async (option, expected) => {
     const [mqtt, http] = await freePorts(2);
     const args = `start ${option} --for 3 --virtual 1 --json --port ${mqtt} --http-port ${http}`;
     const { code, stdout, stderr } = await run(TARDI, args.split(" "), { cwd: folder });

@@ -9,6 +9,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { scratchFolder } from "../support/command-line.ts";
 import { ROOT } from "../support/processes.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const FILES = {
   "package.json": JSON.stringify({
@@ -59,7 +60,7 @@ test("a release has its tarball, its checksums and the manual, and says how to p
   expect(stdout).toContain(`git tag v1.2.0 ${shell("git rev-parse HEAD")}`);
 });
 
-test.each([
+test.runIf(IS_HUNT).each([
   ["an edit", {}, "echo >> test/run", "M test/run"],
   ["an ignored file in the package", { "lib/secrets.log": "" }, "", "lib/secrets.log"],
   ["an old lockfile", { "package-lock.json": "{}" }, "", "package-lock.json does not have"],

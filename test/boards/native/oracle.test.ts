@@ -126,7 +126,7 @@ describe("random programs", () => {
 
   const seeds = seedsByTier({ short: 1, hunt: 6 });
   for (const seed of seeds) {
-    test(`of seed ${seed}: thirty compute the same on the emulated Pico`, async () => {
+    test.runIf(IS_HUNT)(`of seed ${seed}: thirty compute the same on the emulated Pico`, async () => {
       const app = writePrograms(folder, seed);
       const virtual = await results(virtualTarget, app);
       expect(virtual.filter((line) => !line.includes("trap")).length).toBeGreaterThan(30);

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag checked
 /** Random packages and random uses of built-ins give on a board what they give in a process of Node. */
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The emulated Uno runs StandardFirmata as silicon does: the protocol byte by byte, in the board's own time.
  */

@@ -15,6 +15,7 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { ended } from "../../support/processes.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -126,45 +127,53 @@ test("revoke confirms with the other nodes, and names one that does not answer",
   );
 });
 
-test("a node that was removed while offline learns it, hands over what only it has, and stops", async () => {
-  await Promise.all([attic.stop(), barn.stop()]);
-  await cellar.start();
-  const acknowledged = await cellar.publish("stranded", (count) => count < 3);
-  await cellar.stop();
-  await Promise.all([attic.start(), barn.start()]);
-  await expect
-    .poll(async () => (await attic.tardi("cluster", "remove", "cellar")).stdout, { timeout: 120_000 })
-    .toContain("has not handed over");
-  await cellar.start();
-  await ended(cellar.child as ChildProcess);
-  expect(cellar.said).toContain("The other nodes have all of its readings");
-  await expectStored(attic, "stranded", acknowledged);
-  expect(await cellar.tardi("gateway", "run")).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining("has been removed"),
-  });
-});
+test.runIf(IS_HUNT)(
+  "a node that was removed while offline learns it, hands over what only it has, and stops",
+  async () => {
+    await Promise.all([attic.stop(), barn.stop()]);
+    await cellar.start();
+    const acknowledged = await cellar.publish("stranded", (count) => count < 3);
+    await cellar.stop();
+    await Promise.all([attic.start(), barn.start()]);
+    await expect
+      .poll(async () => (await attic.tardi("cluster", "remove", "cellar")).stdout, { timeout: 120_000 })
+      .toContain("has not handed over");
+    await cellar.start();
+    await ended(cellar.child as ChildProcess);
+    expect(cellar.said).toContain("The other nodes have all of its readings");
+    await expectStored(attic, "stranded", acknowledged);
+    expect(await cellar.tardi("gateway", "run")).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("has been removed"),
+    });
+  },
+);
 
-test("a restored backup joins without the tokens that were revoked since, but not after it has run alone", async () => {
-  const restore = async (): Promise<void> => {
-    rmSync(cellar.data, { recursive: true });
-    expect(await cellar.tardi("restore", "cellar.tgz")).toMatchObject({ code: 0 });
-  };
-  const line = await invitation();
-  await restore();
-  await cellar.start();
-  await cellar.stop();
-  expect((await cellar.cluster("join", line, "--no-run")).stderr).toContain("has since left its site");
-  await restore();
-  expect(await cellar.cluster("join", line, "--no-run")).toMatchObject({ code: 0 });
-  expect(cellar.tokens).toEqual([]);
-  await cellar.start();
-  await until("cellar has the site's tokens", () => cellar.tokens.length > 0, PATIENCE);
-  expect(nodes.map(({ tokens }) => tokens)).toEqual([["kept"], ["kept"], ["kept"]]);
-  await untilAllVote(attic.data, systemClock());
-});
+test.runIf(IS_HUNT)(
+  "a restored backup joins without the tokens that were revoked since, but not after it has run alone",
+  async () => {
+    const restore = async (): Promise<void> => {
+      rmSync(cellar.data, { recursive: true });
+      expect(await cellar.tardi("restore", "cellar.tgz")).toMatchObject({ code: 0 });
+    };
+    const line = await invitation();
+    await restore();
+    await cellar.start();
+    await cellar.stop();
+    expect((await cellar.cluster("join", line, "--no-run")).stderr).toContain("has since left its site");
+    await restore();
+    expect(await cellar.cluster("join", line, "--no-run")).toMatchObject({ code: 0 });
+    expect(cellar.tokens).toEqual([]);
+    await cellar.start();
+    await until("cellar has the site's tokens", () => cellar.tokens.length > 0, PATIENCE);
+    expect(nodes.map(({ tokens }) => tokens)).toEqual([["kept"], ["kept"], ["kept"]]);
+    await untilAllVote(attic.data, systemClock());
+  },
+);
 
 test("removing a running node loses no acknowledged reading, and its folder can join again", async () => {
+  // Only the hunt runs the two tests above, which leave this node running.
+  if (!IS_HUNT) await cellar.start();
   const devices = ["a", "b", "c", "d", "e", "f"];
   const publishing = Promise.all(devices.map((device) => barn.publish(device, () => true)));
   await expectStored(attic, "f", [1]);

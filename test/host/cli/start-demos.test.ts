@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** The long demos of `tardi start`. The hunt runs them at full size, and a coverage run with few boards. */
 
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Readings by HTTP in a site of real processes. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";

@@ -22,6 +22,7 @@ import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { linuxBoard } from "../../support/component/networked.ts";
 import { run } from "../../support/processes.ts";
 import { SiteNode } from "../../support/site/site-node.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 vi.setConfig({ testTimeout: 600_000 });
@@ -51,51 +52,54 @@ async function initialized(name: string) {
 const certificateOf = (data: string): X509Certificate =>
   new X509Certificate(readFileSync(serverKeyPath(data)));
 
-test("boards stay connected, and can connect again, through three years of renewals", async () => {
-  const { node, config, ca } = await initialized("years");
-  const credentials = new Credentials(node.data);
-  const passwords = {
-    steady: await credentials.addDevice("steady", []),
-    waking: await credentials.addDevice("waking", []),
-  };
-  const boardOf = async (id: keyof typeof passwords) => {
-    const login = { username: id, password: passwords[id], device: id, site: "farm" };
-    const board = await linuxBoard({
-      ...login,
-      ca,
-      brokers: `mqtts://127.0.0.1:${node.ports[0]}`,
-      unixSeconds: Math.floor(Date.now() / 1000),
-    });
-    onTestFinished(() => board.close());
-    await until("the board has tried", () => board.statuses().length > 0, PATIENCE);
-    return board;
-  };
-  const startMs = Date.now();
-  vi.useFakeTimers({ toFake: ["Date"], now: startMs, shouldAdvanceTime: true });
-  const running = await runGateway(config);
-  onTestFinished(() => running.close());
-  const steady = await boardOf("steady");
-  const serials = new Set<string>();
-  for (let month = 0; month <= 36; month += 2) {
-    vi.setSystemTime(startMs + month * MONTH_MS);
-    // The first renewal comes by the gateway's own timer. For the others, SIGHUP saves the wait.
-    if (month === 6)
-      await until("it has renewed", () => !serials.has(certificateOf(node.data).serialNumber), PATIENCE);
-    else running.reload();
-    serials.add(certificateOf(node.data).serialNumber);
-    const waking = await boardOf("waking");
-    expect(waking.statuses(), `month ${month}`).toEqual(["connected"]);
-    await waking.close();
-    const check = `-x509_strict -verify_return_error -verify_ip 127.0.0.1 -attime ${Math.floor(Date.now() / 1000)}`;
-    const line = `openssl s_client ${check} -CAfile authority.pem -connect 127.0.0.1:${node.ports[1]} </dev/null`;
-    expect(await run("sh", ["-c", line], { cwd: node.data })).toMatchObject({ code: 0 });
-  }
-  expect(serials.size).toBeGreaterThanOrEqual(6);
-  expect(steady.statuses()).toEqual(["connected"]);
-  expect(running.gateway.errorMonitor.alerts().filter(({ code }) => code.startsWith("CERTIFICATE"))).toEqual(
-    [],
-  );
-});
+test.runIf(IS_HUNT)(
+  "boards stay connected, and can connect again, through three years of renewals",
+  async () => {
+    const { node, config, ca } = await initialized("years");
+    const credentials = new Credentials(node.data);
+    const passwords = {
+      steady: await credentials.addDevice("steady", []),
+      waking: await credentials.addDevice("waking", []),
+    };
+    const boardOf = async (id: keyof typeof passwords) => {
+      const login = { username: id, password: passwords[id], device: id, site: "farm" };
+      const board = await linuxBoard({
+        ...login,
+        ca,
+        brokers: `mqtts://127.0.0.1:${node.ports[0]}`,
+        unixSeconds: Math.floor(Date.now() / 1000),
+      });
+      onTestFinished(() => board.close());
+      await until("the board has tried", () => board.statuses().length > 0, PATIENCE);
+      return board;
+    };
+    const startMs = Date.now();
+    vi.useFakeTimers({ toFake: ["Date"], now: startMs, shouldAdvanceTime: true });
+    const running = await runGateway(config);
+    onTestFinished(() => running.close());
+    const steady = await boardOf("steady");
+    const serials = new Set<string>();
+    for (let month = 0; month <= 36; month += 2) {
+      vi.setSystemTime(startMs + month * MONTH_MS);
+      // The first renewal comes by the gateway's own timer. For the others, SIGHUP saves the wait.
+      if (month === 6)
+        await until("it has renewed", () => !serials.has(certificateOf(node.data).serialNumber), PATIENCE);
+      else running.reload();
+      serials.add(certificateOf(node.data).serialNumber);
+      const waking = await boardOf("waking");
+      expect(waking.statuses(), `month ${month}`).toEqual(["connected"]);
+      await waking.close();
+      const check = `-x509_strict -verify_return_error -verify_ip 127.0.0.1 -attime ${Math.floor(Date.now() / 1000)}`;
+      const line = `openssl s_client ${check} -CAfile authority.pem -connect 127.0.0.1:${node.ports[1]} </dev/null`;
+      expect(await run("sh", ["-c", line], { cwd: node.data })).toMatchObject({ code: 0 });
+    }
+    expect(serials.size).toBeGreaterThanOrEqual(6);
+    expect(steady.statuses()).toEqual(["connected"]);
+    expect(
+      running.gateway.errorMonitor.alerts().filter(({ code }) => code.startsWith("CERTIFICATE")),
+    ).toEqual([]);
+  },
+);
 
 test("a wrong clock, a new name and a lost file each end in a certificate that fits", async () => {
   const data = join(root, "clocks");

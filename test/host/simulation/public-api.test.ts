@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createSimulation, type Relay, type SimulationOptions } from "../../../host/exports/testing.ts";
 import { scratchFolder } from "../../support/command-line.ts";
-import { byTier, seedOr } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 
 const VALVE = "docs/examples/irrigation/valve/app.ts";
 const BASE =
@@ -201,7 +201,7 @@ test.each(byTier({ short: [1], hunt: [1, 3] }))(
   },
 );
 
-test.each(byTier({ short: ["partition"], hunt: ["partition", "power cut", "freeze", "shutdown"] }))(
+test.runIf(IS_HUNT).each(["partition", "power cut", "freeze", "shutdown"])(
   "people hear the same of a %s with sparse heartbeats as with all",
   async (fault) => {
     const play = async (heartbeats: "sparse" | "all") => {

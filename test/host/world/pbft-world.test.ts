@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * The store on PBFT, with its driver, log and clients, in the worlds that Raft has and with hostile nodes.
  */

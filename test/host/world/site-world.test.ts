@@ -51,11 +51,14 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     expect(forwarded).toBeGreaterThan(100);
   });
 
-  test.each(seedsByTier({ short: 1, hunt: 3 }))("two nodes and a witness, seed %i", async (seed) => {
-    const { violation, forwarded } = await world(seed, { boards: 3, serial: 1, copies: true });
-    expect(violation).toBeUndefined();
-    expect(forwarded).toBeGreaterThan(30);
-  });
+  test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 3 }))(
+    "two nodes and a witness, seed %i",
+    async (seed) => {
+      const { violation, forwarded } = await world(seed, { boards: 3, serial: 1, copies: true });
+      expect(violation).toBeUndefined();
+      expect(forwarded).toBeGreaterThan(30);
+    },
+  );
 
   test.runIf(IS_HUNT).each([
     ["isolated-owner", "shadowConflicts"],
