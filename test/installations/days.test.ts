@@ -1,11 +1,11 @@
-// @module-tag long
+// @module-tag slow
 // @needs postgresql
-/** The example installations pass their own tests, and stay right for days, or weeks in the hunt. */
+/** The example installations pass their own tests, and in the hunt they stay right for days or weeks. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenarioFiles } from "../../host/testing/scenario-files.ts";
 import { ROOT, run } from "../support/processes.ts";
-import { byTier, drawVariants, IS_HUNT, seedOr } from "../support/tier.ts";
+import { drawVariants, IS_HUNT, seedOr } from "../support/tier.ts";
 import { V8_FLAGS } from "../support/v8-flags.ts";
 
 const NAMES = ["cold-chain", "irrigation", "energy"];
@@ -17,11 +17,8 @@ const LONG = [
   { name: "irrigation", days: 5 },
   { name: "energy", days: 35 },
 ];
-const RUNS = byTier({
-  short: [{ name: "energy", days: 2 }],
-  // Odd and even seeds start in different seasons, so each example is listed for both.
-  hunt: drawVariants(LONG.flatMap((one) => [one, one])),
-}).map((one) => ({ ...one, seed: seedOr(1) }));
+// Odd and even seeds start in different seasons, so each example is listed for both.
+const RUNS = drawVariants(LONG.flatMap((one) => [one, one])).map((one) => ({ ...one, seed: seedOr(1) }));
 
 // Each run has a process of its own, because it measures the heap.
 test.runIf(IS_HUNT).each(RUNS)(
