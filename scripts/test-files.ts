@@ -9,7 +9,7 @@ import { PROGRAMS, type Program } from "./test-programs.ts";
 const ROOT = join(import.meta.dirname, "..");
 
 export const TAGS = {
-  slow: "It takes more than about two CPU seconds, so only `--all` runs it.",
+  slow: "It takes more than about three CPU seconds, so only `--all` runs it.",
   long: "It takes more than about twenty seconds, so only `--all` runs it, and starts it first.",
   hunt: "It tries long variants or other systems, so only the hunt runs it.",
   "main-job": "It runs the main job with real processes. `npm test` starts it first.",
