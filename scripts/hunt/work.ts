@@ -11,7 +11,7 @@ import type { TestFile } from "../test-files.ts";
 export const KINDS = {
   seeds: { weight: 10, summary: "runs a generator or a simulation on fresh seeds" },
   variants: { weight: 4, summary: "runs the long variants of a test file" },
-  mutants: { weight: 2, summary: "changes the source at random, and expects a related test to fail" },
+  mutants: { weight: 1, summary: "changes the source at random, and expects a related test to fail" },
   checked: { weight: 1, summary: "runs compiler tests in the checking build" },
   systems: { weight: 1, summary: "runs the package on another system or processor" },
 } as const;
