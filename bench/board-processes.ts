@@ -2,8 +2,8 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { buildApp } from "../boards/toolchain/build.ts";
-import type { BoardsFigures } from "../host/demo/boards/run-boards.ts";
-import { writeImage } from "../host/develop/image-folder.ts";
+import { writeImage } from "../host/simulation/tools/firmware/image-folder.ts";
+import type { BoardsFigures } from "../host/simulation/tools/live-boards/run-boards.ts";
 import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { SITE } from "./gateway-process.ts";
 

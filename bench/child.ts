@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { type Usage, usageOf } from "../host/demo/child.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { type Usage, usageOf } from "../host/simulation/workloads/demo/child.ts";
 
 const STOP_MS = 20_000;
 const ANSWER_MS = 180_000;

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { etcdArguments } from "../host/demo/etcd-processes.ts";
 import { systemClock } from "../host/io/clock.ts";
 import { freePorts } from "../host/io/free-ports.ts";
+import { etcdArguments } from "../host/simulation/workloads/demo/etcd-processes.ts";
 import { installDebianPackages } from "../scripts/debian.ts";
 import { Child } from "./child.ts";
 import { EtcdClient } from "./etcd-client.ts";

@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { GatewayInfo } from "../host/gateway/service.ts";
 import { systemClock } from "../host/io/clock.ts";
 import { freePort } from "../host/io/free-ports.ts";
+import type { GatewayInfo } from "../host/model/service/service.ts";
 import { Child, SOURCE_CLI } from "./child.ts";
 
 export const SITE = "bench";

@@ -1,5 +1,5 @@
 /** Every record of a gateway's segment log, in order. The gateway must have ended. */
-import { decodeRecord, type LogRecord } from "../host/gateway/ingest/record.ts";
+import { decodeRecord, type LogRecord } from "../host/gateway/data/ingest/record.ts";
 import { systemClock } from "../host/io/clock.ts";
 import { nodeDisk } from "../host/io/disk.ts";
 import { openSegmentLog } from "../host/store/segment-log.ts";

@@ -4,7 +4,7 @@
  * its fastest message (as NTP's minimum filter does), so what is told is the delay above the least one: of a
  * timer that fired late, of the link, of a busy gateway.
  */
-import type { LogRecord } from "../host/gateway/ingest/record.ts";
+import type { LogRecord } from "../host/gateway/data/ingest/record.ts";
 
 interface Arrival {
   readonly uptimeMs: number;

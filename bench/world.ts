@@ -6,10 +6,10 @@
 import { availableParallelism } from "node:os";
 import { crc32 } from "node:zlib";
 import { systemClock } from "../host/io/clock.ts";
-import { playSeeds } from "../host/testing/worlds/play-seeds.ts";
-import type { ClusterJob } from "../host/testing/worlds/world-job.ts";
-import { inThreads } from "../host/testing/worlds/world-threads.ts";
-import type { ClusterWorldReport } from "../host/world/world.ts";
+import type { ClusterWorldReport } from "../host/simulation/workloads/cluster/world.ts";
+import { playSeeds } from "../host/simulation/workloads/seeds/play-seeds.ts";
+import type { ClusterJob } from "../host/simulation/workloads/seeds/world-job.ts";
+import { inThreads } from "../host/simulation/workloads/seeds/world-threads.ts";
 import { interleave, median, type SuiteOptions, sameChecksum, scaled, short, spread } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
 

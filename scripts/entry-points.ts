@@ -39,8 +39,8 @@ export const WASM_MODULES = {
 /** What `tardi` is made of; threads and processes start from files of their own. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: "host/cli/entry.ts",
-  "uno-worker": "host/demo/boards/uno-worker.ts",
-  "world-thread": "host/testing/worlds/world-thread.ts",
+  "uno-worker": "host/simulation/tools/live-boards/uno-worker.ts",
+  "world-thread": "host/simulation/workloads/seeds/world-thread.ts",
   "actor-thread": "host/library/actors/actor-thread.ts",
   "task-thread": "host/concurrency/tasks/task-thread.ts",
   "export-tasks": "host/server/data/export-tasks.ts",

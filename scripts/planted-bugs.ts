@@ -9,9 +9,9 @@
  * `npm run planted -- pbft`: in PBFT, by storms and worlds with hostile nodes.
  */
 import { parseArgs } from "node:util";
-import { PLANTED_DRIVER } from "../test/host/world/planted-driver.ts";
-import { huntInWorlds } from "../test/host/world/planted-hunt.ts";
-import { PLANTED_RAFT } from "../test/host/world/planted-raft.ts";
+import { PLANTED_DRIVER } from "../test/host/simulation/workloads/planted-driver.ts";
+import { huntInWorlds } from "../test/host/simulation/workloads/planted-hunt.ts";
+import { PLANTED_RAFT } from "../test/host/simulation/workloads/planted-raft.ts";
 import { hunt, PLANTED } from "../test/interleavings/planted.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../test/support/paxos/planted.ts";
 import { huntInPbft } from "../test/support/pbft/hunt.ts";

@@ -41,14 +41,14 @@ export type Tier = keyof typeof TIERS;
 /** Each part can run alone. A file belongs to the first part with a pattern that matches it. */
 export const PARTS: Readonly<Record<string, readonly string[]>> = {
   repository: ["test/*", "test/{mutants,scripts}/**"],
-  core: ["test/{assembly,protocols}/**", "test/host/{core,exports,insight}/**"],
+  core: ["test/{assembly,protocols}/**", "test/host/{core,exports,insight,model}/**"],
   concurrency: ["test/interleavings/**", "test/host/{concurrency,library,transactions}/**"],
   store: ["test/host/{store,broker}/**"],
   cluster: ["test/host/cluster/**"],
-  simulation: ["test/host/{simulation,world}/**"],
+  simulation: ["test/host/simulation/{machine,workloads}/**"],
   fleet: ["test/host/fleet/**", "test/*/{fleet,uplink,forwarder}*"],
   commands: ["test/host/cli/**"],
-  soak: ["test/host/testing/soak.*"],
+  soak: ["test/host/simulation/tools/soak.*"],
   fuzz: ["test/fuzz/**"],
   lives: ["test/peers/lives.*"],
   years: ["test/installations/**"],

@@ -5,10 +5,10 @@
  */
 import { globSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { escapeXml } from "../host/testing/junit.ts";
-import type { PartTypeName } from "../host/testing/part-types.ts";
-import { partOf, type WiredPart, type Wiring } from "../host/testing/wiring.ts";
-import { wiringBeside } from "../host/testing/wiring-file.ts";
+import type { PartTypeName } from "../host/simulation/tools/firmware/part-types.ts";
+import { partOf, type WiredPart, type Wiring } from "../host/simulation/tools/firmware/wiring.ts";
+import { wiringBeside } from "../host/simulation/tools/firmware/wiring-file.ts";
+import { escapeXml } from "../host/simulation/tools/scenarios/junit.ts";
 import { ROOT } from "./run-steps.ts";
 
 /** Pins 1 to 40: down the left side, and up the right. */

@@ -1,7 +1,7 @@
 /** What 1,000 automations and computed values add to a gateway with 5,000 devices. Both sides run at once. */
 import { join } from "node:path";
-import type { Automation, Computed } from "../../host/gateway/features/automations/types.ts";
-import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
+import type { Automation, Computed } from "../../host/model/service/automations.ts";
+import type { DeviceSummary } from "../../host/model/service/devices.ts";
 import { ROOT } from "../child.ts";
 import { startGateway } from "../gateway-process.ts";
 import { type SuiteOptions, scaled } from "../measure.ts";

@@ -2,16 +2,16 @@
  * Times the hooks of computed values and automations in a gateway that has none. Two processes differ by
  * more.
  */
-import type { WatchParts } from "../../host/gateway/features/alerts/watches/watch.ts";
-import { openAutomations } from "../../host/gateway/features/automations/automations.ts";
-import type { Feature } from "../../host/gateway/features/feature.ts";
-import { openGateway } from "../../host/gateway/gateway.ts";
-import { newRow } from "../../host/gateway/state/device-row.ts";
+import type { WatchParts } from "../../host/gateway/alerts/watches/watch.ts";
+import { openGateway } from "../../host/gateway/assembly/gateway.ts";
+import { openAutomations } from "../../host/gateway/control/automations/automations.ts";
+import { newRow } from "../../host/gateway/data/state/device-row.ts";
+import type { Feature } from "../../host/gateway/feature-api/feature.ts";
 import { systemClock } from "../../host/io/clock.ts";
+import { SimulatedBroker } from "../../host/simulation/machine/broker.ts";
+import { SimulatedDisk } from "../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { memoryState } from "../../host/store/memory-state.ts";
-import { SimulatedBroker } from "../../host/world/broker.ts";
-import { SimulatedDisk } from "../../host/world/disk.ts";
-import { seededRandom } from "../../host/world/random.ts";
 
 const MESSAGES = 2_000_000;
 const nothing = (): void => undefined;

@@ -3,7 +3,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Rule } from "../../host/gateway/features/alerts/settings.ts";
+import type { Rule } from "../../host/model/alerts/settings.ts";
 import { ROOT } from "../child.ts";
 import { type SuiteOptions, scaled } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";

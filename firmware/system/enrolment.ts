@@ -1,5 +1,5 @@
 /**
- * The board's key, and its sealed link (host/gateway/enrolment/sealed-links.ts draws the exchange).
+ * The board's key, and its sealed link (host/gateway/devices/enrolment/sealed-links.ts draws the exchange).
  *
  *   off      flashed --first boot--> keyed --a site accepts it--> enrolled
  *

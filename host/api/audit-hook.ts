@@ -1,11 +1,11 @@
 /** Audits HTTP requests that change something, and refusals of those who showed a credential. */
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { AccessControl } from "../access/access-control.ts";
+import { type Audit, audited } from "../access/audit.ts";
+import { nameOf } from "../access/principal.ts";
 import type { Overrides } from "../config/overrides.ts";
 import { masked, maskedOverrides } from "../config/secrets.ts";
-import type { AccessControl } from "../gateway/access/access-control.ts";
-import { type Audit, audited } from "../gateway/access/audit.ts";
-import { nameOf } from "../gateway/access/principal.ts";
 import type { Clock } from "../io/seams.ts";
 import { bearerOf } from "./access.ts";
 import { toClientError } from "./error-status.ts";

@@ -2,9 +2,9 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
-import { AUDIT_KEPT } from "../gateway/access/audit.ts";
-import { TIME_PATTERN, timeMsOf } from "../gateway/operations/time.ts";
+import { AUDIT_KEPT } from "../access/audit.ts";
 import type { AuditArchive, AuditEntry, AuditQuery } from "../io/audit/entry.ts";
+import { TIME_PATTERN, timeMsOf } from "../model/operations/time.ts";
 import { auditCsv } from "../observe/audit-csv.ts";
 import { doc, failures } from "./route-docs.ts";
 

@@ -2,8 +2,8 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
-import { nameOf } from "../gateway/access/principal.ts";
-import { NoFields } from "../gateway/operations/schema-parts.ts";
+import { nameOf } from "../access/principal.ts";
+import { NoFields } from "../model/operations/schema-parts.ts";
 import { Back, type ConfigService, closed, Edit, Edited, Key, Settings, Versions } from "./config-service.ts";
 import type { Identity } from "./identity.ts";
 import { doc } from "./route-docs.ts";

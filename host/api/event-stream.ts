@@ -12,8 +12,8 @@
  */
 import type { ServerResponse } from "node:http";
 import { TardigradeError } from "../../protocols/error.ts";
-import type { GatewayEvent, GatewayService } from "../gateway/service.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
+import type { GatewayEvent, GatewayService } from "../model/service/service.ts";
 
 export const CLIENTS_MAX = 64;
 export const QUEUE_BYTES_MAX = 1024 * 1024;

@@ -9,13 +9,13 @@
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
-import type { AccessControl } from "../gateway/access/access-control.ts";
-import type { Audit } from "../gateway/access/audit.ts";
-import type { KeyedLimiter } from "../gateway/access/keyed-limiter.ts";
-import { NoFields } from "../gateway/operations/schema-parts.ts";
+import type { AccessControl } from "../access/access-control.ts";
+import type { Audit } from "../access/audit.ts";
+import type { KeyedLimiter } from "../access/keyed-limiter.ts";
 import type { AuditArchive } from "../io/audit/entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls/server-options.ts";
+import { NoFields } from "../model/operations/schema-parts.ts";
 import { checkHost, isLoopback } from "./access.ts";
 import { addAudit } from "./audit-hook.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";

@@ -5,11 +5,11 @@
  */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { TardigradeError } from "../../protocols/error.ts";
-import type { AccessControl } from "../gateway/access/access-control.ts";
-import type { Role } from "../gateway/access/access-file.ts";
-import type { KeyedLimiter } from "../gateway/access/keyed-limiter.ts";
-import { networkOf } from "../gateway/access/network-of.ts";
-import { ANONYMOUS, nameOf, type Principal, requireRole } from "../gateway/access/principal.ts";
+import type { AccessControl } from "../access/access-control.ts";
+import type { Role } from "../access/access-file.ts";
+import type { KeyedLimiter } from "../access/keyed-limiter.ts";
+import { networkOf } from "../access/network-of.ts";
+import { ANONYMOUS, nameOf, type Principal, requireRole } from "../access/principal.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
 import { commonNameOf } from "../io/tls/server-options.ts";
 import { bearerCheck, bearerOf, OPEN_ROUTES } from "./access.ts";

@@ -1,8 +1,8 @@
 /** A whole report as CSV or as a workbook, at a gateway and at a fleet server. */
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { ReportInput } from "../gateway/features/reports/index.ts";
-import { allSeries, type ReportPage, type ReportQuery } from "../gateway/features/reports/types.ts";
+import { ReportInput } from "../gateway/services/reports/index.ts";
+import { allSeries, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
 import { reportCsv } from "../observe/report-csv.ts";
 import { callerSignalOf } from "./caller-signal.ts";
 import { failures } from "./route-docs.ts";

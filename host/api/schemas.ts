@@ -5,9 +5,9 @@
 
 import { type Static, Type } from "typebox";
 import { CATEGORIES, RECOVERIES } from "../../protocols/table.ts";
-import { ROLES } from "../gateway/access/access-file.ts";
-import { Copies } from "../gateway/features/health/schemas.ts";
-import { Count, oneOf, Severity, TimeMs } from "../gateway/operations/schema-parts.ts";
+import { ROLES } from "../access/access-file.ts";
+import { Count, oneOf, Severity, TimeMs } from "../model/operations/schema-parts.ts";
+import { Copies } from "../model/schemas/health.ts";
 
 const BoxStatus = Type.Object({
   node: Type.Object(

@@ -5,8 +5,7 @@
  */
 import { statSync } from "node:fs";
 import type { ErrorCode } from "../../protocols/table.ts";
-import type { ErrorMonitor } from "../gateway/runtime/error-monitor.ts";
-import { BELIEVED_FROM_MS } from "../gateway/time/wall-clock.ts";
+import type { ErrorMonitor } from "../gateway/data/errors/error-monitor.ts";
 import type { Clock, Dispose, Logger } from "../io/seams.ts";
 import {
   type CertificateFiles,
@@ -18,6 +17,7 @@ import {
 } from "../io/tls/certificate.ts";
 import { PemError } from "../io/tls/pem.ts";
 import type { ServerTls } from "../io/tls/server-options.ts";
+import { BELIEVED_FROM_MS } from "../model/wall-clock.ts";
 
 export const LOOK_MS = 10_000;
 /** A renewal may take so long to write its files before somebody is told. */

@@ -3,9 +3,9 @@
 import type { FastifyInstance } from "fastify";
 import { Type } from "typebox";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
-import { Dispatcher } from "../gateway/operations/dispatcher.ts";
-import type { GatewayService } from "../gateway/service.ts";
+import { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { Clock } from "../io/seams.ts";
+import type { GatewayService } from "../model/service/service.ts";
 import { requireSafeListen } from "./access.ts";
 import { type AdminRouteOptions, addAdminRoutes } from "./admin/routes.ts";
 import { addAuditRoutes } from "./audit-routes.ts";

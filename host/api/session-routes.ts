@@ -2,9 +2,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
-import type { AccessControl } from "../gateway/access/access-control.ts";
-import { nameOf, type Principal, roleOf } from "../gateway/access/principal.ts";
-import { NoFields } from "../gateway/operations/schema-parts.ts";
+import type { AccessControl } from "../access/access-control.ts";
+import { nameOf, type Principal, roleOf } from "../access/principal.ts";
+import { NoFields } from "../model/operations/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { cookieScope } from "./origin.ts";
 import { doc } from "./route-docs.ts";

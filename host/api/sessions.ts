@@ -4,7 +4,7 @@
  * (SameSite=Strict). Here only their hash is kept, in memory: a restart of the gateway ends them, and the
  * page logs in again with nothing lost. The instances of a fleet server share the hashes through a store.
  */
-import type { Principal } from "../gateway/access/principal.ts";
+import type { Principal } from "../access/principal.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
 
 export const SESSIONS_MAX = 1024;

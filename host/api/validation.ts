@@ -7,7 +7,7 @@ import { type TSchema, Type } from "typebox";
 import { Compile } from "typebox/compile";
 import { Value } from "typebox/value";
 import { TardigradeError } from "../../protocols/error.ts";
-import { problemsOf } from "../gateway/operations/problems.ts";
+import { problemsOf } from "../model/operations/problems.ts";
 
 export type HttpPart = "body" | "querystring" | "params" | "headers";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../boards/definitions/targets.ts";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
-import { packageVersion } from "../server/process/package-version.ts";
+import { packageVersion } from "../server/package-version.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access/access-options.ts";
@@ -30,7 +30,7 @@ import { addRollout } from "./rollout/rollout-options.ts";
 import { addSimulate } from "./simulate/simulate-options.ts";
 import { addTest } from "./simulate/test-options.ts";
 import { addWorld } from "./simulate/world-options.ts";
-import { addSite } from "./site/site-options.ts";
+import { addSite } from "./site-options.ts";
 import { addWifi } from "./wifi/options.ts";
 
 const HTTP_PORT = 8080;
@@ -154,13 +154,15 @@ function addStart(program: Command): void {
     )
     .action(async (options) => {
       if (options.drill) {
-        process.exitCode = await (await import("../demo/drill.ts")).drillCommand(options);
+        process.exitCode = await (await import("../simulation/workloads/demo/drill.ts")).drillCommand(
+          options,
+        );
         return;
       }
       const { startCommand } = await (options.sites
-        ? import("../demo/many-sites.ts")
-        : import("../demo/run-demo.ts"));
-      const csv = (await import("../demo/series-file.ts")).seriesFile(options.csv);
+        ? import("../simulation/workloads/demo/many-sites.ts")
+        : import("../simulation/workloads/demo/run-demo.ts"));
+      const csv = (await import("../simulation/workloads/demo/series-file.ts")).seriesFile(options.csv);
       const app = options.app.startsWith("firmware/") ? join(packageRoot(), options.app) : options.app;
       process.exitCode = await startCommand({
         ...options,
@@ -270,7 +272,7 @@ function addBuild(program: Command): void {
       "file with the output of `tardi device add ID --json` for each board, instead of --username",
     )
     .action(async (options) => {
-      const { runBoards } = await import("../demo/boards/run-boards.ts");
+      const { runBoards } = await import("../simulation/tools/live-boards/run-boards.ts");
       await runBoards(withPassword({ ...options, columns: options.column ?? [] }));
     });
 }

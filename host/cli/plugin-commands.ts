@@ -5,7 +5,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { buildPluginFile, tryPlugin } from "../develop/plugin-tools.ts";
-import type { Decoded, Publish } from "../gateway/links/plain/decoder.ts";
+import type { Decoded, Publish } from "../gateway/devices/plain/decoder.ts";
 import { note, print, printJson, progress, table, yellow } from "../terminal/output.ts";
 
 export async function pluginBuildCommand(

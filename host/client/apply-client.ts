@@ -1,8 +1,8 @@
 /** Applies settings to a group over MQTT, and keeps asking until the outcome is known. */
 import { TardigradeError } from "../../protocols/error.ts";
-import type { ApplyReport, ApplyRequest } from "../gateway/features/apply/types.ts";
-import { codeOf } from "../gateway/ports.ts";
 import { systemClock } from "../io/clock.ts";
+import { codeOf } from "../model/ports.ts";
+import type { ApplyReport, ApplyRequest } from "../model/service/apply.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 const ASK_MS = 5_000;

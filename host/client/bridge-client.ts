@@ -9,7 +9,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import { TICKET_MS } from "../../protocols/uplink.ts";
-import { type InputOf, type OutputOf, roleForVerb, type Verb } from "../gateway/operations/table.ts";
+import { type InputOf, type OutputOf, roleForVerb, type Verb } from "../gateway/assembly/operation-table.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import type { BrokerLogin } from "../io/mqtt/login.ts";

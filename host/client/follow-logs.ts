@@ -1,8 +1,8 @@
 /** Follows the log entries that match a search, through outages of the gateway, until Ctrl-C. */
 import { isTardigradeError } from "../../protocols/error.ts";
-import type { LogEntry } from "../gateway/log-search.ts";
-import { filterOf } from "../gateway/state/log-index.ts";
+import { filterOf } from "../gateway/data/state/log-index.ts";
 import { systemClock } from "../io/clock.ts";
+import type { LogEntry } from "../model/service/log-search.ts";
 import { Ending } from "../terminal/ending.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 import { LogTail, type Search } from "./log-tail.ts";

@@ -1,6 +1,6 @@
 /** Follows a gateway's log search over MQTT, and returns each entry once. */
 
-import type { LogEntry, LogQuery } from "../gateway/log-search.ts";
+import type { LogEntry, LogQuery } from "../model/service/log-search.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 export type Search = Omit<LogQuery, "limit" | "before">;

@@ -1,7 +1,7 @@
 /** Releases and rollouts, asked over MQTT. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
-import { isOpen, type KeptRelease, type RolloutView } from "../gateway/features/rollouts/types.ts";
+import { isOpen, type KeptRelease, type RolloutView } from "../model/service/rollouts.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 /** As base64 it fits a request. */

@@ -4,7 +4,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { replacePrivateFile } from "../io/machine/durable-files.ts";
+import { replacePrivateFile } from "../io/durable-files.ts";
 import type { BridgeOptions } from "./bridge-client.ts";
 
 export function loginPath(): string {

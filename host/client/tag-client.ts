@@ -1,6 +1,6 @@
 /** Adds a tag to several devices, or removes it from them. */
 import { TardigradeError } from "../../protocols/error.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 /** Changes no device if one of them is unknown. */

@@ -2,8 +2,8 @@
 
 import { isIP } from "node:net";
 import { isTimeZone } from "../core/time-zone.ts";
-import { checkAutomationNeeds } from "../gateway/features/automations/site-checks.ts";
-import { checkClaims, claimsOf } from "../gateway/links/claims.ts";
+import { checkAutomationNeeds } from "../gateway/control/automations/site-checks.ts";
+import { checkClaims, claimsOf } from "../gateway/feature-api/claims.ts";
 import { checkLogin } from "../io/mqtt/login-config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { type Places, type Problem, problem } from "../io/yaml/tree.ts";

@@ -1,8 +1,8 @@
 /** The sections of tardigrade.yaml that the gateway's features declare. */
 
-import type { DeclaredFeature, Section } from "../gateway/declaration.ts";
-import * as FEATURES from "../gateway/feature-list.ts";
-import type { Intersection } from "../gateway/features/feature.ts";
+import * as FEATURES from "../gateway/assembly/feature-list.ts";
+import type { DeclaredFeature, Section } from "../gateway/feature-api/declaration.ts";
+import type { Intersection } from "../gateway/feature-api/feature.ts";
 
 type Schemas = Intersection<NonNullable<(typeof FEATURES)[keyof typeof FEATURES]["types"]>["schemas"]>;
 

@@ -10,9 +10,9 @@ import {
   type MapConfig,
   MapFile,
   type ModbusConfig,
-} from "../gateway/links/modbus/config.ts";
-import { registersOf } from "../gateway/links/modbus/register-map.ts";
-import type { UnitBinding } from "../gateway/links/modbus/unit.ts";
+} from "../gateway/devices/modbus/config.ts";
+import { registersOf } from "../gateway/devices/modbus/register-map.ts";
+import type { UnitBinding } from "../gateway/devices/modbus/unit.ts";
 import { loadDocument } from "./load.ts";
 
 type LoadedMap = Pick<UnitBinding, "mapName" | "map" | "registers">;

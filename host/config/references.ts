@@ -4,7 +4,7 @@
  */
 import { normalize } from "node:path";
 import { isAlias, isScalar, LineCounter, visit } from "yaml";
-import { isMapFile } from "../gateway/links/modbus/config.ts";
+import { isMapFile } from "../gateway/devices/modbus/config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 import { parseTree, plainValue } from "../io/yaml/tree.ts";
 import { overridden, valueAt } from "./overrides.ts";

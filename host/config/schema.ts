@@ -5,7 +5,7 @@
 
 import { type Static, Type } from "typebox";
 import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
-import { LINKS_MAX } from "../gateway/links/device-links.ts";
+import { LINKS_MAX } from "../gateway/devices/links/device-links.ts";
 import { CLIENT_TLS_KEYS, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import {
   closed,

@@ -4,10 +4,10 @@
  */
 
 import { secondsOf } from "../core/durations.ts";
-import { wordOfClock } from "../gateway/features/expressions/functions.ts";
-import { rounded, ucumOf } from "../gateway/units.ts";
+import { wordOfClock } from "../gateway/control/expressions/functions.ts";
 import { parseWithNegations } from "../io/yaml/negations.ts";
 import type { Path } from "../io/yaml/path.ts";
+import { rounded, ucumOf } from "../model/units.ts";
 import { isSection } from "./overrides.ts";
 
 interface Schema {

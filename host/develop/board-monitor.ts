@@ -4,7 +4,7 @@ import { detailedTrapText } from "../../boards/toolchain/trap-text.ts";
 import { errorCodeOf, TardigradeError } from "../../protocols/error.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
-import { textOf } from "../gateway/state/device-error.ts";
+import { textOf } from "../gateway/data/state/device-error.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import { BoardSession } from "./board-check/session.ts";

@@ -8,7 +8,7 @@ import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
 import type { buildRaft as RaftBuilder } from "../../boards/toolchain/native/raft-image.ts";
 import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { nativeBuild, usableWiring, writeImage } from "./image-folder.ts";
+import { nativeBuild, usableWiring, writeImage } from "../simulation/tools/firmware/image-folder.ts";
 
 /** Name of a hosted board's program in the output folder. */
 const PROGRAM = "board";

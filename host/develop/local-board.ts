@@ -16,9 +16,9 @@ import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
-import { assemble, type Parts, type Wiring } from "../testing/wiring.ts";
+import { usableWiring } from "../simulation/tools/firmware/image-folder.ts";
+import { assemble, type Parts, type Wiring } from "../simulation/tools/firmware/wiring.ts";
 import { offerVariables } from "./app-variables.ts";
-import { usableWiring } from "./image-folder.ts";
 
 export interface AttachedBoard {
   readonly title: string;

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { TardigradeError } from "../../protocols/error.ts";
-import { Dashboard } from "../simulation/dashboard.ts";
-import { SiteSimulation } from "../simulation/simulation.ts";
-import type { Simulation } from "../simulation/types.ts";
-import { SimulationError } from "../simulation/world.ts";
+import { Dashboard } from "../simulation/tools/site/dashboard.ts";
+import { SiteSimulation } from "../simulation/tools/site/simulation.ts";
+import type { Simulation } from "../simulation/tools/site/types.ts";
+import { SimulationError } from "../simulation/tools/site/world.ts";
 import { note, print } from "../terminal/output.ts";
 
 const FILES = ["simulation.mts", "simulation.ts", "simulation.js", "simulation.mjs"];

@@ -5,7 +5,7 @@ import { compileApp } from "../../boards/toolchain/native/image.ts";
 import { baseKindOf } from "../../boards/toolchain/native/module.ts";
 import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 
 export async function trapPlacesOf(path: string, device: DeviceSummary): Promise<TrapPlaces> {
   const board = boardReportedAs(device.board);

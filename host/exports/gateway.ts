@@ -6,18 +6,16 @@
  *     console.log(gateway.devices());
  */
 import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
-import { checkedGateway } from "../gateway/checked-gateway.ts";
-import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/gateway.ts";
-import type { RunningGateway } from "../gateway/options.ts";
+import { checkedGateway } from "../gateway/assembly/checked-gateway.ts";
+import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/assembly/gateway.ts";
+import type { RunningGateway } from "../gateway/assembly/options.ts";
 
-export type { CommandView } from "../gateway/features/commands/types.ts";
-export type { DeviceNotes, DeviceSummary, HistoryPoint } from "../gateway/features/devices/types.ts";
-export type { GroupOutcome, GroupRun } from "../gateway/features/groups/types.ts";
-export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/features/health/types.ts";
-export type { RecoveryChange, RecoveryView } from "../gateway/features/recovery/types.ts";
-export type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
-export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/runtime/ownership-gate.ts";
-export type { AlertView, ErrorView, GatewayEvent, GatewayService, HealthView } from "../gateway/service.ts";
+export type {
+  DeviceShare,
+  OpenShare,
+  ShareHost,
+  ShareState,
+} from "../gateway/data/storing/ownership-gate.ts";
 export type {
   Broker,
   Clock,
@@ -29,6 +27,19 @@ export type {
   Random,
   SerialPorts,
 } from "../io/seams.ts";
+export type { CommandView } from "../model/service/commands.ts";
+export type { DeviceNotes, DeviceSummary, HistoryPoint } from "../model/service/devices.ts";
+export type { GroupOutcome, GroupRun } from "../model/service/groups.ts";
+export type { DeviceHealth, DeviceResources, HealthHistory } from "../model/service/health.ts";
+export type { RecoveryChange, RecoveryView } from "../model/service/recovery.ts";
+export type {
+  AlertView,
+  ErrorView,
+  GatewayEvent,
+  GatewayService,
+  HealthView,
+} from "../model/service/service.ts";
+export type { ShadowConflict, ShadowView } from "../model/service/shadows.ts";
 export type { StateStore } from "../store/state-store.ts";
 export type { Gateway, GatewayOptions, RunningGateway };
 
@@ -107,8 +118,8 @@ function disposable<Opened extends { close(): Promise<void> }>(opened: Opened): 
   return Object.assign(opened, { [Symbol.asyncDispose]: () => opened.close() });
 }
 
-export type { AlertSettings, Notification, Receiver, Rule } from "../gateway/features/alerts/settings.ts";
-export type { AlertMatch, Silence, SilenceRequest } from "../gateway/features/alerts/types.ts";
-export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/features/apply/types.ts";
-export type { FirmwareView, RolloutRequest, RolloutView } from "../gateway/features/rollouts/types.ts";
+export type { AlertSettings, Notification, Receiver, Rule } from "../model/alerts/settings.ts";
+export type { AlertMatch, Silence, SilenceRequest } from "../model/service/alerts.ts";
+export type { ApplyReport, ApplyRequest, DevicePast } from "../model/service/apply.ts";
+export type { FirmwareView, RolloutRequest, RolloutView } from "../model/service/rollouts.ts";
 export { releaseTools } from "../server/tasks/release-tools.ts";

@@ -4,8 +4,6 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import { parseAddress } from "../cluster/address.ts";
-import { Gossip, type GossipSeams, type MemberOptions } from "../cluster/gossip/gossip.ts";
-import { type GroupView, look } from "../cluster/gossip/look.ts";
 import { openGossipModule } from "../core/gossip.ts";
 import { readGossipBytes } from "../core/gossip-bytes.ts";
 import { checkOptions, type Kinds } from "../core/policy/options.ts";
@@ -14,10 +12,12 @@ import { systemClock } from "../io/clock.ts";
 import { openDatagrams } from "../io/datagrams.ts";
 import { systemRandom } from "../io/random.ts";
 import { groupKey } from "../io/tls/group-token.ts";
+import { Gossip, type GossipSeams, type MemberOptions } from "../library/gossip/gossip.ts";
+import { type GroupView, look } from "../library/gossip/look.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type { Fact, Gossip, GroupMember, MemberOptions } from "../cluster/gossip/gossip.ts";
-export type { GroupView } from "../cluster/gossip/look.ts";
+export type { Fact, Gossip, GroupMember, MemberOptions } from "../library/gossip/gossip.ts";
+export type { GroupView } from "../library/gossip/look.ts";
 
 export interface SocketOptions {
   /** A shared secret of at least 32 random characters. It must be the same on all members. */

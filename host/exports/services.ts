@@ -6,19 +6,19 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import { configOf } from "../config/config-file.ts";
 import { loadConfig } from "../config/load.ts";
+import { readMembership } from "../config/membership-file.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { checkOptionsOrWarn } from "../core/policy/options.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
+import { fetchFrom } from "../library/proxy/client.ts";
+import { Service } from "../library/proxy/service.ts";
+import type { ServiceSettings } from "../library/proxy/settings.ts";
 import { silentLogger } from "../observe/logger.ts";
 import { silentMeter } from "../observe/silent-meter.ts";
-import { fetchFrom } from "../proxy/client.ts";
-import { Service } from "../proxy/service.ts";
-import type { ServiceSettings } from "../proxy/settings.ts";
 import { openSite } from "../server/proxy/proxy-site.ts";
 import { invitedMembers, storedMembers } from "../server/proxy/site-members.ts";
-import { readMembership } from "../server/site/membership-file.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 

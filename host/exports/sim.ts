@@ -9,7 +9,12 @@
 import { type Core, openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
-import { type ClusterWorldReport, FAULTS, runWorld, type WorldOptions } from "../world/world.ts";
+import {
+  type ClusterWorldReport,
+  FAULTS,
+  runWorld,
+  type WorldOptions,
+} from "../simulation/workloads/cluster/world.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { KvClient, WriteResult } from "../cluster/client/kv-client.ts";
@@ -19,7 +24,7 @@ export type {
   WorldOptions,
   WorldUser,
   WorldUserContext,
-} from "../world/world.ts";
+} from "../simulation/workloads/cluster/world.ts";
 
 const OPTIONS: Kinds<WorldOptions> = {
   seed: "number",

@@ -57,8 +57,23 @@ export { Stepper, Uln2003 } from "../../boards/parts/stepper.ts";
 export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
 export { Ws2812 } from "../../boards/parts/ws2812.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type { ReportPage, ReportQuery, ReportRow } from "../gateway/features/reports/types.ts";
-export { createSimulation } from "../simulation/create-simulation.ts";
+export type { ReportPage, ReportQuery, ReportRow } from "../model/service/reports.ts";
+export { displayText } from "../simulation/tools/firmware/display-text.ts";
+export {
+  buildFirmware,
+  type Firmware,
+  type FirmwareOptions,
+  type FirmwareTest,
+  type StartOptions,
+} from "../simulation/tools/firmware/firmware.ts";
+export { buildFunctions, type FirmwareFunctions } from "../simulation/tools/firmware/functions.ts";
+export type { HeapCensus } from "../simulation/tools/firmware/heap-census.ts";
+export type { HostFunction } from "../simulation/tools/firmware/host-functions.ts";
+export type { PartDefinition, PartModule } from "../simulation/tools/firmware/part-modules.ts";
+export type { TestBoard } from "../simulation/tools/firmware/test-board.ts";
+export type { Duration, TestClock } from "../simulation/tools/firmware/test-clock.ts";
+export type { BoardRecord, TestGateway } from "../simulation/tools/firmware/test-gateway.ts";
+export { createSimulation } from "../simulation/tools/site/create-simulation.ts";
 export type {
   BoardOptions,
   DeviceOptions,
@@ -71,7 +86,7 @@ export type {
   TasmotaOptions,
   TasmotaPlug,
   ZigbeeSensor,
-} from "../simulation/devices/types.ts";
+} from "../simulation/tools/site/device-types.ts";
 export type {
   FaultName,
   FaultOptions,
@@ -84,19 +99,4 @@ export type {
   Site,
   SiteNode,
   SiteOptions,
-} from "../simulation/types.ts";
-export { displayText } from "../testing/display-text.ts";
-export {
-  buildFirmware,
-  type Firmware,
-  type FirmwareOptions,
-  type FirmwareTest,
-  type StartOptions,
-} from "../testing/firmware.ts";
-export { buildFunctions, type FirmwareFunctions } from "../testing/functions.ts";
-export type { HeapCensus } from "../testing/heap-census.ts";
-export type { HostFunction } from "../testing/host-functions.ts";
-export type { PartDefinition, PartModule } from "../testing/part-modules.ts";
-export type { TestBoard } from "../testing/test-board.ts";
-export type { Duration, TestClock } from "../testing/test-clock.ts";
-export type { BoardRecord, TestGateway } from "../testing/test-gateway.ts";
+} from "../simulation/tools/site/types.ts";

@@ -5,7 +5,7 @@ import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
 import { replay as replaySeries } from "../../boards/simulators/virtual/replay.ts";
 import { type BuiltApp, buildApp as build } from "../../boards/toolchain/build.ts";
 import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
-import { SimulatedClock as Clock } from "../world/clock.ts";
+import { SimulatedClock as Clock } from "../simulation/machine/clock.ts";
 
 export { Circuit, type Part } from "../../boards/parts/circuit.ts";
 export type {

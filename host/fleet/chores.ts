@@ -1,6 +1,6 @@
 /** The work that every instance repeats in the background. The database keeps two from doing the same. */
 
-import { every } from "../gateway/every.ts";
+import { every } from "../io/every.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import type { Notifications } from "./alerts/notifications.ts";
 import { applyCorrections } from "./clocks.ts";

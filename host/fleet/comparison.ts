@@ -9,7 +9,7 @@ import {
   type Question,
   type Step,
   VALUE_MAX,
-} from "../gateway/features/forwarding/comparison/questions.ts";
+} from "../gateway/services/forwarding/comparison/questions.ts";
 import { withoutCommon } from "../store/history/difference.ts";
 import type { RawPoint } from "../store/history/read.ts";
 import { isSuperseded, newsIn, versionAt } from "../store/history/replaced.ts";

@@ -1,8 +1,8 @@
 /** How a fleet's dashboards differ from a site's: a device is SITE/DEVICE, and a user may lack some sites. */
 import { Type } from "typebox";
-import { type Dashboard, DashboardEdit, sectionsWith, Tile } from "../gateway/features/dashboards/schemas.ts";
-import { fields } from "../gateway/operations/schema-parts.ts";
-import { isGroup } from "../gateway/tags.ts";
+import { type Dashboard, DashboardEdit, sectionsWith, Tile } from "../model/dashboards/schemas.ts";
+import { fields } from "../model/operations/schema-parts.ts";
+import { isGroup } from "../model/tags.ts";
 import { splitId } from "./alerts/notifications.ts";
 import type { Sites } from "./queries.ts";
 

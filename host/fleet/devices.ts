@@ -1,8 +1,8 @@
 /** Finds devices across sites, with their values and what those mean. */
 import { type Static, Type } from "typebox";
-import type { MetricSummary } from "../gateway/features/devices/types.ts";
-import { DeviceId, fields, oneOf, Tag } from "../gateway/operations/schema-parts.ts";
-import { tagOf } from "../gateway/tags.ts";
+import { DeviceId, fields, oneOf, Tag } from "../model/operations/schema-parts.ts";
+import type { MetricSummary } from "../model/service/devices.ts";
+import { tagOf } from "../model/tags.ts";
 import type { Query } from "./database.ts";
 import { wordsOf } from "./messages.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";

@@ -2,7 +2,7 @@
  * Applies the edits that sites make to their histories. fleet.records has the versions of each series'
  * replaced ranges, as the site has them, so the order of arrival does not matter. The caller locks the site.
  */
-import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
+import { VALUE_MAX } from "../gateway/services/forwarding/comparison/questions.ts";
 import { startOf, type Total, wholeHours } from "../store/history/entries.ts";
 import { isSuperseded, newsIn, type Replaced, withNews } from "../store/history/replaced.ts";
 import { HOUR_MS, type Span } from "../store/history/streams.ts";

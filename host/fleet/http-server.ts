@@ -1,6 +1,8 @@
 /** The fleet's HTTP server: a gateway's guards, with each user limited to their sites. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { TardigradeError } from "../../protocols/error.ts";
+import { isToken } from "../access/access-control.ts";
+import { Audit } from "../access/audit.ts";
 import { bearerOf, isLoopback } from "../api/access.ts";
 import { addFleetAccountRoutes } from "../api/admin/routes.ts";
 import { addAuditRoutes } from "../api/audit-routes.ts";
@@ -12,10 +14,8 @@ import { ServerCertificate } from "../api/server-certificate.ts";
 import { addSessionRoutes } from "../api/session-routes.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
-import { isToken } from "../gateway/access/access-control.ts";
-import { Audit } from "../gateway/access/audit.ts";
-import { every } from "../gateway/every.ts";
 import { LOOK_MS } from "../io/access-store.ts";
+import { every } from "../io/every.ts";
 import { PemError } from "../io/tls/pem.ts";
 import { redact } from "../observe/logger.ts";
 import { AuditTable } from "./audit-table.ts";

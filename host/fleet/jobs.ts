@@ -2,10 +2,10 @@
 import { type Static, Type } from "typebox";
 import { summarizeRelease } from "../../boards/toolchain/release/summary.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { policyOf } from "../gateway/features/rollouts/policy.ts";
-import { NewRollout } from "../gateway/features/rollouts/schemas.ts";
-import { closed, ShadowValue, Tag, valuesByName } from "../gateway/operations/schema-parts.ts";
-import { isGroup, tagOf } from "../gateway/tags.ts";
+import { policyOf } from "../gateway/services/rollouts/policy.ts";
+import { closed, ShadowValue, Tag, valuesByName } from "../model/operations/schema-parts.ts";
+import { NewRollout } from "../model/schemas/rollouts.ts";
+import { isGroup, tagOf } from "../model/tags.ts";
 import { type Connections, type Query, storableJson } from "./database.ts";
 import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
 import type { FleetJob } from "./types.ts";

@@ -7,9 +7,9 @@ import {
   QUESTIONS,
   ReplacedRange,
   type Step,
-} from "../gateway/features/forwarding/comparison/questions.ts";
-import { problemsOf } from "../gateway/operations/problems.ts";
+} from "../gateway/services/forwarding/comparison/questions.ts";
 import { parseOutsideJson } from "../io/outside-json.ts";
+import { problemsOf } from "../model/operations/problems.ts";
 
 export const PAYLOAD_BYTES_MAX = 1024 * 1024;
 const BEGINNING_CHARS = 1000;

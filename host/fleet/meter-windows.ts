@@ -3,8 +3,8 @@
  * the meter's age. It is the period's quarter of the year, and on each side twice as many hours with a change
  * as the longest fault has changes. It never depends on the report's range.
  */
-import { FAULT_CHANGES_MAX } from "../gateway/features/consumption/counter.ts";
-import type { Period } from "../gateway/features/consumption/types.ts";
+import { FAULT_CHANGES_MAX } from "../gateway/services/consumption/counter.ts";
+import type { Period } from "../model/service/consumption.ts";
 import type { Span } from "../store/history/streams.ts";
 import type { Query } from "./database.ts";
 import { msOf } from "./queries.ts";

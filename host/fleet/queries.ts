@@ -1,8 +1,8 @@
 /** What the API reads. `sites` limits each answer to those sites, and null stands for all. */
 
 import { SEVERITIES } from "../../protocols/table.ts";
-import type { HistoryPage, HistoryPoint } from "../gateway/features/devices/types.ts";
-import type { InputOf } from "../gateway/operations/table.ts";
+import type { InputOf } from "../gateway/assembly/operation-table.ts";
+import type { HistoryPage, HistoryPoint } from "../model/service/devices.ts";
 import type { Query } from "./database.ts";
 import { SITE_NAME, SITE_TOPIC } from "./identity/names.ts";
 import { TWINS } from "./identity/senders.ts";

@@ -2,16 +2,16 @@
 
 import { mapInSteps, type Steps, waitFor } from "../core/steps.ts";
 import { isTimeZone } from "../core/time-zone.ts";
-import { LAST_RESET_PART } from "../gateway/device-model.ts";
-import { consumptionIn } from "../gateway/features/consumption/calculation.ts";
-import { eachPeriod } from "../gateway/features/consumption/periods.ts";
-import type { ConsumptionPeriod, Correction } from "../gateway/features/consumption/types.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
-import { HOURS_MARGIN, MARGIN_MS } from "../gateway/features/reports/figures.ts";
-import { type ReportClock, type ReportSubject, reportPage } from "../gateway/features/reports/page.ts";
-import { PAGE_MAX, type ReportPage, type ReportQuery } from "../gateway/features/reports/types.ts";
-import { isGroup, tagOf } from "../gateway/tags.ts";
+import { consumptionIn } from "../gateway/services/consumption/calculation.ts";
+import { eachPeriod } from "../gateway/services/consumption/periods.ts";
+import { VALUE_MAX } from "../gateway/services/forwarding/comparison/questions.ts";
+import { HOURS_MARGIN, MARGIN_MS } from "../gateway/services/reports/figures.ts";
+import { type ReportClock, type ReportSubject, reportPage } from "../gateway/services/reports/page.ts";
+import { LAST_RESET_PART } from "../model/device-model.ts";
+import type { ConsumptionPeriod, Correction } from "../model/service/consumption.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
+import { PAGE_MAX, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
+import { isGroup, tagOf } from "../model/tags.ts";
 import type { RawPoint } from "../store/history/history.ts";
 import type { Span } from "../store/history/streams.ts";
 import { type Summaries, type Summary, summaryOfReading } from "../store/history/summaries.ts";

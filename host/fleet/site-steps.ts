@@ -2,9 +2,9 @@
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { uploadRelease } from "../client/rollout-client.ts";
-import { refusalReasonOf } from "../gateway/features/rollouts/refusals.ts";
-import { type FirmwareView, isOpen, type RolloutView, waveName } from "../gateway/features/rollouts/types.ts";
-import { tagOf } from "../gateway/tags.ts";
+import { refusalReasonOf } from "../gateway/services/rollouts/refusals.ts";
+import { type FirmwareView, isOpen, type RolloutView, waveName } from "../model/service/rollouts.ts";
+import { tagOf } from "../model/tags.ts";
 import type { Query } from "./database.ts";
 import { settingProblem } from "./desired/plan.ts";
 import { type JobRequest, releaseFile } from "./jobs.ts";

@@ -1,6 +1,6 @@
 /** The alerts that a site cannot raise about itself: it is silent, takes no requests, or falls behind. */
 
-import { codeOf } from "../gateway/ports.ts";
+import { codeOf } from "../model/ports.ts";
 import { type Connections, type Database, type Query, storableJson } from "./database.ts";
 import { REUSED, TWINS } from "./identity/senders.ts";
 import { SCHEMA_LOCK } from "./migrations.ts";

@@ -1,7 +1,7 @@
 /** What the fleet server's API returns. The dashboard imports these too. */
 
-import type { AlertView, Rule } from "../gateway/features/alerts/types.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { AlertView, Rule } from "../model/service/alerts.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 
 /** The codes of the alerts that the fleet server raises itself. */
 export const FLEET_CODES = [

@@ -7,7 +7,7 @@
  * the lock of the site's row.
  */
 
-import { VALUE_MAX } from "../gateway/features/forwarding/comparison/questions.ts";
+import { VALUE_MAX } from "../gateway/services/forwarding/comparison/questions.ts";
 import type { Total } from "../store/history/entries.ts";
 import { COPY_READINGS, copyData } from "./copy-data.ts";
 import { arrayOf, type Query, storableJson, writeRows } from "./database.ts";

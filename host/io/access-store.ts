@@ -9,10 +9,10 @@ import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-import { giveToFolder } from "./machine/durable-files.ts";
+import { giveToFolder } from "./durable-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
-import { mendFile, replaceWithSpare } from "./machine/spare-copies.ts";
 import type { Clock, Logger } from "./seams.ts";
+import { mendFile, replaceWithSpare } from "./spare-copies.ts";
 
 export const LOOK_MS = 500;
 const FILE_BYTES_MAX = 64 * 1024 * 1024;

@@ -3,9 +3,9 @@
  * it serves, so that a site's add up.
  */
 
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import type { GatewayService } from "../gateway/service.ts";
 import type { Dispose } from "../io/seams.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
+import type { GatewayService } from "../model/service/service.ts";
 import type { Metrics } from "./metrics.ts";
 import { type ReadingsOptions, sampleValues } from "./value-metrics.ts";
 

@@ -1,8 +1,8 @@
 /** The history of a series as CSV (RFC 4180), for a workbook, or in InfluxDB's line protocol. */
 
 import papaparse from "papaparse";
-import { rounded } from "../gateway/features/reports/figures.ts";
-import { type EstimatedSpan, isTimeEstimated } from "../gateway/state/estimated-times.ts";
+import { type EstimatedSpan, isTimeEstimated } from "../gateway/data/state/estimated-times.ts";
+import { rounded } from "../gateway/services/reports/figures.ts";
 import type { Resolution, RollupPoint } from "../store/history/history.ts";
 import type { Series } from "../store/history/series.ts";
 

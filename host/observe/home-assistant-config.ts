@@ -1,7 +1,7 @@
 /** The discovery config of one device, and what removes the entities that it has lost. */
 import type { Value } from "../../protocols/messages.generated.ts";
 import { bridgeTopic, deviceTopic, stateTopic } from "../../protocols/topic.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 import { type Component, controlOf, eventOf, sensorOf } from "./home-assistant-entities.ts";
 
 export const ORIGIN = "tardigrade";

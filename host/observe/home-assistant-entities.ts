@@ -4,9 +4,9 @@
  * platform takes for "unknown".
  */
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { EventModel, MetricKind, StateModel } from "../gateway/device-model.ts";
-import type { MetricSummary } from "../gateway/features/devices/types.ts";
-import { DETECTED_CLASSES, EVENT_CLASSES, METRIC_CLASSES, STATE_CLASSES } from "../gateway/value-classes.ts";
+import type { EventModel, MetricKind, StateModel } from "../model/device-model.ts";
+import type { MetricSummary } from "../model/service/devices.ts";
+import { DETECTED_CLASSES, EVENT_CLASSES, METRIC_CLASSES, STATE_CLASSES } from "../model/value-classes.ts";
 
 export type Component = { readonly platform: string } & Readonly<Record<string, unknown>>;
 

@@ -12,10 +12,11 @@
  * What was said last is read back from the broker at the start, so that a restart forgets nothing that went
  * meanwhile.
  */
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { StateTopics } from "../gateway/features/state-topics.ts";
-import type { GatewayEvent, GatewayService } from "../gateway/service.ts";
+
+import { StateTopics } from "../gateway/services/devices/state-topics.ts";
 import type { Broker, Clock, Dispose } from "../io/seams.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
+import type { GatewayEvent, GatewayService } from "../model/service/service.ts";
 import { type Components, type Config, configsOf, eventTopic, ORIGIN } from "./home-assistant-config.ts";
 
 export interface HomeAssistantOptions {

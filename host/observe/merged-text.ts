@@ -1,8 +1,8 @@
 /** Several notifications as one message for people, which names every alert under its cause. */
 import { crc32 } from "../../protocols/crc.ts";
-import { rankOf } from "../gateway/features/alerts/match.ts";
-import { causeOf } from "../gateway/features/alerts/send-order.ts";
-import type { Notification } from "../gateway/features/alerts/settings.ts";
+import { causeOf } from "../gateway/alerts/send-order.ts";
+import { rankOf } from "../model/alerts/match.ts";
+import type { Notification } from "../model/alerts/settings.ts";
 import { asTitle, levelOf, localTime, type Message, oneLine } from "./alert-text.ts";
 
 /** Takes the notifications in the order in which they arose. */

@@ -12,7 +12,7 @@
  * end a counter's name in `_total`.
  */
 
-import * as FEATURES from "../gateway/feature-list.ts";
+import * as FEATURES from "../gateway/assembly/feature-list.ts";
 import { counter, duration, gauge, type MetricKind, type MetricRow } from "../io/metric-rows.ts";
 
 export const METRICS: readonly MetricRow[] = [

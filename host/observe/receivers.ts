@@ -3,13 +3,13 @@
 import { crc32 } from "../../protocols/crc.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import { withoutEnding } from "../../protocols/trim.ts";
-import { noticeEndsOf } from "../gateway/features/alerts/receiver-config.ts";
-import { isNotice } from "../gateway/features/alerts/records.ts";
-import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
-import type { RECEIVER_TYPES } from "../gateway/features/alerts/types.ts";
 import type { postWebhook, WebhookOptions } from "../io/http/webhook.ts";
 import type { sendMail } from "../io/mail.ts";
 import type { Clock, Templates } from "../io/seams.ts";
+import { noticeEndsOf } from "../model/alerts/receiver-config.ts";
+import { isNotice } from "../model/alerts/records.ts";
+import type { Notification, Receiver } from "../model/alerts/settings.ts";
+import type { RECEIVER_TYPES } from "../model/service/alerts.ts";
 import { type Message, messageOf, withPage } from "./alert-text.ts";
 import { chatText, discordMessage, discordText, teamsMessage, telegramMessage } from "./chat-messages.ts";
 import { countFitting, mergedMessageOf } from "./merged-text.ts";

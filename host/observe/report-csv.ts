@@ -1,6 +1,6 @@
 /** A report as CSV. A name that begins like a formula gets an apostrophe. */
 
-import type { ReportSeries } from "../gateway/features/reports/types.ts";
+import type { ReportSeries } from "../model/service/reports.ts";
 import { cellsOf, REPORT_HEADERS } from "./report-table.ts";
 
 export async function* reportCsv(all: AsyncIterable<ReportSeries>): AsyncGenerator<string> {

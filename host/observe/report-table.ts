@@ -1,6 +1,6 @@
 /** The columns of a report for spreadsheets. A new column goes last, because programs count them. */
 import { unitText } from "../../protocols/unit-text.ts";
-import type { ReportRow, ReportSeries } from "../gateway/features/reports/types.ts";
+import type { ReportRow, ReportSeries } from "../model/service/reports.ts";
 import type { Cell } from "./workbook.ts";
 
 const COLUMNS: Readonly<Record<string, (row: ReportRow, series: ReportSeries) => Cell>> = {

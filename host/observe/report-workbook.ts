@@ -1,5 +1,5 @@
 /** A report as a workbook, with the columns of its CSV. */
-import { allSeries, type ReportPage, type ReportQuery } from "../gateway/features/reports/types.ts";
+import { allSeries, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
 import { cellsOf, REPORT_HEADERS } from "./report-table.ts";
 import { checkRowCount, workbookOf } from "./workbook.ts";
 

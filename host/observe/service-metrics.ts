@@ -1,6 +1,7 @@
 /** Gauges of the gateway's state, set at each scrape. */
-import type { GatewayService } from "../gateway/service.ts";
+
 import type { Dispose } from "../io/seams.ts";
+import type { GatewayService } from "../model/service/service.ts";
 import type { Metrics } from "./metrics.ts";
 
 export function observeService(metrics: Metrics, service: GatewayService): Dispose {

@@ -1,5 +1,5 @@
 /** The readings and states that `prometheus.readings` lists, and the names of their devices. */
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 import type { Metrics } from "./metrics.ts";
 
 export interface ReadingsOptions {

@@ -267,7 +267,7 @@ async function checkSerial(
 async function checkModbusMaps(modbus: Config["modbus"]): Promise<readonly Finding[]> {
   if (modbus === undefined) return [];
   const bind = (await import("../config/modbus-maps.ts")).mapBinder(modbus);
-  const { planBatches } = await import("../gateway/links/modbus/batches.ts");
+  const { planBatches } = await import("../gateway/devices/modbus/batches.ts");
   const devices = [...modbus.serial, ...modbus.tcp].flatMap((line) => line.devices);
   return [...new Map(devices.map((device) => [device.map, device]))].map(([name, device]) => {
     const check = `Modbus map ${name}`;

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { startApi } from "../api/server.ts";
 import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
-import type { RunningGateway } from "../gateway/options.ts";
+import type { RunningGateway } from "../gateway/assembly/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
 import { noteOrigin } from "./data/config-origin.ts";
 import { startScans } from "./data/scan.ts";
@@ -15,7 +15,7 @@ import { adminOptions } from "./setup/admin.ts";
 import { apiOptions } from "./setup/api-options.ts";
 import { openObservers } from "./setup/observers.ts";
 
-export type { RunningGateway } from "../gateway/options.ts";
+export type { RunningGateway } from "../gateway/assembly/options.ts";
 
 export interface GatewayProcess extends RunningGateway {
   /** Applies the settings that can change while the gateway runs. */

@@ -4,12 +4,12 @@ import type { KvClient } from "../cluster/client/kv-client.ts";
 import { openClient, openNodes } from "../cluster/client/open-client.ts";
 import type { KvNodeStatus, NodeAddresses, NodeRole } from "../cluster/kv-node.ts";
 import { dataOf } from "../config/config-file.ts";
+import { type Membership, readMembership } from "../config/membership-file.ts";
 import { systemClock } from "../io/clock.ts";
 import type { Network } from "../io/seams.ts";
 import { readClusterKey } from "../io/tls/cluster-keys.ts";
 import { openMemberClient } from "./site/member-client.ts";
 import { changed } from "./site/membership-change.ts";
-import { type Membership, readMembership } from "./site/membership-file.ts";
 
 export interface StoreAddress {
   /** Where nodes serve clients. The default is the site of this folder's gateway, or else NODES. */

@@ -1,11 +1,11 @@
 /** Makes the PBFT replica and the authenticated networks of a node from the node's key file. */
 import { TardigradeError } from "../../protocols/error.ts";
-import { pbftReplica } from "../cluster/pbft/replica.ts";
 import type { OpenReplica } from "../cluster/replica.ts";
 import { FIXED_MEMBERS } from "../cluster/service/protocol.ts";
 import { CLIENT } from "../core/pbft.ts";
 import type { Network } from "../io/seams.ts";
 import { REPLICA_COUNTS, readClusterKey } from "../io/tls/cluster-keys.ts";
+import { pbftReplica } from "../library/pbft/replica.ts";
 
 export const refusal = (text: string): TardigradeError => new TardigradeError("ARGUMENT", text);
 

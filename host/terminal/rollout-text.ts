@@ -1,10 +1,5 @@
 /** Shows the state and the progress of a rollout in a terminal. */
-import {
-  comparisonTitle,
-  DEVICE_PHASES,
-  type RolloutView,
-  waveName,
-} from "../gateway/features/rollouts/types.ts";
+import { comparisonTitle, DEVICE_PHASES, type RolloutView, waveName } from "../model/service/rollouts.ts";
 import { localTime, oneLine } from "../observe/alert-text.ts";
 import { progress } from "./output.ts";
 

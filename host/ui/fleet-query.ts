@@ -1,5 +1,5 @@
 /** Which devices the fleet shows, in which order, and how they group. */
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 import type { Model } from "./model.ts";
 import { alertsByDevice, isAway } from "./triage.ts";
 

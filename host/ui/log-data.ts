@@ -1,6 +1,6 @@
 /** Searches the gateway's log index, and follows what is added to it. */
 import { useEffect, useState } from "preact/hooks";
-import type { LogEntry, LogResults } from "../gateway/log-search.ts";
+import type { LogEntry, LogResults } from "../model/service/log-search.ts";
 import { messageOf } from "./action.ts";
 import { after, every, nowMs } from "./clock.ts";
 import { numberText } from "./format.ts";

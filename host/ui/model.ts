@@ -1,10 +1,16 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
-import type { Silence } from "../gateway/features/alerts/types.ts";
-import type { CommandView } from "../gateway/features/commands/types.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import type { ShadowView } from "../gateway/features/shadows/types.ts";
-import type { AlertView, ErrorView, GatewayEvent, GatewayInfo, HealthView } from "../gateway/service.ts";
+import type { Silence } from "../model/service/alerts.ts";
+import type { CommandView } from "../model/service/commands.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
+import type {
+  AlertView,
+  ErrorView,
+  GatewayEvent,
+  GatewayInfo,
+  HealthView,
+} from "../model/service/service.ts";
+import type { ShadowView } from "../model/service/shadows.ts";
 
 export const RATE_MS = 60_000;
 

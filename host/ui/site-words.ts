@@ -6,7 +6,7 @@ import {
   lagBytesOf,
   type SiteBoxes,
 } from "../cluster/members/site-boxes.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
 import { bytesText, timeText } from "./format.ts";
 import type { Model } from "./model.ts";
 

@@ -6,8 +6,8 @@
 import { useLayoutEffect, useReducer } from "preact/hooks";
 import type { Session } from "../api/schemas.ts";
 import type { FleetSite } from "../fleet/types.ts";
-import type { Devices } from "../gateway/features/devices/schemas.ts";
-import type { GatewayEvent } from "../gateway/service.ts";
+import type { Devices } from "../model/schemas/devices.ts";
+import type { GatewayEvent } from "../model/service/service.ts";
 import { after, every, monotonicMs, syncClock } from "./clock.ts";
 import { apply, applyReadings, newModel, tick } from "./model.ts";
 import type { Words } from "./site-words.ts";

@@ -1,7 +1,7 @@
 /** What is wrong, the worst first, and the site's state in one line. */
-import type { AlertState, AlertView } from "../gateway/features/alerts/types.ts";
-import type { DeviceSummary } from "../gateway/features/devices/types.ts";
-import { LEVELS } from "../gateway/log-search.ts";
+import type { AlertState, AlertView } from "../model/service/alerts.ts";
+import type { DeviceSummary } from "../model/service/devices.ts";
+import { LEVELS } from "../model/service/log-search.ts";
 import { counted } from "./format.ts";
 import type { Model } from "./model.ts";
 import type { Words } from "./site-words.ts";

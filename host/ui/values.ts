@@ -1,13 +1,13 @@
 /** How a device's values are shown: their words, which of them matter most, and their alerts. */
 
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { StateModel } from "../gateway/device-model.ts";
-import type { AlertView } from "../gateway/features/alerts/types.ts";
-import { labelOfValue } from "../gateway/features/devices/labels.ts";
-import type { DeviceSummary, MetricSummary } from "../gateway/features/devices/types.ts";
-import { isAdapterBoot } from "../gateway/ingest/adapter-boots.ts";
-import { DETECTED_CLASSES } from "../gateway/value-classes.ts";
-import { wordOfValue } from "../gateway/value-words.ts";
+import { isAdapterBoot } from "../gateway/data/ingest/adapter-boots.ts";
+import type { StateModel } from "../model/device-model.ts";
+import type { AlertView } from "../model/service/alerts.ts";
+import type { DeviceSummary, MetricSummary } from "../model/service/devices.ts";
+import { DETECTED_CLASSES } from "../model/value-classes.ts";
+import { wordOfValue } from "../model/value-words.ts";
+import { labelOfValue } from "../model/wording/labels.ts";
 import { dateTimeText, valueText, wordsOf } from "./format.ts";
 import { openAlerts } from "./triage.ts";
 

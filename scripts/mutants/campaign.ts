@@ -1,7 +1,7 @@
 /** Chooses the mutants of a request, tries each, and prints what became of it. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { repositoryFiles } from "../../test/support/repository-files.ts";
 import { buildWasm } from "../build-wasm.ts";
 import { ROOT } from "../run-steps.ts";

@@ -1,10 +1,10 @@
 /** docs/reference/alerts.md: the kinds of alert, and the table that the drill holds them to. */
-import { KINDS } from "../../host/gateway/features/alerts/kinds.ts";
-import { FAULTS } from "../../host/simulation/drill/faults.ts";
+import { KINDS } from "../../host/model/alerts/kinds.ts";
+import { FAULTS } from "../../host/simulation/workloads/drill/faults.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 export function alertsPage(): string {
-  return page("host/gateway/features/alerts/kinds.ts and host/simulation/drill/faults.ts", "Alerts", [
+  return page("host/model/alerts/kinds.ts and host/simulation/workloads/drill/faults.ts", "Alerts", [
     "The gateway raises the alerts in this table by itself. [Set up alerts](../guides/alerts.md) explains how to get notified. Other [error codes](errors.md) become alerts too. Some, such as `DISK_FULL`, are an alert for as long as the condition lasts. The rest become an alert at a rate of one `fatal` or `critical` error, 10 of severity `error`, or 600 of severity `warning` a minute. `alerts.thresholds` changes those rates.",
     table(Object.entries(KINDS), [
       { title: "code", of: ([name]) => code(name) },

@@ -13,9 +13,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "A board drops its oldest messages when its outbox is full, and reports how many. A site [without replicated logs](guides/replicated-store.md) can store a few readings twice during a failover.",
       ran: "simulated",
       tests: [
-        "host/gateway/no-loss.test.ts",
+        "host/gateway/data/no-loss.test.ts",
         "host/store/log-crash.test.ts",
-        "host/gateway/uplink/forwarder-exactly-once.test.ts",
+        "host/gateway/services/forwarding/forwarder-exactly-once.test.ts",
         "peers/forwarder-mosquitto.test.ts",
         "host/gateway/site/copies.test.ts",
         "host/gateway/site/catch-up.test.ts",
@@ -40,7 +40,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits: "Where single readings have expired, some figures are estimates.",
       ran: "simulated",
       tests: [
-        "host/gateway/reports/figures.test.ts",
+        "host/gateway/services/reports/figures.test.ts",
         "peers/fleet-reports.test.ts",
         "page/fleet-leak.test.ts",
       ],
@@ -49,21 +49,21 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "States with a history, and consumption with corrections",
       limits: "A board keeps no changes of states while it is offline.",
       ran: "emulated",
-      tests: ["boards/declared-states.test.ts", "host/gateway/consumption-truth.test.ts"],
+      tests: ["boards/declared-states.test.ts", "host/gateway/services/consumption-truth.test.ts"],
     },
     {
       name: "Importing, joining and deleting history",
       limits: "Only metrics can be changed, and not from the dashboard.",
       ran: "simulated",
-      tests: ["host/gateway/history-edits.test.ts", "host/cli/csv-import.test.ts"],
+      tests: ["host/gateway/services/history-edits.test.ts", "host/cli/csv-import.test.ts"],
     },
     {
       name: "Computed values, conditions over several values, and automations",
       limits: "In a site, no run starts without a majority. A run has no loops.",
       ran: "simulated",
       tests: [
-        "host/gateway/automations/sites.test.ts",
-        "host/gateway/automations/failover.test.ts",
+        "host/gateway/control/automations/sites.test.ts",
+        "host/gateway/control/automations/failover.test.ts",
         "page/automations.test.ts",
       ],
     },
@@ -72,13 +72,16 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits:
         "Only Tardigrade boards say when they were changed. Timers of Tasmota and Shelly ran only on models.",
       ran: "simulated",
-      tests: ["host/gateway/outputs/guarantees.test.ts", "host/gateway/outputs/seeds.test.ts"],
+      tests: [
+        "host/gateway/control/outputs/guarantees.test.ts",
+        "host/gateway/control/outputs/seeds.test.ts",
+      ],
     },
     {
       name: "Simulation of your own site, with its apps, devices and faults",
       limits: "TLS, enrolment, Firmata and external brokers are not simulated.",
       ran: "simulated",
-      tests: ["host/simulation/public-api.test.ts", "packages/simulation.test.ts"],
+      tests: ["host/simulation/tools/public-api.test.ts", "packages/simulation.test.ts"],
     },
     {
       name: "Shadows, commands with progress, and device groups",
@@ -87,27 +90,27 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "boards/deferred-commands.test.ts",
         "host/gateway/gateway.test.ts",
-        "host/gateway/commands/late-commands.test.ts",
-        "host/gateway/commands/groups.test.ts",
+        "host/gateway/control/commands/late-commands.test.ts",
+        "host/gateway/services/groups.test.ts",
       ],
     },
     {
       name: "Firmware rollouts in waves, with automatic rollback",
       ran: "emulated",
-      tests: ["host/gateway/rollouts/rollouts.test.ts", "host/cli/start-demos.test.ts"],
+      tests: ["host/gateway/services/rollouts/rollouts.test.ts", "host/cli/start-demos.test.ts"],
     },
     {
       name: "A setting that is applied to all devices of a group or to none",
       ran: "simulated",
-      tests: ["host/transactions/worlds.test.ts", "host/gateway/commands/apply.test.ts"],
+      tests: ["host/transactions/worlds.test.ts", "host/gateway/services/apply.test.ts"],
     },
     {
       name: "Third-party MQTT devices as members of a site",
       limits: "They were tested with payloads from their manuals and source code, and not with real devices.",
       tests: [
-        "host/gateway/links/plain.test.ts",
-        "host/gateway/device-model.test.ts",
-        "host/gateway/links/zigbee-definitions.test.ts",
+        "host/gateway/devices/plain.test.ts",
+        "host/gateway/devices/device-model.test.ts",
+        "host/gateway/devices/zigbee-definitions.test.ts",
       ],
     },
     {
@@ -119,34 +122,34 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Devices that describe themselves through Home Assistant's discovery",
       limits:
         "They were tested with messages in the form that six firmwares write, and not with real devices.",
-      tests: ["host/gateway/links/discovery.test.ts"],
+      tests: ["host/gateway/devices/discovery.test.ts"],
     },
     {
       name: "Modbus RTU and TCP devices, by register maps",
       limits: "It was tested against pymodbus, and not on a real RS-485 line or with real devices.",
-      tests: ["peers/modbus.test.ts", "host/gateway/modbus/polling.test.ts"],
+      tests: ["peers/modbus.test.ts", "host/gateway/devices/modbus/polling.test.ts"],
     },
     {
       name: "Arduinos with Firmata as members of a site",
       limits: "1-Wire and I2C sensors are not supported.",
       ran: "emulated",
-      tests: ["host/gateway/links/firmata.test.ts", "boards/uno/machine.test.ts"],
+      tests: ["host/gateway/devices/firmata.test.ts", "boards/uno/machine.test.ts"],
     },
     {
       name: "Payload decoders as sandboxed WebAssembly plugins",
-      tests: ["host/gateway/links/plugin.test.ts", "host/io/plugin-worker.test.ts"],
+      tests: ["host/gateway/devices/plugin.test.ts", "host/io/plugin-worker.test.ts"],
     },
     {
       name: "Device credentials, enrolment and revocation",
       ran: "emulated",
-      tests: ["host/gateway/access/access.test.ts", "boards/updates/enrolment.test.ts"],
+      tests: ["host/access/access.test.ts", "boards/updates/enrolment.test.ts"],
     },
     {
       name: "Hybrid logical timestamps on the events of devices and gateways",
       ran: "emulated",
       tests: [
         "assembly/hlc-paper.test.ts",
-        "host/gateway/time/device-stamps.test.ts",
+        "host/gateway/data/time/device-stamps.test.ts",
         "boards/stamps.test.ts",
       ],
     },
@@ -178,12 +181,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "The proxy speaks HTTP/2 only to callers, so it cannot carry gRPC. Its alerts need a gateway on the same node.",
       tests: [
         "peers/proxy-http2.test.ts",
-        "host/proxy/alerts.test.ts",
-        "host/proxy/audit.test.ts",
+        "host/library/proxy/alerts.test.ts",
+        "host/library/proxy/audit.test.ts",
         "host/api/security.test.ts",
         "host/api/revocation.test.ts",
-        "host/gateway/access/access.test.ts",
-        "host/proxy/proxy.test.ts",
+        "host/access/access.test.ts",
+        "host/library/proxy/proxy.test.ts",
       ],
     },
     {
@@ -191,15 +194,19 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "simulated",
       tests: [
         "peers/proxy-etcd.test.ts",
-        "host/gateway/rollouts/rollouts.test.ts",
-        "host/proxy/proxy.test.ts",
-        "host/proxy/mesh.test.ts",
+        "host/gateway/services/rollouts/rollouts.test.ts",
+        "host/library/proxy/proxy.test.ts",
+        "host/library/proxy/mesh.test.ts",
       ],
     },
     {
       name: "Discovery of nodes and services by mDNS, seed lists, announcements and etcd",
       limits: "mDNS works only over IPv4.",
-      tests: ["host/proxy/mesh.test.ts", "host/cli/own-brokers.test.ts", "host/cluster/locator.test.ts"],
+      tests: [
+        "host/library/proxy/mesh.test.ts",
+        "host/cli/own-brokers.test.ts",
+        "host/cluster/locator.test.ts",
+      ],
     },
   ],
   Monitoring: [
@@ -211,13 +218,17 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Setup, device controls and saved dashboards in the browser",
       limits:
         "Only rules on metrics have a preview. Restoring a backup and joining a site need the command line.",
-      tests: ["page/first-run.test.ts", "host/gateway/dashboards.test.ts", "host/gateway/accepted.test.ts"],
+      tests: [
+        "page/first-run.test.ts",
+        "host/gateway/services/dashboards.test.ts",
+        "host/gateway/devices/accepted.test.ts",
+      ],
     },
     {
       name: "Notes, readings by hand, and a report of each period",
       limits:
         "A period's report has states only while single readings are kept. The fleet server stores no notes.",
-      tests: ["page/notes.test.ts", "host/gateway/notes.test.ts"],
+      tests: ["page/notes.test.ts", "host/gateway/services/notes.test.ts"],
     },
     {
       name: "An editor for rules, with devices and values to pick",
@@ -241,7 +252,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Health checks for start-up, liveness, readiness and dependencies, with their history",
-      tests: ["host/api/gateway-api.test.ts", "host/gateway/health.test.ts"],
+      tests: ["host/api/gateway-api.test.ts", "host/gateway/services/health.test.ts"],
     },
     {
       name: "Monitoring of memory, stack, CPU, event loop, storage, link, radio signal, battery and temperature",
@@ -250,7 +261,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "emulated",
       tests: [
         "host/observe/metrics.test.ts",
-        "host/gateway/health.test.ts",
+        "host/gateway/services/health.test.ts",
         "boards/native/resources.test.ts",
         "boards/native/wifi.test.ts",
       ],
@@ -261,13 +272,17 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "assembly/error-monitor.test.ts",
         "boards/crash-loop.test.ts",
-        "host/gateway/device-errors.test.ts",
+        "host/gateway/alerts/device-errors.test.ts",
       ],
     },
     {
       name: "Latency histograms that can be merged across devices",
       ran: "emulated",
-      tests: ["assembly/quantiles.test.ts", "host/gateway/histograms.test.ts", "boards/statistics.test.ts"],
+      tests: [
+        "assembly/quantiles.test.ts",
+        "host/gateway/data/histograms.test.ts",
+        "boards/statistics.test.ts",
+      ],
     },
     {
       name: "Metrics of utilisation, saturation, errors, rate and duration, for each device, link and endpoint",
@@ -282,8 +297,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "peers/uplink-login.test.ts",
         "peers/uplink-kills.test.ts",
         "peers/uplink-clouds.test.ts",
-        "host/gateway/uplink/connection.test.ts",
-        "host/gateway/uplink/live.test.ts",
+        "host/gateway/services/forwarding/connection.test.ts",
+        "host/gateway/services/forwarding/live.test.ts",
       ],
     },
     {
@@ -304,30 +319,34 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
         "boards/native/tracing.test.ts",
         "peers/otlp.test.ts",
         "assembly/sampler.test.ts",
-        "host/gateway/tracing.test.ts",
+        "host/gateway/data/tracing.test.ts",
       ],
     },
     {
       name: "The latency of each step of a message, and the resource that is saturated",
       ran: "simulated",
-      tests: ["host/gateway/tracing.test.ts"],
+      tests: ["host/gateway/data/tracing.test.ts"],
     },
   ],
   Analysis: [
     {
       name: "Likely causes of an alert, ranked with their evidence",
       ran: "simulated",
-      tests: ["host/gateway/insight.test.ts", "host/cli/drill.test.ts"],
+      tests: ["host/gateway/services/insight.test.ts", "host/cli/drill.test.ts"],
     },
     {
       name: "A live graph of a site's topology, and the call graph of a firmware",
       ran: "simulated",
-      tests: ["host/gateway/insight.test.ts", "page/insight.test.ts", "boards/inspect/inspect.test.ts"],
+      tests: [
+        "host/gateway/services/insight.test.ts",
+        "page/insight.test.ts",
+        "boards/inspect/inspect.test.ts",
+      ],
     },
     {
       name: "Forecasts of metrics and of capacity",
       ran: "simulated",
-      tests: ["host/insight/methods.test.ts", "host/gateway/insight.test.ts"],
+      tests: ["host/insight/methods.test.ts", "host/gateway/services/insight.test.ts"],
     },
     {
       name: "Anomaly detection: EWMA, MAD, CUSUM and seasonal baselines on boards; Isolation Forest and one-class SVM on the gateway",
@@ -339,13 +358,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Detection of devices that behave unlike their group",
       ran: "simulated",
-      tests: ["host/gateway/insight.test.ts"],
+      tests: ["host/gateway/services/insight.test.ts"],
     },
     {
       name: "Automatic tuning of settings by reversible trials within limits that you set",
       limits: "Of the gateway's own settings, it tunes the two that schedule syncs to disk.",
       ran: "simulated",
-      tests: ["host/gateway/own-tuning.test.ts", "host/gateway/insight.test.ts"],
+      tests: ["host/gateway/services/own-tuning.test.ts", "host/gateway/services/insight.test.ts"],
     },
   ],
   ...LIBRARY_FEATURES,
@@ -354,9 +373,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Firmware tests with simulated sensors, in virtual time",
       ran: "simulated",
       tests: [
-        "host/world/cluster-world.test.ts",
-        "host/world/site-world.test.ts",
-        "host/testing/scenario.test.ts",
+        "host/simulation/workloads/cluster-world.test.ts",
+        "host/simulation/workloads/site-world.test.ts",
+        "host/simulation/tools/scenario.test.ts",
       ],
     },
     {
@@ -367,7 +386,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "boards/microbit/gateway.test.ts",
         "boards/virtual-board.test.ts",
-        "host/world/site-world.test.ts",
+        "host/simulation/workloads/site-world.test.ts",
         "boards/native/site-world.test.ts",
       ],
     },

@@ -37,7 +37,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
     limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
     ran: "emulated",
-    tests: ["boards/typescript/long-running.test.ts", "host/testing/soak.test.ts"],
+    tests: ["boards/typescript/long-running.test.ts", "host/simulation/tools/soak.test.ts"],
   },
   {
     name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
@@ -91,7 +91,11 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
     name: "Apps publish and subscribe to their own MQTT topics, directly or through the gateway",
     limits: "A message is delivered at most once. An app cannot ask for its device id.",
     ran: "emulated",
-    tests: ["peers/app-topics.test.ts", "boards/native/topics.test.ts", "host/gateway/app-topics.test.ts"],
+    tests: [
+      "peers/app-topics.test.ts",
+      "boards/native/topics.test.ts",
+      "host/gateway/services/app-topics.test.ts",
+    ],
   },
   {
     name: "Breaker, retry, limiters, clocks, lock-free structures and Raft are available as a library for C",
@@ -142,7 +146,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
       "boards/crash-loop.test.ts",
       "boards/outputs.test.ts",
       "boards/native/restart.test.ts",
-      "host/gateway/recovery.test.ts",
+      "host/gateway/services/recovery.test.ts",
       "boards/updates/update.test.ts",
       "boards/updates/pico.test.ts",
     ],

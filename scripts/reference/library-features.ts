@@ -8,7 +8,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits: "A store has at most 16 nodes, and a ring of boards has three.",
       ran: "emulated",
       tests: [
-        "host/world/cluster-world.test.ts",
+        "host/simulation/workloads/cluster-world.test.ts",
         "boards/native/raft-ring.test.ts",
         "boards/raft-members.test.ts",
       ],
@@ -20,14 +20,18 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "boards/native/synod.test.ts",
         "assembly/paxos/storms.test.ts",
-        "host/world/paxos-world.test.ts",
+        "host/simulation/workloads/paxos-world.test.ts",
       ],
     },
     {
       name: "PBFT for the store, with view changes and checkpoints",
       limits: "The members are fixed.",
       ran: "emulated",
-      tests: ["assembly/pbft/storms.test.ts", "host/world/pbft-world.test.ts", "host/cluster/pbft.test.ts"],
+      tests: [
+        "assembly/pbft/storms.test.ts",
+        "host/simulation/workloads/pbft-world.test.ts",
+        "host/library/pbft.test.ts",
+      ],
     },
     {
       name: "etcd in place of the built-in store",
@@ -63,7 +67,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "simulated",
       tests: [
         "host/exports/replica.test.ts",
-        "host/gateway/commands/shadow-merge.test.ts",
+        "host/gateway/control/commands/shadow-merge.test.ts",
         "host/library/replication/replication.test.ts",
       ],
     },
@@ -87,7 +91,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/transactions/worlds.test.ts",
         "host/transactions/transports.test.ts",
-        "host/gateway/commands/apply.test.ts",
+        "host/gateway/services/apply.test.ts",
       ],
     },
     {
@@ -150,7 +154,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "protocols/error-json.test.ts",
         "assembly/error-facts.test.ts",
-        "host/gateway/device-errors.test.ts",
+        "host/gateway/alerts/device-errors.test.ts",
       ],
     },
     {

@@ -1,5 +1,5 @@
 /** docs/reference/proxy.md: the metrics of `tardi proxy`. */
-import { PROXY_METRICS } from "../../host/proxy/metrics.ts";
+import { PROXY_METRICS } from "../../host/library/proxy/metrics.ts";
 import { page, table } from "./markdown.ts";
 
 const INTRO =
@@ -11,5 +11,5 @@ export function proxyPage(): string {
     { title: "labels", of: ({ labels }) => labels.join(", ") },
     { title: "meaning", of: ({ help }) => help },
   ]);
-  return page("host/proxy/metrics.ts", "Proxy metrics", [INTRO, metrics]);
+  return page("host/library/proxy/metrics.ts", "Proxy metrics", [INTRO, metrics]);
 }

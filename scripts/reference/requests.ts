@@ -1,7 +1,7 @@
 /** docs/reference/requests.md: what may be asked over MQTT, from the table of operations. */
 import { type TSchema, Type } from "typebox";
-import type { ListedOperation } from "../../host/gateway/operations/operation.ts";
-import { OPERATIONS } from "../../host/gateway/operations/table.ts";
+import { OPERATIONS } from "../../host/gateway/assembly/operation-table.ts";
+import type { ListedOperation } from "../../host/model/operations/operation.ts";
 import { code, page, table } from "./markdown.ts";
 
 export function requestsPage(): string {

@@ -4,9 +4,9 @@ import {
   PART_TYPES,
   type PartType,
   type PartTypeName,
-} from "../../host/testing/part-types.ts";
-import { VERBS } from "../../host/testing/scenario.ts";
-import { partOf } from "../../host/testing/wiring.ts";
+} from "../../host/simulation/tools/firmware/part-types.ts";
+import { partOf } from "../../host/simulation/tools/firmware/wiring.ts";
+import { VERBS } from "../../host/simulation/tools/scenarios/scenario.ts";
 import { allOf, entryTable } from "./exported-names.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
@@ -19,7 +19,7 @@ export function testingPage(): string {
   const types = Object.entries(PART_TYPES) as [PartTypeName, PartType][];
   const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
   const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
-  return page("host/testing", "Tests of firmware", [
+  return page("host/simulation/tools/firmware", "Tests of firmware", [
     "[Test firmware without hardware](../guides/firmware-tests.md) shows how to use what this page lists.",
     "## wiring.yaml",
     WIRING,

@@ -1,10 +1,11 @@
 /** docs/reference/traces.md: the spans of a message, and which traces are kept. */
-import { HOPS } from "../../host/gateway/features/traces/types.ts";
-import { KEPT_MAX } from "../../host/gateway/tracing/tracer.ts";
+
+import { KEPT_MAX } from "../../host/gateway/data/tracing/tracer.ts";
 import { WAITING_MAX } from "../../host/io/http/otlp.ts";
+import { HOPS } from "../../host/model/service/traces.ts";
 import { code, page, table } from "./markdown.ts";
 
-const SOURCE = "host/gateway/features/traces/types.ts";
+const SOURCE = "host/model/service/traces.ts";
 const INTRO =
   "A trace shows where a message spends its time. Each step is a span, and its parent is the step before it. [Monitoring](../guides/monitoring.md#find-out-where-messages-are-delayed) explains how to turn tracing on.";
 const DIAGRAM = `  board           callback ─► batch ─► link ─┬─► store ─┬─► replicate          (then it is acknowledged)

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { describe, expect, test } from "vitest";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { openTestCore } from "../support/core.ts";
 

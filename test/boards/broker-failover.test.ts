@@ -1,9 +1,9 @@
 /** A virtual board learns the brokers of its site, and moves when its own is gone. */
 import { expect, onTestFinished, test } from "vitest";
 import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
+import { ANONYMOUS } from "../../host/access/principal.ts";
 import { endpointsOf } from "../../host/client/broker-failover.ts";
-import { topicRules } from "../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
+import { topicRules } from "../../host/server/access/acl.ts";
 import { LinkedBrokers } from "../support/mqtt/linked-brokers.ts";
 import { until } from "../support/until.ts";
 

@@ -1,6 +1,6 @@
 /** The system checks the pins and the limits of each call to a bus, before anything reaches a wire. */
 import { expect, test } from "vitest";
-import { SimulatedClock } from "../../host/world/clock.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { CAPABILITIES, ERRORS } from "../../protocols/table.ts";
 import { type Call, scriptedBoard } from "../support/boards/flash-world.ts";
 

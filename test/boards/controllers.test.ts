@@ -6,7 +6,7 @@ import { SpiTarget } from "../../boards/parts/buses/spi-target.ts";
 import { Button } from "../../boards/parts/button.ts";
 import { SerialDevice } from "../../boards/parts/serial-device.ts";
 import { Lead } from "../../boards/parts/wire.ts";
-import { buildFirmware } from "../../host/testing/firmware.ts";
+import { buildFirmware } from "../../host/simulation/tools/firmware/firmware.ts";
 
 describe.each(["virtual", "pico", "pico2"] as const)("%s", async (kind) => {
   const app = await buildFirmware("test/fixtures/apps/controllers/app.ts", { board: kind });

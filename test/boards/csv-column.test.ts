@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { columnOf, readColumn } from "../../boards/simulators/virtual/csv-column.ts";
 import { buildProgram } from "../../host/cli/main.ts";
-import { seriesOf } from "../../host/demo/boards/csv-series.ts";
+import { seriesOf } from "../../host/simulation/tools/live-boards/csv-series.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 
 const utf16 = (text: string, isBig = false): Uint8Array => {

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { nmeaSentence } from "../../boards/parts/gps.ts";
 import { withCrcA } from "../../boards/parts/rc522.ts";
 import * as kit from "../../host/exports/testing.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { BOARDS_BY_TIER } from "../support/boards/tier-boards.ts";
 import { seedOr } from "../support/tier.ts";

@@ -2,7 +2,7 @@
 /** What the build finds by running setup(): refused declarations, too much memory, and memory that varies. */
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { buildFirmware } from "../../host/testing/firmware.ts";
+import { buildFirmware } from "../../host/simulation/tools/firmware/firmware.ts";
 import type { TardigradeError } from "../../protocols/error.ts";
 import { appWriter } from "../support/boards/written-app.ts";
 

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { systemModule } from "../support/boards/board-rig.ts";
 import { appWriter } from "../support/boards/written-app.ts";
 

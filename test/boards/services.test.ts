@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
-import { buildFirmware } from "../../host/testing/firmware.ts";
+import { buildFirmware } from "../../host/simulation/tools/firmware/firmware.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { failed, PERIPHERALS_APP, peripheralsRig } from "../conform/peripherals-rig.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";

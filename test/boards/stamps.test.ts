@@ -6,8 +6,8 @@
  */
 import { expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { AHEAD_MS, COUNT_MS } from "../../host/gateway/ingest/stamps.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { AHEAD_MS, COUNT_MS } from "../../host/gateway/data/ingest/stamps.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";

@@ -9,7 +9,7 @@ import { connect } from "mqtt";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
 import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { systemClock } from "../../host/io/clock.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import type { DeviceLedger } from "./ledger.ts";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "mqtt";
-import type { SeededRandom } from "../../host/world/random.ts";
+import type { SeededRandom } from "../../host/simulation/machine/random.ts";
 import { until } from "../support/until.ts";
 import { dropPackets, LOGIN, type Site } from "./site.ts";
 import type { SiteNode } from "./site-node.ts";

@@ -88,7 +88,7 @@ async function play(root: string): Promise<number> {
   const [{ SCENARIOS }, { Site }, { seededRandom }] = await Promise.all([
     import("./scenarios.ts"),
     import("./site.ts"),
-    import("../../host/world/random.ts"),
+    import("../../host/simulation/machine/random.ts"),
   ]);
   const name = positionals[0] as ScenarioName;
   const scenario: Scenario | undefined = SCENARIOS[name];

@@ -1,6 +1,6 @@
 /** What happens to the site in each run: one long fault, a seeded schedule of faults, or an upgrade. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { SeededRandom } from "../../host/world/random.ts";
+import type { SeededRandom } from "../../host/simulation/machine/random.ts";
 import { FAULTS, type FaultName } from "./faults.ts";
 import type { Site } from "./site.ts";
 import type { SiteNode } from "./site-node.ts";

@@ -72,7 +72,7 @@ describe("seams", () => {
     const others = hosts.filter((path) => !/^host\/(library|exports)\//.test(path));
     expect(offenders(others, /(from |import\()"[./]+\/library\//)).toEqual([]);
   });
-  test("the fleet server imports neither host/demo nor host/server", () => {
+  test("the fleet server imports neither host/simulation/workloads/demo nor host/server", () => {
     const own = hosts.filter((path) => path.startsWith("host/fleet/"));
     expect(offenders(own, /(from |import\()"[./]+\/(demo|server)\//)).toEqual([]);
   });

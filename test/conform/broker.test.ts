@@ -1,5 +1,5 @@
-import { SimulatedBroker } from "../../host/world/broker.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
+import { SimulatedBroker } from "../../host/simulation/machine/broker.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 import { brokerSuite } from "./broker-suite.ts";
 
 brokerSuite("simulated, at once", async () => {

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { systemClock } from "../../host/io/clock.ts";
 import type { Clock } from "../../host/io/seams.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
 
 interface Subject {
   readonly clock: Clock;

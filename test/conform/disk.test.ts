@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { nodeDisk } from "../../host/io/disk.ts";
 import type { Disk } from "../../host/io/seams.ts";
-import { SimulatedDisk } from "../../host/world/disk.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { SimulatedDisk } from "../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 
 const folders: string[] = [];
 afterEach(() => {

@@ -2,8 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { nodeNetwork } from "../../host/io/network.ts";
 import type { ByteStream, Network } from "../../host/io/seams.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { SimulatedNetwork } from "../support/world/network.ts";
 
 interface Subject {

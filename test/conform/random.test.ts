@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { systemRandom } from "../../host/io/random.ts";
 import type { Random } from "../../host/io/seams.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 
 const RANDOMS: Record<string, () => Random> = { system: systemRandom, seeded: () => seededRandom(42) };
 const DRAWS = 20_000;

@@ -3,9 +3,9 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { systemSerial } from "../../host/io/devices/serial.ts";
 import type { ByteStream, SerialPorts } from "../../host/io/seams.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
-import { seededRandom } from "../../host/world/random.ts";
-import { SimulatedSerial } from "../../host/world/serial.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
+import { SimulatedSerial } from "../../host/simulation/machine/serial.ts";
 import { PtyPair } from "../support/pty-pair.ts";
 import { until } from "../support/until.ts";
 

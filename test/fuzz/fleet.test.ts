@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { openPostgres } from "../../host/fleet/database.ts";
-import { QUESTIONS } from "../../host/gateway/features/forwarding/comparison/questions.ts";
+import { QUESTIONS } from "../../host/gateway/services/forwarding/comparison/questions.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { payloadDigest } from "../../host/io/mqtt/payload-digest.ts";
 import { health, status, telemetry } from "../support/fleet/fleet.ts";

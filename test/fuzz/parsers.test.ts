@@ -4,10 +4,10 @@
  */
 import mqttPacket from "mqtt-packet";
 import { expect, test } from "vitest";
-import { RtuFraming, TcpFraming } from "../../host/gateway/links/modbus/framing.ts";
+import { RtuFraming, TcpFraming } from "../../host/gateway/devices/modbus/framing.ts";
 import { modbusSerial } from "../../host/io/devices/modbus.ts";
 import { Connection } from "../../host/io/mqtt/raw-connection.ts";
-import { MalformedResponse, ResponseParser } from "../../host/proxy/response-parser.ts";
+import { MalformedResponse, ResponseParser } from "../../host/library/proxy/response-parser.ts";
 import { modbusAnswer, packets } from "../support/fuzz/messages.ts";
 import { listen, mutatorFor, ROUNDS, times } from "../support/fuzz/servers.ts";
 import { scriptedClient } from "../support/mqtt/scripted-broker.ts";

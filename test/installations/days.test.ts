@@ -3,7 +3,7 @@
 /** The example installations pass their own tests, and in the hunt they stay right for days or weeks. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runScenarioFiles } from "../../host/testing/scenario-files.ts";
+import { runScenarioFiles } from "../../host/simulation/tools/scenarios/scenario-files.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { drawVariants, IS_HUNT, seedOr } from "../support/tier.ts";
 import { V8_FLAGS } from "../support/v8-flags.ts";

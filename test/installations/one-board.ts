@@ -1,9 +1,9 @@
 /** A small form of an example's site, for short tests. */
 import { onTestFinished } from "vitest";
 import type { Button, Ds18b20, PulseMeter, Relay } from "../../host/exports/testing.ts";
-import type { Board } from "../../host/simulation/devices/board.ts";
-import type { SimulatedNode } from "../../host/simulation/node.ts";
-import type { SimulatedSite } from "../../host/simulation/site.ts";
+import type { Board } from "../../host/simulation/tools/site/devices/board.ts";
+import type { SimulatedNode } from "../../host/simulation/tools/site/node.ts";
+import type { SimulatedSite } from "../../host/simulation/tools/site/site.ts";
 import { addBoard } from "../support/installations/devices.ts";
 import { Life } from "../support/installations/life.ts";
 import { openSite } from "../support/installations/site.ts";

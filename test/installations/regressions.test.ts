@@ -2,7 +2,7 @@
 /** Faults that the simulated years have found, and that no single module shows. */
 
 import { expect, test } from "vitest";
-import type { SimulatedNode } from "../../host/simulation/node.ts";
+import type { SimulatedNode } from "../../host/simulation/tools/site/node.ts";
 import { replaceBoard, updateFirmware } from "../support/installations/events.ts";
 import { DAY, HOUR, MINUTE } from "../support/installations/time.ts";
 import { byTier, IS_HUNT } from "../support/tier.ts";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { addCellar } from "../../docs/examples/brewery/simulation.mts";
 import { createSimulation, type Duration } from "../../host/exports/testing.ts";
-import { writeNotes } from "../../host/gateway/features/automations/runs/note-steps.ts";
-import type { Note, NoteInput } from "../../host/gateway/features/notes/schemas.ts";
+import { writeNotes } from "../../host/gateway/control/automations/runs/note-steps.ts";
+import type { Note, NoteInput } from "../../host/model/schemas/notes.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { byTier, IS_HUNT, seedOr } from "../support/tier.ts";
 

@@ -6,13 +6,13 @@ import {
   checkLinearizability,
   describeVerdict,
   type Model,
-} from "../../host/world/linearizability/checker.ts";
+} from "../../host/simulation/workloads/linearizability/checker.ts";
 import {
   type MapInput,
   mapModel,
   type QueueInput,
   sequenceModel,
-} from "../../host/world/linearizability/models.ts";
+} from "../../host/simulation/workloads/linearizability/models.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import type { Value } from "./arithmetic.ts";
 import type { Call, Outcome, Search } from "./explore.ts";

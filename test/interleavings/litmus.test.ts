@@ -3,7 +3,7 @@
  * it, and what is told of a thread that sleeps or spins for ever.
  */
 import { describe, expect, test } from "vitest";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { compileAssembly } from "../../scripts/build-wasm.ts";
 import { seedOr } from "../support/tier.ts";
 import { compileShared } from "./compile.ts";

@@ -1,8 +1,8 @@
 /** `npm run planted` replaces texts in the sources, so each of those texts must still be there. */
 import { expect, test } from "vitest";
-import { PLANTED_DRIVER } from "../host/world/planted-driver.ts";
-import { planted } from "../host/world/planted-hunt.ts";
-import { PLANTED_RAFT } from "../host/world/planted-raft.ts";
+import { PLANTED_DRIVER } from "../host/simulation/workloads/planted-driver.ts";
+import { planted } from "../host/simulation/workloads/planted-hunt.ts";
+import { PLANTED_RAFT } from "../host/simulation/workloads/planted-raft.ts";
 import { PLANTED_MODELS } from "../interleavings/planted-models.ts";
 import { PLANTED_PAXOS } from "../support/paxos/planted.ts";
 import { PLANTED_PBFT } from "../support/pbft/planted.ts";

@@ -1,9 +1,9 @@
 /** Which devices a card shows, and what a dashboard has when nobody has saved one. */
 import { Value } from "typebox/value";
 import { expect, test } from "vitest";
-import { problemsOf } from "../../host/gateway/features/dashboards/layout.ts";
-import { Dashboard } from "../../host/gateway/features/dashboards/schemas.ts";
-import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
+import { problemsOf } from "../../host/model/dashboards/layout.ts";
+import { Dashboard } from "../../host/model/dashboards/schemas.ts";
+import type { DeviceSummary } from "../../host/model/service/devices.ts";
 import { automaticDashboard } from "../../host/ui/pages/dashboards/automatic.ts";
 import { Directory } from "../../host/ui/pages/dashboards/directory.ts";
 

@@ -1,10 +1,10 @@
 /** A condition that the rule editor takes apart and puts together again keeps its meaning. */
 
 import { expect, test } from "vitest";
-import { compile } from "../../host/gateway/features/expressions/expression.ts";
+import { compile } from "../../host/gateway/control/expressions/expression.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { parseArguments } from "../../host/ui/format.ts";
 import { clausesOf, expressionOf } from "../../host/ui/rules/clauses.ts";
-import { seededRandom } from "../../host/world/random.ts";
 import { seedOr } from "../support/tier.ts";
 
 const VALUES = [

@@ -1,7 +1,7 @@
 // @needs chromium
 /** The view Insight, through the HTTP API. */
 import { test } from "vitest";
-import type { InsightService } from "../../host/gateway/features/insight/types.ts";
+import type { InsightService } from "../../host/model/service/insight.ts";
 import { apiRig } from "../support/gateway/api-rig.ts";
 import { largeTopology } from "../support/large-topology.ts";
 import { launchBrowser } from "../support/page/browser.ts";

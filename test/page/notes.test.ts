@@ -1,7 +1,7 @@
 // @needs chromium
 /** A brewer keeps the record of a batch on a phone. */
 import { expect, test } from "vitest";
-import { openNotes } from "../../host/gateway/features/notes/notes.ts";
+import { openNotes } from "../../host/gateway/services/notes/notes.ts";
 import { brewery } from "../support/page/brewery.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { expectUsable } from "../support/page/usable.ts";

@@ -1,7 +1,7 @@
 // @needs chromium
 /** A reading whose sensor has stopped does not look fresh beside the others. */
 import { expect, onTestFinished, test } from "vitest";
-import { every } from "../../host/gateway/every.ts";
+import { every } from "../../host/io/every.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { pageSite } from "../support/page/page-site.ts";

@@ -1,6 +1,6 @@
 /** A chart's ranges and lines, without a browser. */
 import { expect, test } from "vitest";
-import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/ui/graph/series.ts";
+import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/ui/series.ts";
 import { moved, rangeOf, spanOf } from "../../host/ui/time-range.ts";
 
 const HOUR_MS = 3_600_000;

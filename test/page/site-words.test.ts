@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { GatewayInfo } from "../../host/gateway/service.ts";
+import type { GatewayInfo } from "../../host/model/service/service.ts";
 import { timeText } from "../../host/ui/format.ts";
 import { newModel } from "../../host/ui/model.ts";
 import { boxesOf, copiesWords, placeWords, siteWords } from "../../host/ui/site-words.ts";

@@ -1,6 +1,6 @@
 /** What the page puts first. */
 import { expect, test } from "vitest";
-import type { AlertView } from "../../host/gateway/service.ts";
+import type { AlertView } from "../../host/model/service/service.ts";
 import { newModel } from "../../host/ui/model.ts";
 import { mostUrgent, openAlerts, verdictOf } from "../../host/ui/triage.ts";
 import { device } from "../support/gateway/fake-service.ts";

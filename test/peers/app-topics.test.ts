@@ -12,7 +12,7 @@ import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { startGateway } from "../../host/exports/gateway.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { linuxBoard } from "../support/component/networked.ts";
 import { startMosquitto } from "../support/mqtt/brokers.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../boards/simulators/virtual/mqtt-link.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-const MODULE = new URL("../../host/demo/etcd-processes.ts", import.meta.url);
+const MODULE = new URL("../../host/simulation/workloads/demo/etcd-processes.ts", import.meta.url);
 
 test("it outlives Ctrl-C, and not the process that started it", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-etcd-"));

@@ -14,7 +14,7 @@ import type { KvEvent } from "../../host/cluster/kv/events.ts";
 import { openEtcd } from "../../host/exports/cluster.ts";
 import { clusterStore, eventLog } from "../../host/exports/transactions.ts";
 import { systemClock } from "../../host/io/clock.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { codeOfRejection } from "../support/core/policy-rig.ts";
 import { until } from "../support/until.ts";
 

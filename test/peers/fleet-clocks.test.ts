@@ -7,7 +7,7 @@ import { sortMessages } from "../../host/fleet/messages.ts";
 import { migrate } from "../../host/fleet/migrations.ts";
 import { deleteExpired, keepPartitions } from "../../host/fleet/retention.ts";
 import { writeMessages } from "../../host/fleet/write-messages.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { startFleet, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { until } from "../support/until.ts";

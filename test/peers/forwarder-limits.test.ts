@@ -4,8 +4,8 @@
  * nothing else is counted.
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { SimulatedDisk } from "../../host/world/disk.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { SimulatedDisk } from "../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { type Mosquitto, startMosquitto } from "../support/mqtt/brokers.ts";
 import { isOldConnect, openTcpProxy } from "../support/tcp-proxy.ts";
 import { until } from "../support/until.ts";

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { scratchFolder } from "../support/command-line.ts";
 import { gatewayStage, play, STEP_MS, scenarioOf } from "../support/gateway/rule-scenarios.ts";
 import { run } from "../support/processes.ts";

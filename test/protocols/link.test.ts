@@ -6,8 +6,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { SimulatedClock } from "../../host/world/clock.ts";
-import { seededRandom } from "../../host/world/random.ts";
+import { SimulatedClock } from "../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { decodeFrame, encodeFrame } from "../../protocols/frame.ts";
 import { StreamLink } from "../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../protocols/message.ts";

@@ -1,7 +1,7 @@
 /** A program for 0.4.0 reaches these members through the options and the result of openGateway(). */
 import { expect, test } from "vitest";
-import type { GatewayHost } from "../../host/gateway/features/feature.ts";
-import type { ProxyHost } from "../../host/gateway/links/proxy-port.ts";
+import type { ProxyHost } from "../../host/gateway/devices/links/proxy-port.ts";
+import type { GatewayHost } from "../../host/gateway/feature-api/feature.ts";
 import { GatewayWorld } from "../support/gateway/gateway-world.ts";
 
 test("update() changes the message of a raised condition, and raises none", async () => {

@@ -9,7 +9,7 @@ import { relocatableImage } from "../../boards/toolchain/component/app-image.ts"
 import { compilerOptions } from "../../boards/toolchain/native/image.ts";
 import { newKeyPem } from "../../boards/toolchain/release/keys.ts";
 import { writeRelease } from "../../host/develop/release/release-file.ts";
-import { firmwareOf } from "../../host/testing/firmware.ts";
+import { firmwareOf } from "../../host/simulation/tools/firmware/firmware.ts";
 import { appWriter } from "../support/boards/written-app.ts";
 import { IS_HUNT } from "../support/tier.ts";
 import { capacityApp } from "./capacity-apps.ts";

@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { abiEntries } from "../../boards/toolchain/native/module.ts";
 import { buildProgram } from "../../host/cli/main.ts";
 import { configSchemaJson } from "../../host/config/schema.ts";
-import { OPERATIONS, READING_VERBS, VERBS } from "../../host/gateway/operations/table.ts";
+import { OPERATIONS, READING_VERBS, VERBS } from "../../host/gateway/assembly/operation-table.ts";
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { describedApi } from "../../scripts/reference/http.ts";

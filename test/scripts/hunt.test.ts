@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { seededRandom } from "../../host/world/random.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { runHunt, summaryOf } from "../../scripts/hunt/run-hunt.ts";
 import { drawPieces, invocationOf, KINDS, type Piece, workOf } from "../../scripts/hunt/work.ts";
 import { testFiles } from "../../scripts/test-files.ts";

@@ -1,11 +1,11 @@
 /** A history whose right answers are plain lists, for the tests of its files. */
-import { Maintenance, type MaintenanceOptions } from "../../host/gateway/features/maintenance.ts";
+import { Maintenance, type MaintenanceOptions } from "../../host/gateway/services/upkeep/maintenance.ts";
 import { systemClock } from "../../host/io/clock.ts";
+import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { History, type Reading } from "../../host/store/history/history.ts";
 import { isMigrated, migrationStep } from "../../host/store/history/migration.ts";
 import { DAY_MS, HOUR_MS } from "../../host/store/history/streams.ts";
 import type { StateReader, StateStore } from "../../host/store/state-store.ts";
-import { seededRandom } from "../../host/world/random.ts";
 
 export const START_MS = Date.UTC(2026, 0, 1);
 export const KEEP_A_YEAR = { retentionMs: { raw: 365 * DAY_MS, minute: 365 * DAY_MS } };

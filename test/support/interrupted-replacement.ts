@@ -3,7 +3,7 @@
  * again with the arguments `cluster ...`. In that role the script presses Ctrl-C itself: it sends SIGINT to
  * the process group of its parent, as a terminal would. So the signal always arrives in mid-command.
  */
-import { replaceBox } from "../../host/demo/joined-boxes.ts";
+import { replaceBox } from "../../host/simulation/workloads/demo/joined-boxes.ts";
 
 if (process.argv[2] === "cluster") {
   process.kill(-process.ppid, "SIGINT");

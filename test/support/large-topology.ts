@@ -1,5 +1,5 @@
 /** A site of many devices at forty places and three boxes, of which one place has failed. */
-import type { Part, Topology } from "../../host/gateway/features/insight/types.ts";
+import type { Part, Topology } from "../../host/model/service/insight.ts";
 
 export function largeTopology(devices: number): Topology {
   const parts = (count: number, make: (at: number) => Part): Part[] =>

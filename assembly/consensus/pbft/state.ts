@@ -1,7 +1,7 @@
 /**
  * Practical Byzantine Fault Tolerance (Castro and Liskov, OSDI 1999; numbers of sections are that paper's):
  * one replica a module, of 3f + 1 with the ids 1 to n, of which f may do anything. A machine without IO, like
- * ../paxos: index.ts says how it is called. host/cluster/pbft/replica.ts says what an attacker can still do.
+ * ../paxos: index.ts says how it is called. host/library/pbft/replica.ts says what an attacker can still do.
  *
  *   request ─► PRE-PREPARE ─► PREPARE ─► 2f + 1: prepared ─► COMMIT ─► 2f + 1: decided ─► applied
  *              on the disk               on the disk

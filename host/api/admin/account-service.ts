@@ -1,9 +1,9 @@
 /** Users and tokens, as the HTTP API of a gateway or of a fleet server changes them. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AccessFile } from "../../gateway/access/access-file.ts";
-import { type AccountParts, type AccountStore, Accounts } from "../../gateway/access/accounts.ts";
-import { personBehind, secretsKnownTo } from "../../gateway/access/known-secrets.ts";
-import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
+import type { AccessFile } from "../../access/access-file.ts";
+import { type AccountParts, type AccountStore, Accounts } from "../../access/accounts.ts";
+import { personBehind, secretsKnownTo } from "../../access/known-secrets.ts";
+import { ANONYMOUS, type Principal } from "../../access/principal.ts";
 import type { AccountService, Changed } from "./schemas.ts";
 
 export interface AccountServiceParts extends Omit<AccountParts, "shownTo"> {

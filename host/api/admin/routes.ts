@@ -6,8 +6,8 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
-import { fields, NoFields, Nothing } from "../../gateway/operations/schema-parts.ts";
+import { ANONYMOUS, type Principal } from "../../access/principal.ts";
+import { fields, NoFields, Nothing } from "../../model/operations/schema-parts.ts";
 import type { Identity } from "../identity.ts";
 import { doc, failures } from "../route-docs.ts";
 import * as schemas from "./schemas.ts";

@@ -1,11 +1,11 @@
 /** What the routes for admins take and return, and the service behind them. */
 
 import { type Static, Type } from "typebox";
-import { ROLES } from "../../gateway/access/access-file.ts";
-import { LOGIN_KINDS, type Principal } from "../../gateway/access/principal.ts";
-import { FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
-import type { AsJson } from "../../gateway/operations/operation.ts";
-import { Count, fields, oneOf, TimeMs } from "../../gateway/operations/schema-parts.ts";
+import { ROLES } from "../../access/access-file.ts";
+import { LOGIN_KINDS, type Principal } from "../../access/principal.ts";
+import { FAMILIES, type Family } from "../../model/family-names.ts";
+import type { AsJson } from "../../model/operations/operation.ts";
+import { Count, fields, oneOf, TimeMs } from "../../model/operations/schema-parts.ts";
 
 const text = (description: string, maxLength = 64) => Type.String({ minLength: 1, maxLength, description });
 const Role = Type.Unsafe<(typeof ROLES)[number]>({

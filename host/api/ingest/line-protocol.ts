@@ -1,7 +1,7 @@
 /** Reads InfluxDB's line protocol: `measurement,tag=text field=1.5,count=3i 1700000000000000000`. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
-import { numberOf } from "../../gateway/links/plain/payload.ts";
+import { numberOf } from "../../gateway/devices/plain/payload.ts";
 
 /** A request with more points is refused whole. */
 export const POINTS_MAX = 10_000;

@@ -1,11 +1,11 @@
 /** `tardi user|token|device …` and `tardi access`. A secret is printed when it is made and never again. */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { ROLES, type Role } from "../../gateway/access/access-file.ts";
-import { type Accounts, ALL_SITES, type CredentialKind } from "../../gateway/access/accounts.ts";
-import type { WayIn } from "../../gateway/access/authentication.ts";
-import { secretsKnownTo } from "../../gateway/access/known-secrets.ts";
-import { loginName } from "../../gateway/access/password.ts";
+import { ROLES, type Role } from "../../access/access-file.ts";
+import { type Accounts, ALL_SITES, type CredentialKind } from "../../access/accounts.ts";
+import type { WayIn } from "../../access/authentication.ts";
+import { secretsKnownTo } from "../../access/known-secrets.ts";
+import { loginName } from "../../access/password.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Credentials } from "../../server/access/credentials.ts";
 import { nextStep } from "../../terminal/next-step.ts";

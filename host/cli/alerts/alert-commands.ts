@@ -1,6 +1,6 @@
 /** `tardi alerts`: what is wrong at a site, and answers to it. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertMatch, Silence, Undelivered } from "../../gateway/features/alerts/types.ts";
+import type { AlertMatch, Silence, Undelivered } from "../../model/service/alerts.ts";
 import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";

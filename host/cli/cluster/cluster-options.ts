@@ -1,7 +1,7 @@
 /** What `tardi cluster` takes. */
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { PROTOCOL_NAMES } from "../../cluster/protocols/protocols.ts";
+import { PROTOCOL_NAMES } from "../../library/consensus-protocols.ts";
 import { becomeSmall } from "../../server/process/restart-in-place.ts";
 import { commaList, integer, SEED_HELP } from "../arguments.ts";
 

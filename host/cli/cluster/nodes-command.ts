@@ -6,8 +6,8 @@ import {
   lagBytesOf,
   type SiteBoxes,
 } from "../../cluster/members/site-boxes.ts";
+import type { Membership } from "../../config/membership-file.ts";
 import { askMembers } from "../../server/site/ask-nodes.ts";
-import type { Membership } from "../../server/site/membership-file.ts";
 import { dim, green, print, printJson, red, table, yellow } from "../../terminal/output.ts";
 
 /** Exit code 1 when the nodes have no majority. */

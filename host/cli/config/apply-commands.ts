@@ -2,8 +2,8 @@
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { askUntilDecided } from "../../client/apply-client.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import { type ApplyRequest, PAST_PARTS } from "../../gateway/features/apply/types.ts";
-import { tagOf } from "../../gateway/tags.ts";
+import { type ApplyRequest, PAST_PARTS } from "../../model/service/apply.ts";
+import { tagOf } from "../../model/tags.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
 import { parsePairs, type SiteOptions, withBridge } from "../site/site-commands.ts";

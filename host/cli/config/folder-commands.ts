@@ -1,6 +1,7 @@
 /** `tardi config diff`, `apply` and `pull`, which keep tardigrade.yaml and its gateway the same. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ConfigFile } from "../../config/config-file.ts";
+import { isMember } from "../../config/membership-file.ts";
 import { isSection } from "../../config/overrides.ts";
 import { isSame } from "../../core/three-way.ts";
 import { differencesIn, recordAgreements, shownDifference } from "../../server/settings/file-edits.ts";
@@ -13,7 +14,6 @@ import {
   withGateway,
 } from "../../server/settings/folder.ts";
 import { isOnlySecret, pulledValue, pullInto } from "../../server/settings/pull.ts";
-import { isMember } from "../../server/site/membership-file.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 import { withPassword } from "../arguments.ts";
 import { author, type ConfigOptions, open, tell, tellSite, warnOfRules } from "./config-commands.ts";

@@ -1,5 +1,5 @@
 /** `tardi consumption`. */
-import { type ConsumptionQuery, remarksOf } from "../../gateway/features/consumption/types.ts";
+import { type ConsumptionQuery, remarksOf } from "../../model/service/consumption.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";

@@ -1,6 +1,6 @@
 /** The options of `tardi consumption` and `tardi corrections`. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { PERIOD_UNITS } from "../../gateway/features/consumption/types.ts";
+import { PERIOD_UNITS } from "../../model/service/consumption.ts";
 import type { SiteOptions } from "../site/site-commands.ts";
 
 export function addConsumption(

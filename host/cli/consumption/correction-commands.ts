@@ -1,9 +1,5 @@
 /** `tardi corrections`. */
-import {
-  type Correction,
-  type CorrectionRequest,
-  correctionText,
-} from "../../gateway/features/consumption/types.ts";
+import { type Correction, type CorrectionRequest, correctionText } from "../../model/service/consumption.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { siteOptionsOf } from "../arguments.ts";

@@ -4,7 +4,7 @@ import type { Message, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, PROTOCOL_MINOR, SEVERITIES } from "../../../protocols/table.ts";
 import { BoardMonitor } from "../../develop/board-monitor.ts";
 import type { AttachedBoard } from "../../develop/local-board.ts";
-import { textOf } from "../../gateway/state/device-error.ts";
+import { textOf } from "../../gateway/data/state/device-error.ts";
 import { note, print } from "../../terminal/output.ts";
 import { logLine } from "./log-line.ts";
 

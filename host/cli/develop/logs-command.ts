@@ -7,7 +7,7 @@ import { BridgeClient } from "../../client/bridge-client.ts";
 import { followLogs } from "../../client/follow-logs.ts";
 import { LogTail, type Search } from "../../client/log-tail.ts";
 import { trapPlacesOf } from "../../develop/trap-places.ts";
-import type { Level, LogEntry } from "../../gateway/log-search.ts";
+import type { Level, LogEntry } from "../../model/service/log-search.ts";
 import { note, print } from "../../terminal/output.ts";
 import type { SiteOptions } from "../site/site-commands.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";

@@ -3,10 +3,10 @@
 import { type Command, Option } from "commander";
 import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { EXAMPLE_NAMES } from "../../develop/example-names.ts";
-import { LEVELS } from "../../gateway/log-search.ts";
+import { LEVELS } from "../../model/service/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { trustOption } from "../release/options.ts";
-import { withSite } from "../site/site-options.ts";
+import { withSite } from "../site-options.ts";
 
 export function addDevelop(program: Command): void {
   program

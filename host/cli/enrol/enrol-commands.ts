@@ -1,6 +1,6 @@
 /** `tardi enrol`. */
 import { createEnrolmentCode } from "../../client/enrolment-client.ts";
-import { type EnrolmentDecision, STANDINGS } from "../../gateway/features/enrolment/types.ts";
+import { type EnrolmentDecision, STANDINGS } from "../../model/service/enrolment.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";

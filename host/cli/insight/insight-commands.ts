@@ -1,5 +1,6 @@
 /** `tardi why`, `topology`, `forecast`, `odd` and `tuning`. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { systemClock } from "../../io/clock.ts";
 import {
   type Cause,
   changeText,
@@ -8,8 +9,7 @@ import {
   type Outlook,
   type Part,
   tuningText,
-} from "../../gateway/features/insight/types.ts";
-import { systemClock } from "../../io/clock.ts";
+} from "../../model/service/insight.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 

@@ -5,7 +5,7 @@ import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts"
 import { forgetLogin, loginPath, readLogin, saveLogin } from "../../client/saved-login.ts";
 import { note, print } from "../../terminal/output.ts";
 import { brokerUrl, withPassword } from "../arguments.ts";
-import { askSecrets } from "../wifi/ask-secrets.ts";
+import { askSecrets } from "../ask-secrets.ts";
 
 export interface LoginOptions {
   readonly site: string;

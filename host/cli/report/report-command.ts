@@ -1,6 +1,6 @@
 /** `tardi report`. */
 import { unitText } from "../../../protocols/unit-text.ts";
-import { allSeries, type ReportQuery, type ReportSeries } from "../../gateway/features/reports/types.ts";
+import { allSeries, type ReportQuery, type ReportSeries } from "../../model/service/reports.ts";
 import { reportCsv } from "../../observe/report-csv.ts";
 import { minutesOf } from "../../observe/report-table.ts";
 import { print, printJson, table } from "../../terminal/output.ts";

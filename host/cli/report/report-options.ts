@@ -1,6 +1,6 @@
 /** The options of `tardi report`. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { REPORT_UNITS } from "../../gateway/features/reports/types.ts";
+import { REPORT_UNITS } from "../../model/service/reports.ts";
 import type { SiteOptions } from "../site/site-commands.ts";
 
 export function addReport(

@@ -4,7 +4,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
-import type { RolloutAction, RolloutRequest, RolloutView } from "../../gateway/features/rollouts/types.ts";
+import type { RolloutAction, RolloutRequest, RolloutView } from "../../model/service/rollouts.ts";
 import { oneLine } from "../../observe/alert-text.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";

@@ -1,8 +1,8 @@
 /** What `tardi update` and `tardi rollout` take. */
 import { type Command, InvalidArgumentError } from "commander";
-import type { RolloutAction, RolloutPolicy } from "../../gateway/features/rollouts/types.ts";
+import type { RolloutAction, RolloutPolicy } from "../../model/service/rollouts.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { withSite } from "../site/site-options.ts";
+import { withSite } from "../site-options.ts";
 
 const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
   ["pause", "pause a rollout; devices that already have the release keep it"],

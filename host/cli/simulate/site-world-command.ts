@@ -2,14 +2,14 @@
 import { relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { RAFT_MEMBERS_MAX } from "../../core/raft.ts";
-import { usableWiring } from "../../develop/image-folder.ts";
-import { SITE_FAULTS, type SiteFault } from "../../simulation/delivery/types.ts";
-import { undisturbedReadings } from "../../simulation/delivery/undisturbed.ts";
+import { checkRates } from "../../simulation/machine/fault-rates.ts";
+import { usableWiring } from "../../simulation/tools/firmware/image-folder.ts";
+import { SITE_FAULTS, type SiteFault } from "../../simulation/workloads/delivery/types.ts";
+import { undisturbedReadings } from "../../simulation/workloads/delivery/undisturbed.ts";
+import { buildSiteFirmware } from "../../simulation/workloads/seeds/site-firmware.ts";
+import { faultDoubts, readingDoubts } from "../../simulation/workloads/seeds/weak-runs.ts";
+import { type SiteJob, siteOf } from "../../simulation/workloads/seeds/world-job.ts";
 import { note, progress } from "../../terminal/output.ts";
-import { buildSiteFirmware } from "../../testing/worlds/site-firmware.ts";
-import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
-import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
-import { checkRates } from "../../world/fault-rates.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
 export interface SiteWorldCommandOptions extends PlayOptions {

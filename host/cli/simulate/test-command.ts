@@ -1,11 +1,15 @@
 /** `tardi test`: runs scenario files against their apps, or a soak test of each app. */
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { parseDuration } from "../../simulation/tools/firmware/test-clock.ts";
+import type { ScenarioResult } from "../../simulation/tools/scenarios/junit.ts";
+import {
+  runScenarioFiles,
+  type ScenarioOptions,
+  writeJunit,
+} from "../../simulation/tools/scenarios/scenario-files.ts";
+import { soakFile } from "../../simulation/tools/scenarios/soak-result.ts";
 import { dim, green, print, printJson, red } from "../../terminal/output.ts";
-import type { ScenarioResult } from "../../testing/junit.ts";
-import { runScenarioFiles, type ScenarioOptions, writeJunit } from "../../testing/scenario-files.ts";
-import { soakFile } from "../../testing/soak-result.ts";
-import { parseDuration } from "../../testing/test-clock.ts";
 
 export interface TestOptions extends ScenarioOptions {
   readonly soak?: string;

@@ -1,9 +1,9 @@
 /** `tardi world run`: simulated worlds from the command line, for a desk and for CI. */
 
-import type { ProtocolName } from "../../cluster/protocols/protocols.ts";
-import { faultDoubts, operationDoubts } from "../../testing/worlds/weak-runs.ts";
-import type { ClusterJob } from "../../testing/worlds/world-job.ts";
-import type { ClusterWorldReport, Fault, WorldOptions } from "../../world/world.ts";
+import type { ProtocolName } from "../../library/consensus-protocols.ts";
+import type { ClusterWorldReport, Fault, WorldOptions } from "../../simulation/workloads/cluster/world.ts";
+import { faultDoubts, operationDoubts } from "../../simulation/workloads/seeds/weak-runs.ts";
+import type { ClusterJob } from "../../simulation/workloads/seeds/world-job.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
 export interface WorldCommandOptions extends PlayOptions {

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../../boards/toolchain/compile.ts";
-import { PROTOCOL_NAMES } from "../../cluster/protocols/protocols.ts";
-import type { FaultRates } from "../../world/fault-rates.ts";
+import { PROTOCOL_NAMES } from "../../library/consensus-protocols.ts";
+import type { FaultRates } from "../../simulation/machine/fault-rates.ts";
 import { duration, integer } from "../arguments.ts";
 
 /** `1h,cut-link=10m`. Units are a must, so that `1,5h` is not taken for two times. */

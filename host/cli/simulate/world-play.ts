@@ -1,10 +1,10 @@
 /** Prints the result of `tardi world run`: the sums, or a violation and how to reproduce it. */
 import { systemClock } from "../../io/clock.ts";
 import { codeVersion } from "../../server/process/code-version.ts";
+import type { FaultRates } from "../../simulation/machine/fault-rates.ts";
+import { type Played, playJob, type Seeds } from "../../simulation/workloads/seeds/play-seeds.ts";
+import type { ReportOf, WorldJob } from "../../simulation/workloads/seeds/world-job.ts";
 import { bold, dim, green, print, printJson, progress, red, yellow } from "../../terminal/output.ts";
-import { type Played, playJob, type Seeds } from "../../testing/worlds/play-seeds.ts";
-import type { ReportOf, WorldJob } from "../../testing/worlds/world-job.ts";
-import type { FaultRates } from "../../world/fault-rates.ts";
 
 export interface PlayOptions extends Seeds {
   /** Virtual seconds with faults. */

@@ -2,8 +2,8 @@
 
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { tagDevices } from "../../client/tag-client.ts";
-import { labelOfValue } from "../../gateway/features/devices/labels.ts";
-import { tagOf } from "../../gateway/tags.ts";
+import { tagOf } from "../../model/tags.ts";
+import { labelOfValue } from "../../model/wording/labels.ts";
 import { print, printJson } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "./site-commands.ts";
 

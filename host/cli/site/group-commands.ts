@@ -1,7 +1,8 @@
 /** `tardi command` and `tardi shadow set` for all devices that have a tag. */
-import type { GroupProgress } from "../../gateway/features/groups/group-report.ts";
-import type { InputOf } from "../../gateway/operations/table.ts";
-import { tagOf } from "../../gateway/tags.ts";
+
+import type { InputOf } from "../../gateway/assembly/operation-table.ts";
+import type { GroupProgress } from "../../model/group-report.ts";
+import { tagOf } from "../../model/tags.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
 import { type CommandOptions, parsePairs, type SiteOptions, withBridge } from "./site-commands.ts";
 

@@ -1,8 +1,8 @@
 /** `tardi health` and `tardi recovery`. */
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type { HealthChange, HealthCheck } from "../../gateway/features/health/types.ts";
-import type { RecoveryChange } from "../../gateway/features/recovery/types.ts";
 import { systemClock } from "../../io/clock.ts";
+import type { HealthChange, HealthCheck } from "../../model/service/health.ts";
+import type { RecoveryChange } from "../../model/service/recovery.ts";
 import { age, green, print, printJson, red, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "./site-commands.ts";
 

@@ -1,7 +1,7 @@
 /** `tardi device inspect`: the raw messages of a third-party device, or the topics that nothing matched. */
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type { InspectedMessage } from "../../gateway/raw-messages.ts";
 import { systemClock } from "../../io/clock.ts";
+import type { InspectedMessage } from "../../model/service/raw-messages.ts";
 import { age, bold, counted, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "./site-commands.ts";
 

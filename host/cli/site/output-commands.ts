@@ -2,8 +2,8 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
-import type { OutputView } from "../../gateway/features/outputs/types.ts";
-import { type Words, whySentences } from "../../gateway/features/outputs/wording.ts";
+import type { OutputView } from "../../model/service/outputs.ts";
+import { type Words, whySentences } from "../../model/wording/outputs.ts";
 import { localTime } from "../../observe/alert-text.ts";
 import { dim, green, print, printJson, red } from "../../terminal/output.ts";
 import { parsePairs, type SiteOptions, withBridge } from "./site-commands.ts";

@@ -1,8 +1,8 @@
 /** `tardi trace`: where the time of messages is lost, and one message's way. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { TRACE_ID_PATTERN } from "../../../protocols/trace.ts";
-import { durationText, HOPS, type Trace, type TracesView } from "../../gateway/features/traces/types.ts";
 import { systemClock } from "../../io/clock.ts";
+import { durationText, HOPS, type Trace, type TracesView } from "../../model/service/traces.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type SiteOptions, withBridge } from "../site/site-commands.ts";
 

@@ -4,8 +4,8 @@ import { connectAndChangeWifi } from "../../client/wifi-client.ts";
 import { type ChangeOptions, prepareChange, rollbackError } from "../../develop/wifi/change.ts";
 import { Credentials } from "../../server/access/credentials.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
+import { askSecrets } from "../ask-secrets.ts";
 import type { SiteOptions } from "../site/site-commands.ts";
-import { askSecrets } from "./ask-secrets.ts";
 
 interface Options extends SiteOptions, ChangeOptions {
   readonly data?: string;

@@ -8,7 +8,7 @@ import {
   type WifiSetOptions,
 } from "../../develop/wifi/pico.ts";
 import { note, print } from "../../terminal/output.ts";
-import { askSecrets, passwordQuestions } from "./ask-secrets.ts";
+import { askSecrets, passwordQuestions } from "../ask-secrets.ts";
 
 export async function wifiSet(
   device: string,

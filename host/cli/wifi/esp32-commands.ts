@@ -9,7 +9,7 @@ import {
   saveEsp32Wifi,
 } from "../../develop/wifi/esp32.ts";
 import { note, print } from "../../terminal/output.ts";
-import { askSecrets, passwordQuestions } from "./ask-secrets.ts";
+import { askSecrets, passwordQuestions } from "../ask-secrets.ts";
 
 const ONLINE = "Wi-Fi: online. The broker has accepted the board.";
 

@@ -8,7 +8,7 @@ import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose, Network, Random } from "../../io/seams.ts";
 import { readClusterKey } from "../../io/tls/cluster-keys.ts";
-import { QuorumRequests } from "../pbft/quorum-requests.ts";
+import { QuorumRequests } from "../../library/pbft/quorum-requests.ts";
 import { EtcdStore } from "./etcd-store.ts";
 import { KvClient } from "./kv-client.ts";
 import { streamChannels } from "./stream-channel.ts";

@@ -15,7 +15,6 @@
 
 import type { RaftMember } from "../../core/raft.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
-import { openRaft } from "../protocols/raft.ts";
 import type { PeerAddress } from "../transport/peer-transport.ts";
 import { Applier } from "./applier.ts";
 import type { Consensus, ConsensusNode } from "./consensus.ts";
@@ -24,6 +23,7 @@ import { Fitness } from "./fitness.ts";
 import { DRIVER_DEFAULTS, type DriverOptions, type DriverStatus } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { type ProposalListener, Proposals, refusal } from "./proposals.ts";
+import { openRaft } from "./raft.ts";
 import { ReadQueue } from "./reads.ts";
 import type { ReplicatedMachine } from "./replicated-machine.ts";
 

@@ -1,6 +1,6 @@
 /** The embedded broker's ports, and the log-ins that each of them allows. */
 import { type Static, Type } from "typebox";
-import { LOGIN_KINDS, type LoginKind } from "../../gateway/access/principal.ts";
+import { LOGIN_KINDS, type LoginKind } from "../../access/principal.ts";
 import { closed, oneOf, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const LISTENERS_MAX = 8;

@@ -2,8 +2,8 @@
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { CheckSession } from "./check.ts";
 import type { Wiring } from "./wiring.ts";
 

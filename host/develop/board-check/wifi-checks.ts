@@ -1,5 +1,5 @@
 /** The checks of a board with a radio: its link, its time limits, its sleep, and how it comes back. */
-import { WEAK_SIGNAL_DBM } from "../../gateway/state/device-resources.ts";
+import { WEAK_SIGNAL_DBM } from "../../gateway/data/state/device-resources.ts";
 import { type Check, type Finding, type Outcome, twoFigures } from "./check.ts";
 import { crystalCheck, memory, trap } from "./chip-checks.ts";
 import type { GatewaySession } from "./gateway-session.ts";

@@ -4,8 +4,8 @@ import { realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { codeOf } from "../../gateway/ports.ts";
 import { takeLock } from "../../io/machine/lock-file.ts";
+import { codeOf } from "../../model/ports.ts";
 
 /**
  * Blocks of two images would be mixed in the flash. A drive is on one machine, so its kernel keeps the lock.

@@ -9,10 +9,10 @@ import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { nativeBuild } from "../../simulation/tools/firmware/image-folder.ts";
 import type { Progress } from "../../terminal/output.ts";
 import { appPath } from "../app-path.ts";
 import { trustedKey } from "../build-image.ts";
-import { nativeBuild } from "../image-folder.ts";
 import { type BoardChoice, type Computer, type FlashTarget, flashTarget } from "../usb-boards.ts";
 import { onlyFlasherOf } from "./drive-lock.ts";
 

@@ -13,8 +13,8 @@ import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers
 import { savedText } from "../../../protocols/saved-text.ts";
 import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
+import { standardFirmataPath } from "../../simulation/tools/firmware/standard-firmata.ts";
 import type { Progress } from "../../terminal/output.ts";
-import { standardFirmataPath } from "../standard-firmata.ts";
 import { flashTarget, thisComputer } from "../usb-boards.ts";
 import { onlyFlasherOf } from "./drive-lock.ts";
 

@@ -2,9 +2,9 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { statesDescribedIn } from "../../../protocols/state-descriptions.ts";
-import { refusalByState } from "../../gateway/features/shadows/refusals.ts";
-import { problemOf } from "../../gateway/outside-values.ts";
-import { declaredArguments } from "../../gateway/state/device-row.ts";
+import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
+import { declaredArguments } from "../../gateway/data/state/device-row.ts";
+import { problemOf } from "../../model/outside-values.ts";
 import type { BoardSession } from "../board-check/session.ts";
 import type { AppView } from "./types.ts";
 

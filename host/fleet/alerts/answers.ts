@@ -1,25 +1,13 @@
 /** Lists the alerts of all sites, and takes people's answers to them. Any instance can do so. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { listUndelivered, UNDELIVERED_MAX } from "../../gateway/features/alerts/deliveries.ts";
-import {
-  type KeptAlert,
-  type Records,
-  TableMaps,
-  type Tables,
-  viewOf,
-} from "../../gateway/features/alerts/records.ts";
-import { occurrences } from "../../gateway/features/alerts/recurring.ts";
-import type { AlertSettings } from "../../gateway/features/alerts/settings.ts";
-import { checkedRemark, Silences } from "../../gateway/features/alerts/silences.ts";
-import type {
-  AlertMatch,
-  Remark,
-  Silence,
-  SilenceRequest,
-  Undelivered,
-} from "../../gateway/features/alerts/types.ts";
+import { listUndelivered, UNDELIVERED_MAX } from "../../gateway/alerts/deliveries.ts";
+import { occurrences } from "../../gateway/alerts/recurring.ts";
+import { checkedRemark, Silences } from "../../gateway/alerts/silences.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock } from "../../io/seams.ts";
+import { type KeptAlert, type Records, TableMaps, type Tables, viewOf } from "../../model/alerts/records.ts";
+import type { AlertSettings } from "../../model/alerts/settings.ts";
+import type { AlertMatch, Remark, Silence, SilenceRequest, Undelivered } from "../../model/service/alerts.ts";
 import { type Query, storableJson } from "../database.ts";
 import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";

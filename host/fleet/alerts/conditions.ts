@@ -1,9 +1,9 @@
 /** Turns the sites' open alerts into the conditions from which the gateway's alert manager works. */
 import { Compile } from "typebox/compile";
 import { SEVERITIES } from "../../../protocols/table.ts";
-import { type Condition, isNotice, type Tables } from "../../gateway/features/alerts/records.ts";
-import { Alert } from "../../gateway/features/alerts/schemas.ts";
-import type { AlertView, Silence } from "../../gateway/features/alerts/types.ts";
+import { type Condition, isNotice, type Tables } from "../../model/alerts/records.ts";
+import { Alert } from "../../model/schemas/alerts.ts";
+import type { AlertView, Silence } from "../../model/service/alerts.ts";
 import type { Query } from "../database.ts";
 import { msOf, RANK } from "../queries.ts";
 

@@ -4,18 +4,14 @@
  */
 
 import { isTimeZone } from "../../core/time-zone.ts";
-import { AlertManager } from "../../gateway/features/alerts/alert-manager.ts";
-import type { Origin } from "../../gateway/features/alerts/notifier.ts";
-import { isOpen, keyOf, type Tables } from "../../gateway/features/alerts/records.ts";
-import { occurrences } from "../../gateway/features/alerts/recurring.ts";
-import {
-  type AlertSettings,
-  DEFAULT_SETTINGS,
-  type Receiver,
-} from "../../gateway/features/alerts/settings.ts";
+import { AlertManager } from "../../gateway/alerts/alert-manager.ts";
+import type { Origin } from "../../gateway/alerts/notifier.ts";
+import { occurrences } from "../../gateway/alerts/recurring.ts";
 import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Clock, Logger, Meter, Templates } from "../../io/seams.ts";
+import { isOpen, keyOf, type Tables } from "../../model/alerts/records.ts";
+import { type AlertSettings, DEFAULT_SETTINGS, type Receiver } from "../../model/alerts/settings.ts";
 import { receiverOf, type Ways } from "../../observe/receivers.ts";
 import { DEFAULTS, type FleetConfig } from "../config.ts";
 import type { Query } from "../database.ts";

@@ -1,7 +1,7 @@
 /** Hands the alert manager the alerts that ended before the fleet's receivers could hear of them. */
-import { isIgnored } from "../../gateway/features/alerts/match.ts";
-import { type ClosedBreach, isNotice } from "../../gateway/features/alerts/records.ts";
-import type { AlertSettings } from "../../gateway/features/alerts/settings.ts";
+import { isIgnored } from "../../model/alerts/match.ts";
+import { type ClosedBreach, isNotice } from "../../model/alerts/records.ts";
+import type { AlertSettings } from "../../model/alerts/settings.ts";
 import type { Query } from "../database.ts";
 import { conditionsOf, GROUP, type OpenAlert, readAlerts } from "./conditions.ts";
 import type { LeasedRecords } from "./records.ts";

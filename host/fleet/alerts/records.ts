@@ -1,6 +1,7 @@
 /** The records of the gateway's alert manager, in fleet.records. Only the holder of a lease writes them. */
-import { type Records, type Table, TableMaps, type Tables } from "../../gateway/features/alerts/records.ts";
+
 import type { Clock } from "../../io/seams.ts";
+import { type Records, type Table, TableMaps, type Tables } from "../../model/alerts/records.ts";
 import { type Query, storableJson } from "../database.ts";
 
 /** The holder stops sending early enough for its last notification to end within the lease. */

@@ -2,7 +2,7 @@
 
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
-import { isOpen } from "../../gateway/features/rollouts/types.ts";
+import { isOpen } from "../../model/service/rollouts.ts";
 import type { Query } from "../database.ts";
 import { isStopped, isTemporary, PATIENT, type Progress, progressOf, startRollout } from "../site-steps.ts";
 import { NOW_MS } from "../waves/turns.ts";

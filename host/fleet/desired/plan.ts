@@ -1,9 +1,9 @@
 /** Compares one site with a desired state: what differs and why, and what the server can do about it now. */
 import type { Value } from "../../../protocols/messages.generated.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import { digestOfRules } from "../../gateway/features/fleet-rules/types.ts";
-import { runs, whyAsk, whyNot } from "../../gateway/features/rollouts/plan.ts";
-import { refusalByState } from "../../gateway/features/shadows/refusals.ts";
+import { refusalByState } from "../../gateway/control/outputs/refusals.ts";
+import { runs, whyAsk, whyNot } from "../../gateway/services/rollouts/plan.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
+import { digestOfRules } from "../../model/service/fleet-rules.ts";
 import type { Difference, FleetDevice } from "../types.ts";
 import type { Desired } from "./wanted.ts";
 

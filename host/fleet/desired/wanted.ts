@@ -5,12 +5,12 @@
 import { type Static, Type } from "typebox";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkedRules, FleetRules } from "../../gateway/features/fleet-rules/index.ts";
-import { policyOf } from "../../gateway/features/rollouts/policy.ts";
-import { NewRollout } from "../../gateway/features/rollouts/schemas.ts";
-import type { KeptRelease } from "../../gateway/features/rollouts/types.ts";
-import { fields, ShadowValue, Tag, valuesByName } from "../../gateway/operations/schema-parts.ts";
-import { tagOf } from "../../gateway/tags.ts";
+import { checkedRules, FleetRules } from "../../gateway/services/fleet-rules/index.ts";
+import { policyOf } from "../../gateway/services/rollouts/policy.ts";
+import { fields, ShadowValue, Tag, valuesByName } from "../../model/operations/schema-parts.ts";
+import { NewRollout } from "../../model/schemas/rollouts.ts";
+import type { KeptRelease } from "../../model/service/rollouts.ts";
+import { tagOf } from "../../model/tags.ts";
 import { type Connections, type Query, storableJson } from "../database.ts";
 import { earlyWaves, NewJob, releaseFile } from "../jobs.ts";
 import { IS_ALLOWED, msOf, type Sites } from "../queries.ts";

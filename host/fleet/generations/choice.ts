@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Generation } from "../../../protocols/uplink.ts";
-import { fields, oneOf } from "../../gateway/operations/schema-parts.ts";
+import { fields, oneOf } from "../../model/operations/schema-parts.ts";
 import type { Connections, Query } from "../database.ts";
 import { planOf } from "../desired/plan.ts";
 import { DIFFERENCES_MAX, readDesired, readFacts } from "../desired/review.ts";

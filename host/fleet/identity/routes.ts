@@ -1,7 +1,7 @@
 /** The route that renames a site. */
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
-import { fields } from "../../gateway/operations/schema-parts.ts";
+import { fields } from "../../model/operations/schema-parts.ts";
 import type { FleetConfig } from "../config.ts";
 import { type Database, forRequests } from "../database.ts";
 import { renameSite } from "./rename.ts";

@@ -1,15 +1,15 @@
 /** Gives the gateway's access control the users of fleet.yaml and of the database. */
 import { setTimeout as wait } from "node:timers/promises";
+import { AccessControl } from "../../access/access-control.ts";
+import { type AccessFile, EMPTY_ACCESS } from "../../access/access-file.ts";
+import { asToken, asUser } from "../../access/credentials.ts";
+import { ADDRESS_FAILURES, FAILURES, limiter } from "../../access/keyed-limiter.ts";
+import { ANONYMOUS, type Principal } from "../../access/principal.ts";
 import { accountService } from "../../api/admin/account-service.ts";
 import type { AccountService } from "../../api/admin/schemas.ts";
 import type { GuardOptions } from "../../api/guarded-app.ts";
 import { SESSION_MS, type SessionStore } from "../../api/sessions.ts";
 import type { Core } from "../../core/core.ts";
-import { AccessControl } from "../../gateway/access/access-control.ts";
-import { type AccessFile, EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
-import { asToken, asUser } from "../../gateway/access/credentials.ts";
-import { ADDRESS_FAILURES, FAILURES, limiter } from "../../gateway/access/keyed-limiter.ts";
-import { ANONYMOUS, type Principal } from "../../gateway/access/principal.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import type { Clock } from "../../io/seams.ts";
 import { systemSecrets } from "../../io/secrets.ts";

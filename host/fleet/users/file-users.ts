@@ -1,8 +1,8 @@
 /** Follows the users of fleet.yaml. A file with a mistake can take rights away, but it cannot grant any. */
 import { readFileSync } from "node:fs";
 import { savedText } from "../../../protocols/saved-text.ts";
+import { ROLES } from "../../access/access-file.ts";
 import type { Environment } from "../../config/load.ts";
-import { ROLES } from "../../gateway/access/access-file.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { type FleetUser, loadFleetConfig } from "../config.ts";

@@ -6,8 +6,8 @@
  * of the database's files has the same one, so there only a running instance notices, by the revision.
  */
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { type AccessFile, EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
-import type { AccountStore } from "../../gateway/access/accounts.ts";
+import { type AccessFile, EMPTY_ACCESS } from "../../access/access-file.ts";
+import type { AccountStore } from "../../access/accounts.ts";
 import type { Connections, Query } from "../database.ts";
 import { findSites } from "../identity/names.ts";
 

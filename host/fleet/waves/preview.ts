@@ -1,6 +1,6 @@
 /** Says what a desired state or a job would change, by what the sites last reported. It saves nothing. */
 import type { Static } from "typebox";
-import { isGroup, tagOf } from "../../gateway/tags.ts";
+import { isGroup, tagOf } from "../../model/tags.ts";
 import type { Query } from "../database.ts";
 import { planOf, type SiteFacts } from "../desired/plan.ts";
 import { DIFFERENCES_MAX, readDesired, readFacts } from "../desired/review.ts";

@@ -4,7 +4,7 @@
  */
 
 import { Type } from "typebox";
-import { DEFAULT_POLICY } from "../../gateway/features/rollouts/types.ts";
+import { DEFAULT_POLICY } from "../../model/service/rollouts.ts";
 import type { Query } from "../database.ts";
 import type { Pace } from "../types.ts";
 

@@ -1,5 +1,5 @@
 /** Watches the sites whose turn it is, keeps their deadlines, and stops a job that does harm. */
-import { tagOf } from "../../gateway/tags.ts";
+import { tagOf } from "../../model/tags.ts";
 import { type Connections, type Query, storableJson } from "../database.ts";
 import type { Desired } from "../desired/wanted.ts";
 import { IS_HELD } from "../generations/hold.ts";

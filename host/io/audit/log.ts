@@ -18,8 +18,8 @@ import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { changeText, readText, unreadable } from "../access-store.ts";
+import { giveToFolder, replaceWithoutSync } from "../durable-files.ts";
 import { removeWhenFreeSync, renameWhenFreeSync } from "../machine/busy-files.ts";
-import { giveToFolder, replaceWithoutSync } from "../machine/durable-files.ts";
 import type { Clock, Logger } from "../seams.ts";
 import {
   type AuditWriter,

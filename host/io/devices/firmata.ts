@@ -28,7 +28,7 @@ const ADC_MAX = 1023;
 /** The handshake's limit is the caller's; johnny-five wants one of its own. */
 const NEVER_MS = 2 ** 31 - 1;
 
-/** What hangs at a pin; host/gateway/links/firmata/component.ts says what each means. */
+/** What hangs at a pin; host/gateway/devices/firmata/component.ts says what each means. */
 export interface FirmataPart {
   readonly name: string;
   readonly kind: "sensor" | "thermometer" | "button" | "led" | "relay" | "servo";
@@ -66,7 +66,7 @@ export async function loadFirmata(): Promise<{ readonly five: Five; readonly Fir
   }
 }
 
-/** Speaks Firmata over streams; see FirmataDriver in host/gateway/links/firmata/driver.ts. */
+/** Speaks Firmata over streams; see FirmataDriver in host/gateway/devices/firmata/driver.ts. */
 export function johnnyFive() {
   return {
     open: async (stream: ByteStream, parts: readonly FirmataPart[], handlers: Handlers) => {

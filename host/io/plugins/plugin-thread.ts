@@ -1,7 +1,7 @@
 /**
  * The thread that a plugin lives in: takes a call, answers it, takes the next. What it answers is checked for
  * its size here, so that a plugin cannot bury the gateway under its answer; everything else about it is
- * checked by host/gateway/links/plain/plugin-output.ts.
+ * checked by host/gateway/devices/plain/plugin-output.ts.
  *
  * A trap poisons the instance ("cannot enter component instance"), and so does an answer that could not be
  * lifted: a new one takes its place before the next call.

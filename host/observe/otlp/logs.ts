@@ -3,7 +3,7 @@ import { type SpanContext, TraceFlags } from "@opentelemetry/api";
 import type { Resource } from "@opentelemetry/resources";
 import type { ReadableLogRecord } from "@opentelemetry/sdk-logs";
 import { spanIdOf } from "../../../protocols/trace.ts";
-import type { Applied } from "../../gateway/state/apply-message.ts";
+import type { Applied } from "../../gateway/data/state/apply-message.ts";
 import type { LogLine } from "../../io/seams.ts";
 import { hrTime, type Resources, SCOPE } from "./resources.ts";
 

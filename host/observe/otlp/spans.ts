@@ -1,8 +1,8 @@
 /** Our spans as OpenTelemetry's. Their times and ids are given, so the SDK's Tracer cannot make them. */
 import { type SpanContext, SpanKind, SpanStatusCode, TraceFlags } from "@opentelemetry/api";
 import type { ReadableSpan } from "@opentelemetry/sdk-trace";
-import type { Hop, Span, TraceSummary } from "../../gateway/features/traces/types.ts";
-import { DEVICE_HOPS } from "../../gateway/tracing/message-trace.ts";
+import { DEVICE_HOPS } from "../../gateway/data/tracing/message-trace.ts";
+import type { Hop, Span, TraceSummary } from "../../model/service/traces.ts";
 import { hrTime, type Resources, SCOPE } from "./resources.ts";
 
 const KINDS: Partial<Record<Hop, SpanKind>> = {

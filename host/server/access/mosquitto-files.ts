@@ -1,8 +1,8 @@
 /** Writes the files that make mosquitto enforce the same rules as the embedded broker. */
-import { EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
-import { aclFile, passwordFile } from "../../gateway/access/acl.ts";
+import { EMPTY_ACCESS } from "../../access/access-file.ts";
 import { writeForMosquitto } from "../data/mosquitto-file.ts";
 import { readAccess } from "../setup/access.ts";
+import { aclFile, passwordFile } from "./acl.ts";
 
 export interface MosquittoFiles {
   readonly data: string;

@@ -1,7 +1,8 @@
 /** Remembers and logs which clients the embedded broker turned away, why, and what to do about it. */
+
+import type { LoginRefusal } from "../../access/broker-login.ts";
 import type { RefusedClient } from "../../api/admin/schemas.ts";
 import type { FailedConnection } from "../../broker/listener.ts";
-import type { LoginRefusal } from "../../gateway/access/broker-login.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 
 /** Beyond this number, the client that has been silent for longest is forgotten. */

@@ -1,10 +1,10 @@
 /** Users, tokens and device passwords, as the HTTP API changes them. */
 
 import { setTimeout as wait } from "node:timers/promises";
+import { personBehind } from "../../access/known-secrets.ts";
+import type { Principal } from "../../access/principal.ts";
 import { accountService } from "../../api/admin/account-service.ts";
 import type { AccessService, Changed } from "../../api/admin/schemas.ts";
-import { personBehind } from "../../gateway/access/known-secrets.ts";
-import type { Principal } from "../../gateway/access/principal.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemSecrets } from "../../io/secrets.ts";

@@ -1,10 +1,10 @@
 /** Finds third-party devices on the embedded broker whose family the gateway does not read yet. */
 import type { Config } from "../../config/load.ts";
-import { type Decoder, listOf } from "../../gateway/links/plain/decoder.ts";
-import { decodersOf } from "../../gateway/links/plain/families.ts";
-import { DEFAULT_TOPICS, FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
-import { PAYLOAD_BYTES_MAX } from "../../gateway/links/plain/plain-source.ts";
+import { type Decoder, listOf } from "../../gateway/devices/plain/decoder.ts";
+import { decodersOf } from "../../gateway/devices/plain/families.ts";
+import { PAYLOAD_BYTES_MAX } from "../../gateway/devices/plain/plain-source.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
+import { DEFAULT_TOPICS, FAMILIES, type Family } from "../../model/family-names.ts";
 
 /** The search ends when nobody has asked for this long. Tasmota reports every five minutes. */
 const SEARCH_MS = 600_000;

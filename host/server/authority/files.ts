@@ -9,7 +9,7 @@ import { createPrivateKey, hash, randomBytes, X509Certificate } from "node:crypt
 import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { changeText, readText } from "../../io/access-store.ts";
-import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
+import { replaceWithoutSync } from "../../io/durable-files.ts";
 import { FOR_EVER_MS, type Issued, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
 import {
   type Authorities,

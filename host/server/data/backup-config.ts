@@ -10,7 +10,7 @@ import { dirname, join, resolve, sep, win32 } from "node:path";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { loadDocument } from "../../config/load.ts";
 import { filesNamedIn, settingsIn, variablesNamedIn } from "../../config/references.ts";
-import { MapFile } from "../../gateway/links/modbus/config.ts";
+import { MapFile } from "../../gateway/devices/modbus/config.ts";
 import { findOrigin } from "./config-origin.ts";
 
 export const CONFIG_FOLDER = "backup-config";

@@ -5,9 +5,9 @@
 import { copyFileSync, existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { parseAccess } from "../../gateway/access/access-file.ts";
+import { parseAccess } from "../../access/access-file.ts";
 import { readText } from "../../io/access-store.ts";
-import { replacePrivateFile } from "../../io/machine/durable-files.ts";
+import { replacePrivateFile } from "../../io/durable-files.ts";
 import { accessPath } from "../setup/access.ts";
 
 /** The names that the schedule gives its backups. */

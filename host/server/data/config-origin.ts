@@ -6,7 +6,7 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { dataOf } from "../../config/config-file.ts";
 import { configFilesHere } from "../../config/file-names.ts";
-import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
+import { replaceWithoutSync } from "../../io/durable-files.ts";
 
 export const ORIGIN_FILE = "started-with.json";
 

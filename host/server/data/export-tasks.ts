@@ -1,9 +1,9 @@
 /** What the threads of `tardi export` run. Each reads the database by itself. */
 
 import type { Task } from "../../concurrency/tasks/types.ts";
-import { periodAt } from "../../gateway/features/consumption/periods.ts";
-import type { Period } from "../../gateway/features/consumption/types.ts";
-import { figuresOf } from "../../gateway/features/reports/figures.ts";
+import { periodAt } from "../../gateway/services/consumption/periods.ts";
+import { figuresOf } from "../../gateway/services/reports/figures.ts";
+import type { Period } from "../../model/service/consumption.ts";
 import { TEXT_FORMATS, type TextPoint, type TextResolution } from "../../observe/history-text.ts";
 import { History, type HistoryQuery } from "../../store/history/history.ts";
 import { SummaryReader } from "../../store/history/summaries.ts";

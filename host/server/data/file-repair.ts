@@ -4,12 +4,12 @@
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { appliedEnd } from "../../gateway/state/checkpoint.ts";
+import { appliedEnd } from "../../gateway/data/state/checkpoint.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import type { HistoryFiles } from "../../store/files/history-files.ts";
-import { describePeriod, type FileId, spanOf } from "../../store/files/periods.ts";
 import { Corrections } from "../../store/history/clocks.ts";
 import { mergeSlice } from "../../store/history/exchange.ts";
+import { describePeriod, type FileId, spanOf } from "../../store/history/periods.ts";
 import { allSeries } from "../../store/history/series.ts";
 import { openStore } from "./checked-lmdb.ts";
 import { inBatches } from "./damaged-state.ts";

@@ -6,8 +6,8 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { RESTORED_MARK } from "../../gateway/ports.ts";
 import { removeWhenFreeSync } from "../../io/machine/busy-files.ts";
+import type { RESTORED_MARK } from "../../model/ports.ts";
 
 /** `restored`: the folder came from a backup. `ran-alone`: its gateway last ran outside any site. */
 export type FolderMark = "restored" | "ran-alone" | typeof RESTORED_MARK;

@@ -2,11 +2,11 @@
  * The sources from which a repair restores lost history: a state that is made from the log, and other nodes.
  */
 
-import { decodeRecord } from "../../gateway/ingest/record.ts";
-import { decodeJson } from "../../gateway/state/checkpoint.ts";
-import { DerivedState } from "../../gateway/state/derived-state.ts";
-import { Holes } from "../../gateway/state/holes.ts";
-import { RUN_PREFIX, type SiteRun } from "../../gateway/state/site-runs.ts";
+import { decodeRecord } from "../../gateway/data/ingest/record.ts";
+import { decodeJson } from "../../gateway/data/state/checkpoint.ts";
+import { DerivedState } from "../../gateway/data/state/derived-state.ts";
+import { Holes } from "../../gateway/data/state/holes.ts";
+import { RUN_PREFIX, type SiteRun } from "../../gateway/data/state/site-runs.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Disk } from "../../io/seams.ts";
 import { eraseRange } from "../../store/history/erase.ts";

@@ -20,7 +20,7 @@ import { readConfigText } from "../../config/config-file.ts";
 import { CONFIG_FILES, configFilesHere } from "../../config/file-names.ts";
 import { valueAt } from "../../config/overrides.ts";
 import { filesNamedIn, settingsIn, withPaths } from "../../config/references.ts";
-import { replacePrivateFile, syncPath } from "../../io/machine/durable-files.ts";
+import { replacePrivateFile, syncPath } from "../../io/durable-files.ts";
 import { LOG_FOLDER } from "./backup.ts";
 import { CONFIG_COPY, copyPathOf, FILE_LIST } from "./backup-config.ts";
 import { adviceForMachine } from "./restore-advice.ts";

@@ -3,8 +3,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
-import { LOG_DAMAGE_ALERT } from "../../gateway/runtime/storage-alerts.ts";
+import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
+import { LOG_DAMAGE_ALERT } from "../../gateway/data/errors/storage-alerts.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { onHistoryDamaged } from "../../store/history/damage.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Config } from "../../config/load.ts";
-import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
+import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
 import { stampOf } from "../../io/access-store.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Meter } from "../../io/seams.ts";

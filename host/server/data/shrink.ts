@@ -14,10 +14,9 @@ import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "../../../protocols/crc.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
+import { renameDurably, syncPath } from "../../io/durable-files.ts";
 import type { Entry } from "../../store/files/file-block.ts";
 import { type HistoryFiles, STEP_CHUNKS } from "../../store/files/history-files.ts";
-import { allFiles, periodOf, sizeOf } from "../../store/files/periods.ts";
 import {
   decodePointer,
   encodePointer,
@@ -26,6 +25,7 @@ import {
 } from "../../store/files/sorted-file.ts";
 import { isDamage } from "../../store/history/damage.ts";
 import { beginFiles, FILES_KEY, usesFiles } from "../../store/history/format.ts";
+import { allFiles, periodOf, sizeOf } from "../../store/history/periods.ts";
 import { PAGE_FACTOR } from "../../store/lmdb-state.ts";
 import { SUMS_KEY } from "../../store/state-sums.ts";
 import { DATABASE, SHRINKING, SHRINKING_LIST } from "./checked-lmdb.ts";

@@ -4,7 +4,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { mendText } from "../../io/access-store.ts";
-import { BEFORE, DAMAGED, examineFile } from "../../io/machine/spare-copies.ts";
+import { BEFORE, DAMAGED, examineFile } from "../../io/spare-copies.ts";
 import type { Part } from "./part.ts";
 
 /** Earlier versions wrote these without a copy. Any other file is found by its copy. */

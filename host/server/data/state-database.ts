@@ -11,8 +11,8 @@ import type { Clock, Disk, Logger } from "../../io/seams.ts";
 import type { DiskSpace } from "../../store/disk-space.ts";
 import { HISTORY_FOLDER } from "../../store/files/file-reader.ts";
 import { HistoryFiles } from "../../store/files/history-files.ts";
-import { allFiles, sizeOf } from "../../store/files/periods.ts";
 import { isShrinkDue, usesFiles } from "../../store/history/format.ts";
+import { allFiles, sizeOf } from "../../store/history/periods.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { writeBehind } from "../../store/write-behind.ts";
 import {

@@ -1,8 +1,9 @@
 /** What the checks and the repair know about the entries of a gateway's state database. */
-import { describePeriod, periodOf } from "../../store/files/periods.ts";
+
 import { BLOCKS_PREFIX, deviceOfBlock } from "../../store/history/batches.ts";
 import { isBlockIntact } from "../../store/history/block.ts";
 import { isChunkIntact } from "../../store/history/chunk.ts";
+import { describePeriod, periodOf } from "../../store/history/periods.ts";
 import { digitsOf, placeOf, ROOT } from "../../store/history/streams.ts";
 
 export const CORRECTIONS = `${ROOT}clock/`;

@@ -1,7 +1,7 @@
 /** The changes of states as pages of text. They are few beside readings, so they need no threads. */
 import papaparse from "papaparse";
-import type { StateChange } from "../../gateway/features/devices/types.ts";
-import { type RecordedDevice, stateChanges } from "../../gateway/state/state-history.ts";
+import { type RecordedDevice, stateChanges } from "../../gateway/data/state/state-history.ts";
+import type { StateChange } from "../../model/service/devices.ts";
 import { tagValue } from "../../observe/history-text.ts";
 import { History, type HistoryQuery } from "../../store/history/history.ts";
 import type { Series } from "../../store/history/series.ts";

@@ -7,15 +7,15 @@
  *   4. in a site, the other nodes, once the gateway runs (gateway/copies/backfill.ts).
  */
 
-import { APPLIED_KEY, appliedEnd } from "../../gateway/state/checkpoint.ts";
-import { CLOCK_KEYS, continueClocksAfter } from "../../gateway/state/run-clocks.ts";
-import { updateKeysOf } from "../../gateway/state/saved-rows.ts";
+import { APPLIED_KEY, appliedEnd } from "../../gateway/data/state/checkpoint.ts";
+import { CLOCK_KEYS, continueClocksAfter } from "../../gateway/data/state/run-clocks.ts";
+import { updateKeysOf } from "../../gateway/data/state/saved-rows.ts";
 import type { HistoryFiles } from "../../store/files/history-files.ts";
-import { allFiles, describePeriod, FILE_PREFIX } from "../../store/files/periods.ts";
 import { deviceOfBlock, INDEX_KEY } from "../../store/history/batches.ts";
 import { mergeSlice } from "../../store/history/exchange.ts";
 import { History, TIME_MS_MAX } from "../../store/history/history.ts";
 import { mergeBlocks } from "../../store/history/merge.ts";
+import { allFiles, describePeriod, FILE_PREFIX } from "../../store/history/periods.ts";
 import { clockOf } from "../../store/history/salvage.ts";
 import { allSeries, entriesUnder, type Series } from "../../store/history/series.ts";
 import { HOUR_MS } from "../../store/history/streams.ts";

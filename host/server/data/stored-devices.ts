@@ -3,7 +3,7 @@ import { fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { DeviceRow } from "../../gateway/state/device-row.ts";
+import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
 import { codeFile } from "../../io/code-file.ts";
 
 const READ_MS_MAX = 30_000;

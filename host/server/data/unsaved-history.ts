@@ -2,8 +2,8 @@
  * The readings that a data folder has in its log and not yet in its state: those since the last checkpoint of
  * a gateway that is running, or that was killed.
  */
-import { appliedEnd } from "../../gateway/state/checkpoint.ts";
-import { DerivedState } from "../../gateway/state/derived-state.ts";
+import { appliedEnd } from "../../gateway/data/state/checkpoint.ts";
+import { DerivedState } from "../../gateway/data/state/derived-state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { History } from "../../store/history/history.ts";

@@ -1,5 +1,5 @@
 /** Adds what unsaved-history.ts has read from the log to a state that a running gateway may be writing. */
-import { appliedEnd } from "../../gateway/state/checkpoint.ts";
+import { appliedEnd } from "../../gateway/data/state/checkpoint.ts";
 import { Overlay } from "../../store/overlay.ts";
 import type { StateReader } from "../../store/state-store.ts";
 

@@ -1,6 +1,6 @@
 /** Closes the parts of a node, also after a start that has failed halfway. */
 import type { Clock } from "../../io/seams.ts";
-import { FAILED_MS } from "../process/end-within.ts";
+import { FAILED_MS } from "../end-within.ts";
 
 /** A part adds its closer at the front, so that the parts close in the reverse order of their start. */
 export type Closers = (() => unknown)[];

@@ -1,12 +1,13 @@
 /** What a node reaches outside its site and its thread. Each real part is loaded only when it is used. */
-import type { Learning } from "../../gateway/features/insight/types.ts";
-import type { ReleaseTools } from "../../gateway/features/rollouts/types.ts";
-import type { ModbusConfig } from "../../gateway/links/modbus/config.ts";
-import type { LineBinding } from "../../gateway/links/modbus/modbus-source.ts";
+
+import type { ModbusConfig } from "../../gateway/devices/modbus/config.ts";
+import type { LineBinding } from "../../gateway/devices/modbus/modbus-source.ts";
 import type { portsFor } from "../../io/devices/serial.ts";
 import type { openExternalBroker } from "../../io/mqtt/external-broker.ts";
 import type { ForwardLinkOptions, forwardLink } from "../../io/mqtt/forward-connection.ts";
 import type { Broker } from "../../io/seams.ts";
+import type { Learning } from "../../model/service/insight.ts";
+import type { ReleaseTools } from "../../model/service/rollouts.ts";
 import { receiverOf } from "../../observe/receivers.ts";
 import type { openPluginFile } from "../setup/plugins.ts";
 import { pooledLearning } from "../tasks/learning.ts";

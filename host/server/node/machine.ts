@@ -4,7 +4,7 @@
  */
 import { hostname } from "node:os";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
-import type { Gateway, GatewayOptions } from "../../gateway/options.ts";
+import type { Gateway, GatewayOptions } from "../../gateway/assembly/options.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { ownAddresses } from "../../io/machine/own-addresses.ts";

@@ -1,8 +1,9 @@
 /** Notices that a node must restart because it has entered or left a site. */
-import { every } from "../../gateway/every.ts";
+
+import { isMember } from "../../config/membership-file.ts";
+import { every } from "../../io/every.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
-import { isMember } from "../site/membership-file.ts";
 
 const LOOK_MS = 500;
 

@@ -7,8 +7,8 @@ import { systemClock } from "../../io/clock.ts";
 import { withoutSecrets } from "../../io/yaml/secrets.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { print } from "../../terminal/output.ts";
-import { endWithin, STOP_MS } from "./end-within.ts";
-import { packageVersion } from "./package-version.ts";
+import { endWithin, STOP_MS } from "../end-within.ts";
+import { packageVersion } from "../package-version.ts";
 
 export async function fleetCommand(options: {
   readonly config?: string;

@@ -5,16 +5,16 @@
 
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
-import { codeOf } from "../../gateway/ports.ts";
+import { isMember } from "../../config/membership-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { collectGarbageNow } from "../../io/machine/small-heap.ts";
+import { codeOf } from "../../model/ports.ts";
 import { note, progress } from "../../terminal/output.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
 import { whenSiteChanged } from "../node/site-change.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
 import { SettingsKeeper } from "../settings/keeper.ts";
-import { isMember } from "../site/membership-file.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
 import { type Hangups, listenForHangups } from "./hangup.ts";
 import { endWithStarter } from "./lifeline.ts";
 import { becomeCommand } from "./restart-in-place.ts";

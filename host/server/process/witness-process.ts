@@ -5,17 +5,17 @@
 import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
+import { readMembership } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { note } from "../../terminal/output.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
 import { systemMachine } from "../node/machine.ts";
 import type { BoxOptions } from "../site/inviting.ts";
 import { takeUp } from "../site/joining.ts";
-import { readMembership } from "../site/membership-file.ts";
 import { openSiteBox } from "../site/site-node.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
 
 /** Exit code. Runs until it is told to stop. */
 export async function witnessCommand(

@@ -6,12 +6,12 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { every } from "../../gateway/every.ts";
-import type { ProxyProblem } from "../../gateway/features/alerts/settings.ts";
 import { readText } from "../../io/access-store.ts";
+import { giveToFolder } from "../../io/durable-files.ts";
+import { every } from "../../io/every.ts";
 import { removeWhenFreeSync, renameWhenFreeSync } from "../../io/machine/busy-files.ts";
-import { giveToFolder } from "../../io/machine/durable-files.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
+import type { ProxyProblem } from "../../model/alerts/settings.ts";
 
 const NAME = /^proxy-[0-9a-f-]{36}\.json$/;
 const LOOK_MS = 1000;

@@ -1,10 +1,10 @@
 /** Adds a proxy's entries to the audit log of the data folder, once a second. */
 import { resolve } from "node:path";
-import { Audit, type AuditEntry } from "../../gateway/access/audit.ts";
-import { every } from "../../gateway/every.ts";
+import { Audit, type AuditEntry } from "../../access/audit.ts";
 import { appendAudit } from "../../io/audit/log.ts";
+import { every } from "../../io/every.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
-import type { ProxyAudit } from "../../proxy/audit.ts";
+import type { ProxyAudit } from "../../library/proxy/audit.ts";
 
 const WRITE_MS = 1000;
 /** Beyond this, entries are only counted, and the log gets their number. */

@@ -2,12 +2,12 @@
 import { hostname } from "node:os";
 import { SpanKind } from "@opentelemetry/api";
 import type { Config } from "../../config/load.ts";
-import { TRACING_DEFAULTS } from "../../gateway/features/traces/config.ts";
+import { TRACING_DEFAULTS } from "../../gateway/services/traces/config.ts";
+import type { ProxyParts } from "../../library/proxy/settings.ts";
+import { type HttpSpan, ProxyTracer } from "../../library/proxy/tracing.ts";
 import { serviceResource } from "../../observe/otlp/resources.ts";
 import { endedSpan } from "../../observe/otlp/spans.ts";
-import type { ProxyParts } from "../../proxy/settings.ts";
-import { type HttpSpan, ProxyTracer } from "../../proxy/tracing.ts";
-import { packageVersion } from "../process/package-version.ts";
+import { packageVersion } from "../package-version.ts";
 import { type OtlpConfig, type OtlpFlowParts, openOtlpFlow } from "../setup/otlp-sender.ts";
 
 const KINDS = { server: SpanKind.SERVER, client: SpanKind.CLIENT } as const;

@@ -5,10 +5,10 @@ import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import type { Core } from "../../core/core.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
-import { announce, followOffers, type Offer, type Registration } from "../../proxy/discovery.ts";
-import type { Address } from "../../proxy/instance.ts";
-import type { Box } from "../../proxy/settings.ts";
-import { type Judged, shareVerdicts } from "../../proxy/shared-verdicts.ts";
+import { announce, followOffers, type Offer, type Registration } from "../../library/proxy/discovery.ts";
+import type { Address } from "../../library/proxy/instance.ts";
+import type { Box } from "../../library/proxy/settings.ts";
+import { type Judged, shareVerdicts } from "../../library/proxy/shared-verdicts.ts";
 import { type ProxyMember, type SiteMembers, STORE_MS } from "./site-members.ts";
 
 export interface ProxySite {

@@ -10,12 +10,17 @@ import type { SharedStore } from "../../cluster/client/shared-store.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { Config } from "../../config/load.ts";
+import {
+  type Membership,
+  membershipPath,
+  openIdentity,
+  readMembership,
+} from "../../config/membership-file.ts";
 import { changeText, watchedFile } from "../../io/access-store.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { createIdentity, type Identity, identityOf } from "../../io/tls/identity.ts";
-import { jsonOf, keepPublished, type Parts } from "../../proxy/discovery.ts";
+import { jsonOf, keepPublished, type Parts } from "../../library/proxy/discovery.ts";
 import { openMemberClient } from "../site/member-client.ts";
-import { type Membership, membershipPath, openIdentity, readMembership } from "../site/membership-file.ts";
 import { addressAt, ownHost } from "../site/own-address.ts";
 import { configuredAccess } from "../site/site-access.ts";
 

@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import type { Logger } from "../../io/seams.ts";
-import type { Verdicts } from "../../proxy/route.ts";
+import type { Verdicts } from "../../library/proxy/route.ts";
 
 /** Throws CONFIG_INVALID, FILE_UNREADABLE. */
 export function openVerdicts(data: string, logger: Logger): Verdicts & { written(): Promise<void> } {

@@ -2,7 +2,7 @@
 import { dirname, resolve } from "node:path";
 import { openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
-import { someOf } from "../../gateway/features/declared/items.ts";
+import { someOf } from "../../gateway/services/declared/items.ts";
 import { type Finding, finding } from "../finding.ts";
 import { differencesIn } from "./file-edits.ts";
 import { type FolderDifference, recordDifferences, withGateway } from "./folder.ts";

@@ -24,10 +24,10 @@ import {
   withoutOrphans,
 } from "../../config/versions.ts";
 import { changeVersions, readVersions, stampOf } from "../../config/versions-file.ts";
-import { every } from "../../gateway/every.ts";
-import { conflictAlert, someOf } from "../../gateway/features/declared/items.ts";
-import type { Gateway } from "../../gateway/options.ts";
+import type { Gateway } from "../../gateway/assembly/options.ts";
+import { conflictAlert, someOf } from "../../gateway/services/declared/items.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
+import { every } from "../../io/every.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";

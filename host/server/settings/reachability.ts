@@ -1,7 +1,7 @@
 /** Whether a gateway still reaches what it reached before a change of its settings. */
 
 import type { Version } from "../../config/versions.ts";
-import type { Gateway } from "../../gateway/options.ts";
+import type { Gateway } from "../../gateway/assembly/options.ts";
 
 type Examined = Pick<Gateway, "health" | "info">;
 

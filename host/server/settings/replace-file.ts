@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { renameDurably, syncPath } from "../../io/machine/durable-files.ts";
+import { renameDurably, syncPath } from "../../io/durable-files.ts";
 
 /** The file keeps its mode, and under sudo its owner. */
 export async function replaceFile(name: string, text: string): Promise<void> {

@@ -2,8 +2,8 @@
 import { type ConfigFile, currentConfig } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import { droppedNegationsOf, placeOfSetting } from "../../config/setting-lines.ts";
-import { checkRules, type RuleDoubt } from "../../gateway/features/rule-checks/check-rules.ts";
-import type { DeviceRow } from "../../gateway/state/device-row.ts";
+import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
+import { checkRules, type RuleDoubt } from "../../gateway/services/rule-checks/check-rules.ts";
 import { dotted } from "../../io/yaml/path.ts";
 
 export type DeviceRows = ReadonlyMap<string, DeviceRow>;

@@ -5,25 +5,21 @@
 
 import { join, resolve } from "node:path";
 import { ERRORS } from "../../../protocols/table.ts";
-import type { Config, Known } from "../../config/load.ts";
-import type { Core } from "../../core/core.ts";
-import { AccessControl } from "../../gateway/access/access-control.ts";
-import { type AccessFile, EMPTY_ACCESS, parseAccess } from "../../gateway/access/access-file.ts";
-import { Audit } from "../../gateway/access/audit.ts";
+import { AccessControl } from "../../access/access-control.ts";
+import { type AccessFile, EMPTY_ACCESS, parseAccess } from "../../access/access-file.ts";
+import { Audit } from "../../access/audit.ts";
 import {
   type Authentication,
   hasSomebody,
   parseAuthentication,
   serializeAuthentication,
   type WayIn,
-} from "../../gateway/access/authentication.ts";
-import {
-  ADDRESS_FAILURES,
-  FAILURES,
-  type KeyedLimiter,
-  limiter,
-} from "../../gateway/access/keyed-limiter.ts";
-import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
+} from "../../access/authentication.ts";
+import { ADDRESS_FAILURES, FAILURES, type KeyedLimiter, limiter } from "../../access/keyed-limiter.ts";
+import type { Config, Known } from "../../config/load.ts";
+import { isMember } from "../../config/membership-file.ts";
+import type { Core } from "../../core/core.ts";
+import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
 import { changeText, readText, watchedFile } from "../../io/access-store.ts";
 import type { AuditArchive } from "../../io/audit/entry.ts";
 import { AuditLog } from "../../io/audit/log.ts";
@@ -31,7 +27,6 @@ import { exportAudit, searchAudit } from "../../io/audit/search.ts";
 import type { Clock, Logger, Secrets } from "../../io/seams.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { redact } from "../../observe/logger.ts";
-import { isMember } from "../site/membership-file.ts";
 
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;

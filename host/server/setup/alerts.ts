@@ -1,10 +1,10 @@
 /** The section `alerts` as the gateway takes it: with receivers that reach real servers. */
 
 import type { Config } from "../../config/load.ts";
-import type { AlertSettings, AlertsOptions } from "../../gateway/features/alerts/settings.ts";
 import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Broker, Templates } from "../../io/seams.ts";
+import type { AlertSettings, AlertsOptions } from "../../model/alerts/settings.ts";
 import type { Machine } from "../node/machine.ts";
 import { problemReader } from "../proxy/problems-file.ts";
 import type { ShareParts } from "../site/device-ownership.ts";

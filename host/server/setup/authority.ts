@@ -10,10 +10,10 @@ import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import { AUTO_TLS, HOST_NAME } from "../../config/sections/authority.ts";
-import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
 import { changeText, readText } from "../../io/access-store.ts";
-import { replaceWithoutSync } from "../../io/machine/durable-files.ts";
+import { replaceWithoutSync } from "../../io/durable-files.ts";
 import { generateKey, issueCertificate, type KeyKind } from "../../io/tls/issue.ts";
+import { BELIEVED_FROM_MS } from "../../model/wall-clock.ts";
 import { inState } from "../authority/authorities.ts";
 import {
   authoritiesPath,

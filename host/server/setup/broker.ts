@@ -2,27 +2,27 @@
 
 import { resolve } from "node:path";
 import { bridgeTopic } from "../../../protocols/topic.ts";
+import type { AccessControl } from "../../access/access-control.ts";
+import type { Audit } from "../../access/audit.ts";
+import { auditCommands, auditedLogin } from "../../access/broker-audit.ts";
+import { type BrokerLoginOptions, brokerLogin, isStillConnected } from "../../access/broker-login.ts";
+import type { KeyedLimiter } from "../../access/keyed-limiter.ts";
 import { bearerCheck, isLoopback } from "../../api/access.ts";
 import { openEmbeddedBroker } from "../../broker/embedded-broker.ts";
 import type { Config } from "../../config/load.ts";
 import { furtherListeners } from "../../config/sections/listeners.ts";
 import type { Core } from "../../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../../core/policy/backoff.ts";
-import type { AccessControl } from "../../gateway/access/access-control.ts";
-import { topicRules } from "../../gateway/access/acl.ts";
-import type { Audit } from "../../gateway/access/audit.ts";
-import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.ts";
-import { type BrokerLoginOptions, brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
-import type { KeyedLimiter } from "../../gateway/access/keyed-limiter.ts";
-import { readCarried } from "../../gateway/ingest/carried-journal.ts";
-import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
+import { readCarried } from "../../gateway/data/ingest/carried-journal.ts";
+import { namedTopics } from "../../gateway/devices/plain/named-topics.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
+import { topicRules } from "../access/acl.ts";
 import type { RefusedAttempt, RefusedClients } from "../access/refused-clients.ts";
 import type { Closers } from "../node/closers.ts";
 import type { Machine } from "../node/machine.ts";
-import { packageVersion } from "../process/package-version.ts";
+import { packageVersion } from "../package-version.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 
 /** A revoked device or user is gone from the broker after so long at the latest. */

@@ -8,13 +8,13 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { LOOK_MS, ServerCertificate } from "../../api/server-certificate.ts";
 import type { Config } from "../../config/load.ts";
 import { AUTO_TLS } from "../../config/sections/authority.ts";
-import { every } from "../../gateway/every.ts";
-import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
-import { BELIEVED_FROM_MS } from "../../gateway/time/wall-clock.ts";
+import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
+import { every } from "../../io/every.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
+import { BELIEVED_FROM_MS } from "../../model/wall-clock.ts";
 import { serverKeyPath } from "../authority/files.ts";
 import { canRenew, findSplit, renewIfDue, rsaFileOf } from "./authority.ts";
 

@@ -1,10 +1,10 @@
 /** Starts the features that the configuration turns on. Each loads its implementation only then. */
 
 import type { Config } from "../../config/load.ts";
-import type { DeclaredFeature } from "../../gateway/declaration.ts";
-import * as FEATURES from "../../gateway/feature-list.ts";
-import { namedTopics } from "../../gateway/links/plain/named-topics.ts";
-import type { Additions, StartParts } from "../../gateway/start-parts.ts";
+import * as FEATURES from "../../gateway/assembly/feature-list.ts";
+import { namedTopics } from "../../gateway/devices/plain/named-topics.ts";
+import type { DeclaredFeature } from "../../gateway/feature-api/declaration.ts";
+import type { Additions, StartParts } from "../../gateway/feature-api/start-parts.ts";
 
 /** `settings` returns the configuration with the live changes that have been applied. */
 export async function startFeatures(

@@ -1,10 +1,10 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
 import { appendFileSync, existsSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
+import { loginName } from "../../access/password.ts";
 import { readConfigText } from "../../config/config-file.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
-import { loginName } from "../../gateway/access/password.ts";
 import { readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note } from "../../terminal/output.ts";

@@ -2,13 +2,13 @@
 
 import { statfs } from "node:fs/promises";
 import { cpus, freemem, totalmem, uptime } from "node:os";
-import { every } from "../../gateway/every.ts";
-import type { MachineResources } from "../../gateway/machine.ts";
+import { every } from "../../io/every.ts";
 import { memoryLimits, processorLimit } from "../../io/machine/cgroup.ts";
 import { blockDeviceOf, DiskWear } from "../../io/machine/disk-wear.ts";
 import { detectPlatform } from "../../io/machine/platform.ts";
 import { systemProbe } from "../../io/machine/process-probe.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { MachineResources } from "../../model/service/machine.ts";
 
 export const SAMPLE_MS = 5000;
 const WEAR_MS = 60_000;

@@ -1,8 +1,8 @@
 /** What the machine offers to the features. Each part is loaded only when a feature asks for it. */
 
+import type { Audit } from "../../access/audit.ts";
 import type { Config } from "../../config/load.ts";
-import type { Audit } from "../../gateway/access/audit.ts";
-import type { MachineServices } from "../../gateway/start-parts.ts";
+import type { MachineServices } from "../../gateway/feature-api/start-parts.ts";
 import type { Election } from "../site/site-options.ts";
 import { openAlerts } from "./alerts.ts";
 import type { OtlpParts } from "./otlp.ts";

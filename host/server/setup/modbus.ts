@@ -1,7 +1,7 @@
 /** Connects the section `modbus` to this machine's serial ports and network. */
 import { mapBinder } from "../../config/modbus-maps.ts";
-import type { ModbusConfig } from "../../gateway/links/modbus/config.ts";
-import { type LineBinding, ModbusSource } from "../../gateway/links/modbus/modbus-source.ts";
+import type { ModbusConfig } from "../../gateway/devices/modbus/config.ts";
+import { type LineBinding, ModbusSource } from "../../gateway/devices/modbus/modbus-source.ts";
 import { modbusSerial } from "../../io/devices/modbus.ts";
 import { loadSerial, systemSerial, tcpAddress } from "../../io/devices/serial.ts";
 import { nodeNetwork } from "../../io/network.ts";

@@ -1,12 +1,12 @@
 /** What looks at a running gateway from outside: metrics, Home Assistant, backups. */
 
 import type { Config } from "../../config/load.ts";
-import type { Gateway } from "../../gateway/options.ts";
+import type { Gateway } from "../../gateway/assembly/options.ts";
 import type { Broker, Clock } from "../../io/seams.ts";
 import { observeFleet } from "../../observe/fleet-metrics.ts";
 import type { Metrics } from "../../observe/metrics.ts";
 import { observeService } from "../../observe/service-metrics.ts";
-import { packageVersion } from "../process/package-version.ts";
+import { packageVersion } from "../package-version.ts";
 import { type MachineOptions, observeMachine } from "./machine-metrics.ts";
 
 interface Parts extends Pick<MachineOptions, "certificatesEnd"> {

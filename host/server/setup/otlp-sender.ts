@@ -3,7 +3,7 @@
  */
 import type { Resource } from "@opentelemetry/resources";
 import type { Config } from "../../config/load.ts";
-import { every } from "../../gateway/every.ts";
+import { every } from "../../io/every.ts";
 import { OtlpSender, type Signal } from "../../io/http/otlp.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import type { LeveledLogger } from "../../observe/logger.ts";

@@ -1,13 +1,13 @@
 /** A gateway's traces, logs and metrics on their way to an OTLP receiver; loaded where one is configured. */
 import { hostname } from "node:os";
-import type { Feature } from "../../gateway/features/feature.ts";
-import type { TracingOptions } from "../../gateway/tracing/tracer.ts";
+import type { TracingOptions } from "../../gateway/data/tracing/tracer.ts";
+import type { Feature } from "../../gateway/feature-api/feature.ts";
 import type { LeveledLogger } from "../../observe/logger.ts";
 import type { Metrics } from "../../observe/metrics.ts";
 import { deviceRecord } from "../../observe/otlp/logs.ts";
 import { Resources } from "../../observe/otlp/resources.ts";
 import { readableSpan } from "../../observe/otlp/spans.ts";
-import { packageVersion } from "../process/package-version.ts";
+import { packageVersion } from "../package-version.ts";
 import { type OtlpConfig, openOtlpFlow } from "./otlp-sender.ts";
 
 export interface OtlpParts {

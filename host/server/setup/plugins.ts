@@ -8,8 +8,8 @@ import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
-import type { Decoder } from "../../gateway/links/plain/decoder.ts";
-import { pluginDecoder } from "../../gateway/links/plain/plugin-decoder.ts";
+import type { Decoder } from "../../gateway/devices/plain/decoder.ts";
+import { pluginDecoder } from "../../gateway/devices/plain/plugin-decoder.ts";
 import { COMPONENT_BYTES_MAX, openPlugin } from "../../io/plugins/plugin-worker.ts";
 import type { Clock, Meter, PluginRunner } from "../../io/seams.ts";
 

@@ -3,7 +3,7 @@
 import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
-import { REOPEN } from "../../gateway/links/serial-link.ts";
+import { REOPEN } from "../../gateway/devices/links/serial-link.ts";
 import type { Machine } from "../node/machine.ts";
 import type { WifiParts } from "./wifi.ts";
 

@@ -1,8 +1,8 @@
 /** The gateway's section `wifi`: each of its devices gets a serial link, whose port is its connection. */
 
+import type { AccessControl } from "../../access/access-control.ts";
 import type { Config } from "../../config/load.ts";
-import type { AccessControl } from "../../gateway/access/access-control.ts";
-import type { SerialOptions } from "../../gateway/links/serial-links.ts";
+import type { SerialOptions } from "../../gateway/devices/links/serial-links.ts";
 import { WifiListener, wifiKey } from "../../io/devices/wifi-listener.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 

@@ -2,8 +2,8 @@
 import { lookup, Resolver } from "node:dns/promises";
 import { parseAddress } from "../../cluster/address.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
+import { MEMBER_PORT } from "../../config/membership-file.ts";
 import type { Clock } from "../../io/seams.ts";
-import { MEMBER_PORT } from "./membership-file.ts";
 import { addressAt } from "./own-address.ts";
 
 /** Seeds come first, so that a flood of announcements cannot crowd them out. */

@@ -3,11 +3,11 @@ import { parseAddress } from "../../cluster/address.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import { type Membership, openIdentity } from "../../config/membership-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Clock, Network } from "../../io/seams.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
 import type { Machine } from "../node/machine.ts";
-import { type Membership, openIdentity } from "./membership-file.ts";
 
 const ANSWER_MS = 2_000;
 

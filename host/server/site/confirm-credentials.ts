@@ -1,10 +1,10 @@
 /** Finds out whether a change of this node's credentials has reached the other nodes of its site. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { entriesOf } from "../../gateway/access/access-entries.ts";
-import { EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
+import { entriesOf } from "../../access/access-entries.ts";
+import { EMPTY_ACCESS } from "../../access/access-file.ts";
+import type { Membership } from "../../config/membership-file.ts";
 import { readAccess } from "../setup/access.ts";
 import { askMembers } from "./ask-nodes.ts";
-import type { Membership } from "./membership-file.ts";
 import { digestOf } from "./shared-users.ts";
 
 /** A change takes about two seconds: one for this node to notice it, and one for the others. */

@@ -15,7 +15,7 @@ import {
 } from "../../cluster/ownership/membership.ts";
 import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
-import type { DeviceShare, OpenShare } from "../../gateway/runtime/ownership-gate.ts";
+import type { DeviceShare, OpenShare } from "../../gateway/data/storing/ownership-gate.ts";
 import { readText } from "../../io/access-store.ts";
 import type { Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { SiteAccess } from "./site-access.ts";

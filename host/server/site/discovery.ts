@@ -4,7 +4,7 @@ import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { Locator } from "../../cluster/members/locator.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import { every } from "../../gateway/every.ts";
+import { every } from "../../io/every.ts";
 import type { Logger } from "../../io/seams.ts";
 import type { Identity } from "../../io/tls/identity.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";

@@ -4,10 +4,10 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
+import { readMembership, setMembershipAside } from "../../config/membership-file.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { note } from "../../terminal/output.ts";
 import { askMembers } from "./ask-nodes.ts";
-import { readMembership, setMembershipAside } from "./membership-file.ts";
 
 /** Throws REQUEST_INVALID where it is alone, or the others still decide. */
 export async function aloneCommand(options: {

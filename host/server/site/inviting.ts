@@ -8,6 +8,13 @@ import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { invite } from "../../cluster/members/invitations.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { configOf } from "../../config/config-file.ts";
+import {
+  MEMBER_PORT,
+  type Membership,
+  openIdentity,
+  readMembership,
+  writeMembership,
+} from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { nodeDisk } from "../../io/disk.ts";
@@ -15,13 +22,6 @@ import { systemSecrets } from "../../io/secrets.ts";
 import { progress } from "../../terminal/output.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";
 import { openMemberClient } from "./member-client.ts";
-import {
-  MEMBER_PORT,
-  type Membership,
-  openIdentity,
-  readMembership,
-  writeMembership,
-} from "./membership-file.ts";
 import { addressAt, ownHost, ownName } from "./own-address.ts";
 
 export interface BoxOptions {

@@ -7,12 +7,6 @@ import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
 import { configOf, currentConfig } from "../../config/config-file.ts";
-import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
-import { note } from "../../terminal/output.ts";
-import { setMark } from "../data/folder-marks.ts";
-import { type Machine, systemMachine } from "../node/machine.ts";
-import { keepAuthority } from "../setup/authority.ts";
-import type { BoxOptions } from "./inviting.ts";
 import {
   isMember,
   MEMBER_PORT,
@@ -20,7 +14,13 @@ import {
   readRemoval,
   setMembershipAside,
   writeMembership,
-} from "./membership-file.ts";
+} from "../../config/membership-file.ts";
+import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
+import { note } from "../../terminal/output.ts";
+import { setMark } from "../data/folder-marks.ts";
+import { type Machine, systemMachine } from "../node/machine.ts";
+import { keepAuthority } from "../setup/authority.ts";
+import type { BoxOptions } from "./inviting.ts";
 import { ownName } from "./own-address.ts";
 import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";
 

@@ -1,6 +1,7 @@
 /** Lists the nodes on the network, and marks those that are members of this node's site. */
+
+import { readMembership } from "../../config/membership-file.ts";
 import { askAll } from "./find-nodes.ts";
-import { readMembership } from "./membership-file.ts";
 
 type Found = Awaited<Awaited<ReturnType<typeof askAll>>[number]>;
 

@@ -1,9 +1,9 @@
 /** A client of the site's store for commands on a box: it shows the box's own certificate. */
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { openClient } from "../../cluster/client/open-client.ts";
+import { type Membership, openIdentity } from "../../config/membership-file.ts";
 import { memberNetwork } from "../../io/tls/member-port.ts";
 import type { Machine } from "../node/machine.ts";
-import { type Membership, openIdentity } from "./membership-file.ts";
 
 /** `timeoutMs`: a gateway that was alone has to begin anew first. */
 export async function openMemberClient(

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../cluster/coordination/followed.ts";
-import { SLOTS } from "../../gateway/ingest/adapter-boots.ts";
+import { SLOTS } from "../../gateway/data/ingest/adapter-boots.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import type { Clock, Dispose, Random } from "../../io/seams.ts";
 

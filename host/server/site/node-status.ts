@@ -1,6 +1,6 @@
 /** What a gateway says of itself when a box of its site asks. */
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
-import type { Gateway } from "../../gateway/options.ts";
+import type { Gateway } from "../../gateway/assembly/options.ts";
 
 export function boxStatus(service: Gateway): Pick<BoxStatus, "gateway"> {
   const { shared, forwarder } = service.info();

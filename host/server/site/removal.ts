@@ -22,10 +22,10 @@ import {
   leavingOf,
 } from "../../cluster/members/leaving.ts";
 import type { Member } from "../../cluster/members/member.ts";
+import { readRemoval, writeRemoval } from "../../config/membership-file.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { ByteStream, Dispose } from "../../io/seams.ts";
 import { type MemberPort, REMOVAL_PROTOCOL } from "../../io/tls/member-port.ts";
-import { readRemoval, writeRemoval } from "./membership-file.ts";
 import type { BoxParts } from "./node-parts.ts";
 import { forgetMember } from "./remove-node.ts";
 import type { Handover } from "./site-access.ts";

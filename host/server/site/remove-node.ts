@@ -6,6 +6,7 @@ import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { beginLeaving, endLeaving, findLeaving, HANDOVER_MS } from "../../cluster/members/leaving.ts";
 import { type Member, membersOf, removeMember } from "../../cluster/members/member.ts";
 import type { AskedBox } from "../../cluster/members/site-boxes.ts";
+import { type Membership, readRemoval } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { nextStep } from "../../terminal/next-step.ts";
@@ -13,7 +14,6 @@ import { type Machine, systemMachine } from "../node/machine.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { forgetCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";
-import { type Membership, readRemoval } from "./membership-file.ts";
 
 /** How long the command waits for a running node to hand over. The node goes on with it afterwards. */
 const WAIT_MS = 60_000;

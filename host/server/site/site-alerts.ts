@@ -1,7 +1,7 @@
 /** Where the boxes of a site keep their alerts, and how they choose the one that sends. */
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
-import type { SiteAlerts } from "../../gateway/features/alerts/settings.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
+import type { SiteAlerts } from "../../model/alerts/settings.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import { copyingGateways } from "./log-replication.ts";
 import type { SiteAccess } from "./site-access.ts";

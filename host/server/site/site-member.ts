@@ -1,8 +1,8 @@
 /** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its boxes. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
+import { readMembership } from "../../config/membership-file.ts";
 import { embeddedUrl } from "./broker-url.ts";
-import { readMembership } from "./membership-file.ts";
 import { settingsFor } from "./settings/common-keys.ts";
 import type { SiteAccess } from "./site-access.ts";
 import { openSiteBox, type SiteBoxParts } from "./site-node.ts";

@@ -9,6 +9,14 @@ import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { answer } from "../../cluster/members/greeting.ts";
 import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
+import {
+  type Membership,
+  memberFolder,
+  openIdentity,
+  readRemoval,
+  removedError,
+  writeMembership,
+} from "../../config/membership-file.ts";
 import type { Core } from "../../core/core.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Dispose, Logger } from "../../io/seams.ts";
@@ -20,14 +28,6 @@ import type { HintSources } from "./address-hints.ts";
 import { admit } from "./admission.ts";
 import { askBox, askBoxes } from "./ask-nodes.ts";
 import { openDiscovery } from "./discovery.ts";
-import {
-  type Membership,
-  memberFolder,
-  openIdentity,
-  readRemoval,
-  removedError,
-  writeMembership,
-} from "./membership-file.ts";
 import { Removal } from "./removal.ts";
 import { shareSettings } from "./settings/follow.ts";
 import { shareAuthority } from "./shared-authority.ts";

@@ -1,11 +1,11 @@
 /** What a gateway needs besides where its site has several: each part is loaded only there. */
 
 import type { Config } from "../../config/load.ts";
-import type { GatewayOptions } from "../../gateway/options.ts";
+import { isMember } from "../../config/membership-file.ts";
+import type { GatewayOptions } from "../../gateway/assembly/options.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { ShareParts } from "./device-ownership.ts";
 import type { CopiesSetup } from "./log-replication.ts";
-import { isMember } from "./membership-file.ts";
 import type { SiteAccess } from "./site-access.ts";
 import type { SiteBoxParts } from "./site-node.ts";
 

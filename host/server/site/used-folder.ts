@@ -16,11 +16,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { decodeRecord } from "../../gateway/ingest/record.ts";
-import { chipIdOf } from "../../gateway/ingest/session.ts";
-import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
-import { decodeRow } from "../../gateway/state/device-row.ts";
-import { SiteRuns } from "../../gateway/state/site-runs.ts";
+import { isMember } from "../../config/membership-file.ts";
+import { decodeRecord } from "../../gateway/data/ingest/record.ts";
+import { chipIdOf } from "../../gateway/data/ingest/session.ts";
+import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/data/state/checkpoint.ts";
+import { decodeRow } from "../../gateway/data/state/device-row.ts";
+import { SiteRuns } from "../../gateway/data/state/site-runs.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
@@ -29,7 +30,6 @@ import { note } from "../../terminal/output.ts";
 import { DATABASE } from "../data/checked-lmdb.ts";
 import { hasMark } from "../data/folder-marks.ts";
 import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";
-import { isMember } from "./membership-file.ts";
 
 export interface UsedFolder {
   /** Devices without a chip ID that it heard alone. The site must know none of them. */

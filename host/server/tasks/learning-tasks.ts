@@ -1,9 +1,10 @@
 /** What the thread of learning.ts runs. */
-import type { Learning } from "../../gateway/features/insight/types.ts";
+
 import { forecastBy } from "../../insight/forecast/forecast.ts";
 import { modelsOf } from "../../insight/forecast/models.ts";
 import { oddOnes as oddOnesBy } from "../../insight/outliers/odd-ones.ts";
 import { loadForecastLibraries } from "../../io/models/forecast-libraries.ts";
+import type { Learning } from "../../model/service/insight.ts";
 
 export const forecast: Learning["forecast"] = async ({ values, ...options }) =>
   forecastBy(modelsOf(await loadForecastLibraries()), values, options);

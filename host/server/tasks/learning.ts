@@ -1,7 +1,7 @@
 /** A gateway fits models on a thread of the task pool, whose memory goes when nobody asks. */
 import type { TaskPool } from "../../concurrency/tasks/types.ts";
-import type { Learning } from "../../gateway/features/insight/types.ts";
 import { codeFile } from "../../io/code-file.ts";
+import type { Learning } from "../../model/service/insight.ts";
 import type * as tasks from "./learning-tasks.ts";
 
 const POOL = { threads: 1, pendingMax: 8 };

@@ -10,7 +10,7 @@ import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
 import { updatableBoard } from "../../../boards/toolchain/release/targets.ts";
 import { detailedTrapText } from "../../../boards/toolchain/trap-text.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import type { KeptRelease, ReleaseInspection } from "../../gateway/features/rollouts/types.ts";
+import type { KeptRelease, ReleaseInspection } from "../../model/service/rollouts.ts";
 
 /** All rollouts share one value of the store. */
 const CHANGES_MAX = 10;

@@ -3,8 +3,8 @@
  * side by side, and the compiler's memory goes with its idle thread.
  */
 import type { TaskPool } from "../../concurrency/tasks/types.ts";
-import type { ReleaseTools } from "../../gateway/features/rollouts/types.ts";
 import { codeFile } from "../../io/code-file.ts";
+import type { ReleaseTools } from "../../model/service/rollouts.ts";
 import type * as tasks from "./release-tasks.ts";
 
 const POOL = { threads: 2, pendingMax: 32 };

@@ -1,8 +1,8 @@
 /** The uplink's part of `tardi doctor`: it logs in as the forwarder does, publishes, and subscribes. */
 import { randomBytes } from "node:crypto";
 import { BRIDGE, bridgeTopic } from "../../../protocols/topic.ts";
-import type { ForwardConfig, Kind } from "../../gateway/features/forwarding/config.ts";
-import { uplinkMessage } from "../../gateway/features/forwarding/forwarder-message.ts";
+import type { ForwardConfig, Kind } from "../../gateway/services/forwarding/config.ts";
+import { uplinkMessage } from "../../gateway/services/forwarding/forwarder-message.ts";
 import { loginProblem } from "../../io/mqtt/connect-errors.ts";
 import { payloadDigest } from "../../io/mqtt/payload-digest.ts";
 import type { MqttVersion } from "../../io/mqtt/publish-packets.ts";

@@ -1,9 +1,9 @@
 /** Sets the uplink up. It is loaded only if the configuration has the section `forward`. */
 import { bridgeTopic } from "../../../protocols/topic.ts";
-import type { Audit } from "../../gateway/access/audit.ts";
-import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
-import type { ForwardingOptions } from "../../gateway/features/forwarding/forwarding.ts";
-import { UplinkLive } from "../../gateway/features/forwarding/live/live-side.ts";
+import type { Audit } from "../../access/audit.ts";
+import type { ForwardConfig } from "../../gateway/services/forwarding/config.ts";
+import type { ForwardingOptions } from "../../gateway/services/forwarding/forwarding.ts";
+import { UplinkLive } from "../../gateway/services/forwarding/live/live-side.ts";
 import { DEFAULT_CLIENT_ID } from "../../io/mqtt/forward-connection.ts";
 import { payloadDigest } from "../../io/mqtt/payload-digest.ts";
 import { clientTlsOptions } from "../../io/tls/client-options.ts";

@@ -1,10 +1,10 @@
 /** Works out how to talk to the upstream broker, from the section `forward` and its preset. */
 import { createHmac } from "node:crypto";
-import type { BatchOptions } from "../../gateway/features/forwarding/batch.ts";
-import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
-import { nativeFormat, type UplinkFormat } from "../../gateway/features/forwarding/format.ts";
-import { iotHubFormat } from "../../gateway/features/forwarding/presets/azure-iot-hub.ts";
-import { countPoints, thingsboardFormat } from "../../gateway/features/forwarding/presets/thingsboard.ts";
+import type { BatchOptions } from "../../gateway/services/forwarding/batch.ts";
+import type { ForwardConfig } from "../../gateway/services/forwarding/config.ts";
+import { nativeFormat, type UplinkFormat } from "../../gateway/services/forwarding/format.ts";
+import { iotHubFormat } from "../../gateway/services/forwarding/presets/azure-iot-hub.ts";
+import { countPoints, thingsboardFormat } from "../../gateway/services/forwarding/presets/thingsboard.ts";
 import type { ForwardLinkOptions } from "../../io/mqtt/forward-connection.ts";
 import type { Probe } from "../../io/mqtt/raw-connection.ts";
 

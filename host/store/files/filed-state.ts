@@ -10,6 +10,15 @@
  * history-files.ts later writes the period's file again, and removes those entries from the database.
  */
 import { isDamage } from "../history/damage.ts";
+import {
+  allFiles,
+  decodeFile,
+  FILE_PREFIX,
+  fileOf,
+  PERIOD_LENGTH,
+  periodOf,
+  sizeOf,
+} from "../history/periods.ts";
 import { endOf, fullPrefix, ROOT, STREAMS } from "../history/streams.ts";
 import { compareKeys } from "../ordered-map.ts";
 import {
@@ -22,7 +31,6 @@ import {
 } from "../state-store.ts";
 import type { Entry } from "./file-block.ts";
 import type { FileReader } from "./file-reader.ts";
-import { allFiles, decodeFile, FILE_PREFIX, fileOf, PERIOD_LENGTH, periodOf, sizeOf } from "./periods.ts";
 
 const DELETED = new Uint8Array(0);
 const END = endOf(ROOT);

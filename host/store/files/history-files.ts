@@ -10,10 +10,6 @@
 import type { Disk } from "../../io/seams.ts";
 import { headerOf, isChunkIntact } from "../history/chunk.ts";
 import { historyDamaged } from "../history/damage.ts";
-import { pagesIn, type StateStore } from "../state-store.ts";
-import type { Entry } from "./file-block.ts";
-import { FileReader, HISTORY_FOLDER } from "./file-reader.ts";
-import { FiledState } from "./filed-state.ts";
 import {
   allFiles,
   describePeriod,
@@ -25,7 +21,11 @@ import {
   MARKS,
   nameOf,
   type PeriodFile,
-} from "./periods.ts";
+} from "../history/periods.ts";
+import { pagesIn, type StateStore } from "../state-store.ts";
+import type { Entry } from "./file-block.ts";
+import { FileReader, HISTORY_FOLDER } from "./file-reader.ts";
+import { FiledState } from "./filed-state.ts";
 import { SortedFileWriter, scanSortedFile } from "./sorted-file.ts";
 
 export const DRAFT = "draft";

@@ -1,9 +1,9 @@
 /** Decides when a period's file is written, and when it is deleted. */
 import { readBatches } from "../history/batches.ts";
 import { Corrections } from "../history/clocks.ts";
+import { allFiles, fileOf, keysOf, type PeriodFile, periodOf, sizeOf, spanOf } from "../history/periods.ts";
 import { endOf, fullPrefix, HOUR_MS, keptMsOf, type Resolution, STREAMS } from "../history/streams.ts";
 import type { StateReader } from "../state-store.ts";
-import { allFiles, fileOf, keysOf, type PeriodFile, periodOf, sizeOf, spanOf } from "./periods.ts";
 
 /** Late readings wait for each other, so that they cause about 150 MB of writing a day for a period. */
 const REWRITE = { msPerByte: 0.6, pauseMsMax: 12 * HOUR_MS };

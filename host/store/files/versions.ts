@@ -3,9 +3,9 @@
  * a new file, so a day is as it was while its files are the same.
  */
 import { Corrections } from "../history/clocks.ts";
+import { allFiles, periodOf, spanOf } from "../history/periods.ts";
 import { DAY_MS, endOf, fullPrefix, READINGS_OF } from "../history/streams.ts";
 import type { StateReader } from "../state-store.ts";
-import { allFiles, periodOf, spanOf } from "./periods.ts";
 
 /** A silent device's last readings of a day reach the file within this time. */
 const SETTLED_MS = 3 * DAY_MS;

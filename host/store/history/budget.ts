@@ -2,9 +2,10 @@
  * Keeps the history within a disk budget. While it is too large, its oldest day loses its readings
  * and its minutes. Hours stay. The retention times follow, so that no other node sends that day again.
  */
-import { allFiles, spanOf } from "../files/periods.ts";
+
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import type { History } from "./history.ts";
+import { allFiles, spanOf } from "./periods.ts";
 import { AS_MINUTES, DAY_MS, endOf, fullPrefix, MINUTES, placeOf, RAW } from "./streams.ts";
 
 /** It has the time before which the budget has deleted readings. */

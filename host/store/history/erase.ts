@@ -2,7 +2,7 @@
  * Removes a range of one series from its chunks. A minute or hour that the range cuts is added up again from
  * what is left of it. If its readings have expired, it goes or stays with its last reading.
  */
-import { describePeriod } from "../files/periods.ts";
+
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import { encodeChunk, headerOf, isChunkIntact, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
 import { Corrections } from "./clocks.ts";
@@ -10,6 +10,7 @@ import { historyDamaged } from "./damage.ts";
 import { type Entry, entryOf, startOf, totalOf } from "./entries.ts";
 import { isPacked } from "./format.ts";
 import { eraseOld } from "./format1.ts";
+import { describePeriod } from "./periods.ts";
 import { SeriesReader } from "./read.ts";
 import { isIn, overlaps } from "./replaced.ts";
 import {

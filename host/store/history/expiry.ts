@@ -3,12 +3,12 @@
  * wait. Files expire whole (files/schedule.ts). It reads only those in which a clock's times must be settled.
  */
 
-import { allFiles, keysOf } from "../files/periods.ts";
 import type { StateTransaction } from "../state-store.ts";
 import { headerOf } from "./chunk.ts";
 import { ChunkBuilder } from "./chunk-builder.ts";
 import { Corrections, correctClock } from "./clocks.ts";
 import { expireOld } from "./format1.ts";
+import { allFiles, keysOf } from "./periods.ts";
 import { rebase } from "./rebase.ts";
 import {
   DAY_MS,

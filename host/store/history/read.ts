@@ -1,6 +1,5 @@
 /** Reads a range of one series from all its chunks, in order. Damage throws STATE_CORRUPT. */
 
-import { describePeriod, FILE_PREFIX } from "../files/periods.ts";
 import type { StateReader } from "../state-store.ts";
 import {
   addToRollup,
@@ -15,6 +14,7 @@ import {
 import { Corrections } from "./clocks.ts";
 import { historyDamaged } from "./damage.ts";
 import { oldBounds, oldReadings, oldRollups } from "./format1.ts";
+import { describePeriod, FILE_PREFIX } from "./periods.ts";
 import { type Points, recentPoints } from "./read-recent.ts";
 import {
   AS_MINUTES,

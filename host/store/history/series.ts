@@ -1,11 +1,11 @@
 /** Which series the history holds, those of removed devices too. */
 
-import { allFiles, keysOf, spanOf } from "../files/periods.ts";
 import { entriesIn, type RangeOptions, type StateReader } from "../state-store.ts";
 import { BLOCKS_PREFIX, deviceOfBlock } from "./batches.ts";
 import { seriesOfBlocks } from "./block.ts";
 import { Corrections } from "./clocks.ts";
 import { isDamage } from "./damage.ts";
+import { allFiles, keysOf, spanOf } from "./periods.ts";
 import { endOf, isStateSeries, placeOf, ROOT, type Span } from "./streams.ts";
 
 export interface Series {

@@ -1,14 +1,14 @@
 /** One alert: what, where, since when, why and what to do, with one click to answer it. */
 
 import { useId, useState } from "preact/hooks";
-import { headlineOf, isSummaryDetail } from "../../gateway/features/alerts/headline.ts";
-import type { AlertView } from "../../gateway/features/alerts/types.ts";
+import { headlineOf, isSummaryDetail } from "../../model/alerts/headline.ts";
+import type { AlertView } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { ageText, countText, timeText, valueText } from "../format.ts";
-import { SERIES_MAX, seriesKey, seriesKeysOf } from "../graph/series.ts";
 import { useRefusal } from "../refusal.ts";
 import { withQuery } from "../route.ts";
+import { SERIES_MAX, seriesKey, seriesKeysOf } from "../series.ts";
 import { siteName, store } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
 import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";

@@ -1,18 +1,13 @@
 /** Health of the gateway, the cluster and a device: checks, history, and what is left of their resources. */
 
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import type {
-  DeviceHealth,
-  HealthChange,
-  HealthHistory,
-  HealthView,
-} from "../../gateway/features/health/types.ts";
-import type { MachineResources } from "../../gateway/machine.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
+import type { DeviceHealth, HealthChange, HealthHistory, HealthView } from "../../model/service/health.ts";
+import type { MachineResources } from "../../model/service/machine.ts";
 import { nowMs } from "../clock.ts";
 import { agoText, bytesText, countText, timeText, valueText } from "../format.ts";
-import { Recovery } from "../pages/device/recovery.tsx";
 import { usePolled } from "../polled.ts";
 import { Figure, Prose, Recent } from "./parts.tsx";
+import { Recovery } from "./recovery.tsx";
 
 export function GatewayHealth({ health }: { readonly health: HealthView }) {
   const { cluster, resources } = health;

@@ -1,5 +1,5 @@
 /** The age of a reading, marked if the reading must not be taken for the present. */
-import type { MetricSummary } from "../../gateway/features/devices/types.ts";
+import type { MetricSummary } from "../../model/service/devices.ts";
 import { nowMs } from "../clock.ts";
 import { ageText, agoText } from "../format.ts";
 import { store } from "../store.ts";

@@ -1,6 +1,6 @@
 /** Silences and maintenance windows: those that hold or are planned, and a form for another. */
 import { useState } from "preact/hooks";
-import type { AlertMatch, Silence } from "../../gateway/features/alerts/types.ts";
+import type { AlertMatch, Silence } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { talliesOf } from "../fleet-query.ts";

@@ -1,6 +1,6 @@
 /** The boxes of a site, where the gateway shares one: a sentence, and a row a box. */
 import type { AskedBox } from "../../cluster/members/site-boxes.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
 import { nowMs } from "../clock.ts";
 import { countText } from "../format.ts";
 import { boxesOf, copiesWords, placeWords, siteWords, type Words } from "../site-words.ts";

@@ -1,8 +1,8 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
 
 import { useState } from "preact/hooks";
-import type { CommandView } from "../../gateway/features/commands/types.ts";
-import type { DeclaredArgument, DeviceSummary } from "../../gateway/features/devices/types.ts";
+import type { CommandView } from "../../model/service/commands.ts";
+import type { DeclaredArgument, DeviceSummary } from "../../model/service/devices.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";
 import { agoText, numberText, parseArguments, wordsOf } from "../format.ts";

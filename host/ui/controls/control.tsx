@@ -5,17 +5,17 @@
 
 import { useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
-import type { StateModel } from "../../gateway/device-model.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import type { ShadowView } from "../../gateway/features/shadows/types.ts";
-import { isAdapterBoot } from "../../gateway/ingest/adapter-boots.ts";
+import { isAdapterBoot } from "../../gateway/data/ingest/adapter-boots.ts";
+import type { StateModel } from "../../model/device-model.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
+import type { ShadowView } from "../../model/service/shadows.ts";
 import { messageOf } from "../action.ts";
 import { unitText } from "../format.ts";
-import { useShadow } from "../pages/device/shadow.tsx";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask } from "../store.ts";
 import { isControl, stateOf, stateText, titleOfValue } from "../values.ts";
 import type { Range } from "./range.ts";
+import { useShadow } from "./shadow.tsx";
 import { ValueInput } from "./value-input.tsx";
 import { useOutput, Why } from "./why.tsx";
 

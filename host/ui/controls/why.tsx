@@ -1,9 +1,9 @@
 /** Says beside a control who has decided its value, and offers to override that for a time. */
 import { useEffect, useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import type { OutputView } from "../../gateway/features/outputs/types.ts";
-import { whySentences } from "../../gateway/features/outputs/wording.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
+import type { OutputView } from "../../model/service/outputs.ts";
+import { whySentences } from "../../model/wording/outputs.ts";
 import { useAction } from "../action.ts";
 import { every, nowMs } from "../clock.ts";
 import { timeText } from "../format.ts";

@@ -1,7 +1,7 @@
 /** The app's settings and commands on the page of `tardi dev --web`. */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Action, AppView, SettingView } from "../../develop/web/types.ts";
-import { wordOfValue } from "../../gateway/value-words.ts";
+import { wordOfValue } from "../../model/value-words.ts";
 import { parseDesired, unitText } from "../format.ts";
 import { Switch } from "./part-card.tsx";
 

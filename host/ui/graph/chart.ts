@@ -1,9 +1,9 @@
 /** Lines over time by uPlot, an axis a unit, with alerts and events; loaded when a chart is looked at. */
 import uPlot from "uplot";
 import { dateTimeText } from "../format.ts";
+import type { Columns } from "../series.ts";
 import type { Words } from "../site-words.ts";
 import type { Span } from "../time-range.ts";
-import type { Columns } from "./series.ts";
 
 /** An alert lasts, an event begins and ends at once. */
 export interface Mark extends Span, Words {

@@ -1,17 +1,17 @@
 /** Loads what a chart shows, and keeps it current while its range reaches up to now. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { HistoryPage } from "../../gateway/features/devices/types.ts";
-import type { Note } from "../../gateway/features/notes/schemas.ts";
-import type { LogEntry } from "../../gateway/log-search.ts";
+import type { Note } from "../../model/schemas/notes.ts";
+import type { HistoryPage } from "../../model/service/devices.ts";
+import type { LogEntry } from "../../model/service/log-search.ts";
 import { messageOf } from "../action.ts";
 import { every, nowMs } from "../clock.ts";
 import { findLogs } from "../log-data.ts";
 import { useNotes } from "../notes/note-data.ts";
 import { withQuery } from "../route.ts";
+import { PAGE_POINTS, type Part, readParts, type SeriesName, seriesKey } from "../series.ts";
 import { ask, store } from "../store.ts";
 import { type Span, spanOf, type TimeRange } from "../time-range.ts";
-import { PAGE_POINTS, type Part, readParts, type SeriesName, seriesKey } from "./series.ts";
 
 /** For each device, and the same number of errors. */
 const EVENTS_MAX = 100;

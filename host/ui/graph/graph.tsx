@@ -1,7 +1,7 @@
 /** A chart with its range, its legend and what happened. All that the canvas shows is also said in words. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { isMeter } from "../../gateway/features/consumption/types.ts";
+import { isMeter } from "../../model/service/consumption.ts";
 import { nowMs } from "../clock.ts";
 import { DeviceLink, nameOfDevice } from "../components/device-link.tsx";
 import { CsvButton, Failure } from "../components/fields.tsx";
@@ -10,13 +10,13 @@ import { counted, dateTimeText, unitText, valueText } from "../format.ts";
 import { entryText } from "../log-data.ts";
 import { noteText } from "../notes/note-data.ts";
 import { useRoute, withQuery } from "../route.ts";
+import { type Columns, columnsOf, merged, type SeriesName, seriesKey } from "../series.ts";
 import { store, useStore } from "../store.ts";
 import { fixed, rangeOf, recentRangeFor, type Span, spanOf, type TimeRange } from "../time-range.ts";
 import { moodOf, titleOf } from "../triage.ts";
 import { nameOfValue } from "../values.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
-import { type Columns, columnsOf, merged, type SeriesName, seriesKey } from "./series.ts";
 
 const BUCKETS = 730;
 /** Share of the chart's width within which the pointer is at something. */

@@ -1,7 +1,7 @@
 /** A device's notes, periods and readings by hand, with the forms that add and change them. */
 import { useState } from "preact/hooks";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import type { Note } from "../../gateway/features/notes/schemas.ts";
+import type { Note } from "../../model/schemas/notes.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { Failure } from "../components/fields.tsx";

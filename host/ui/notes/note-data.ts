@@ -1,6 +1,6 @@
 /** Reads notes for lists and charts, and tells both when this page has changed one. */
 import { useEffect, useState } from "preact/hooks";
-import type { Note } from "../../gateway/features/notes/schemas.ts";
+import type { Note } from "../../model/schemas/notes.ts";
 import { every } from "../clock.ts";
 import { valueText } from "../format.ts";
 import { ask, store } from "../store.ts";

@@ -1,5 +1,5 @@
 /** Converts between an expression and a list of comparisons, which a form can show with things to pick. */
-import { type Node, parse } from "../../gateway/features/expressions/parser.ts";
+import { type Node, parse } from "../../gateway/control/expressions/parser.ts";
 
 export const COMPARISONS: Readonly<Record<string, string>> = {
   "<": "is below",

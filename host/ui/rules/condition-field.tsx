@@ -1,6 +1,6 @@
 /** A condition as comparisons to pick, or as an expression to type. Mistakes appear while it is edited. */
 import { useState } from "preact/hooks";
-import { compile, isOwn } from "../../gateway/features/expressions/expression.ts";
+import { compile, isOwn } from "../../gateway/control/expressions/expression.ts";
 import { messageOf } from "../action.ts";
 import { Choice } from "../components/fields.tsx";
 import { Field, type FieldProps } from "../forms/field.tsx";

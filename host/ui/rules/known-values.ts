@@ -1,7 +1,7 @@
 /** The devices and values that a rule can name, with their labels and their present values. */
 import type { Value } from "../../../protocols/messages.generated.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
-import { keyOfName } from "../../gateway/features/expressions/translation.ts";
+import { keyOfName } from "../../gateway/control/expressions/translation.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
 import { unitText, valueText } from "../format.ts";
 import type { Values } from "../forms/values.ts";
 import { store } from "../store.ts";

@@ -1,14 +1,14 @@
 /** The forms for alert rules, automations, and outputs that follow a condition: when, only if, and then. */
 
 import { useCallback, useState } from "preact/hooks";
-import type { RulePreview } from "../../gateway/features/rule-preview/types.ts";
+import type { RulePreview } from "../../model/service/rule-preview.ts";
 import { messageOf } from "../action.ts";
 import { counted, dateTimeText } from "../format.ts";
 import type { FieldProps } from "../forms/field.tsx";
 import { Form, type FormProps } from "../forms/form.tsx";
 import type { Problems, Schema, Values } from "../forms/values.ts";
-import { useTagsOf } from "../pages/dashboards/surroundings.tsx";
 import { ask } from "../store.ts";
+import { useTagsOf } from "../surroundings.tsx";
 import { RuleField } from "./rule-field.tsx";
 import { draftOf, readStep, StepFields, TRIGGER_KEYS } from "./step-fields.tsx";
 

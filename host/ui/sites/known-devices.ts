@@ -4,7 +4,7 @@
  */
 
 import type { FleetDevice } from "../../fleet/types.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../model/service/devices.ts";
 import { after } from "../clock.ts";
 import { type Params, withQuery } from "../route.ts";
 import { ask, siteName, store } from "../store.ts";

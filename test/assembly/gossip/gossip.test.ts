@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { gossipRows } from "../../../bench/gossip.ts";
-import { look } from "../../../host/cluster/gossip/look.ts";
 import { FLAGS, GossipMachine } from "../../../host/core/gossip.ts";
-import { planted } from "../../host/world/planted-hunt.ts";
+import { look } from "../../../host/library/gossip/look.ts";
+import { planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { Group } from "../../support/gossip/group.ts";
 import { openGossipStage } from "../../support/gossip/player.ts";
 import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";

@@ -2,7 +2,7 @@
 /** Multi-Paxos and Fast Paxos in storms; test/support/paxos/stage.ts says what must hold. */
 
 import { describe, expect, test } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";

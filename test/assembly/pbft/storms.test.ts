@@ -2,7 +2,7 @@
 /** PBFT in storms with hostile replicas; test/support/pbft/storm.ts says what must hold. */
 
 import { expect, test } from "vitest";
-import { planted } from "../../host/world/planted-hunt.ts";
+import { planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
 import { seedsByTier } from "../../support/tier.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { buildOwn } from "../../../boards/toolchain/build.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { seedOr } from "../../support/tier.ts";
 
 type Bits = number | bigint;

@@ -1,7 +1,7 @@
 // @module-tag slow
 /** A trap names its line and its functions, alike on the virtual board and the emulated Pico. */
 import { describe, expect, test } from "vitest";
-import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
 
 describe.each(["virtual", "pico"] as const)("on %s", async (board) => {
   const app = await buildFirmware("test/fixtures/apps/ohm/app.ts", { board });

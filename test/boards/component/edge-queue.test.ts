@@ -7,7 +7,7 @@ import { beforeAll, expect, test } from "vitest";
 import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
 import { firmwareFile, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { keyOf } from "../../support/component/programs.ts";
 import { seedOr, seedsByTier } from "../../support/tier.ts";

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { PROCESSOR_NAMES } from "../../../boards/toolchain/compiler/processors.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { trapText } from "../../../host/server/tasks/release-tasks.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { boardSuite } from "../../conform/board-suite.ts";

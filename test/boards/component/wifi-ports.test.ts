@@ -5,7 +5,7 @@
  * running, and no output outlasts its limit. The tests judge what the broker hears and what the pin does.
  */
 import { beforeAll, describe, expect, test } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
 import { seedsByTier } from "../../support/tier.ts";

@@ -4,10 +4,10 @@
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { dataRegions } from "../../../boards/definitions/definition.ts";
-import type { LogRecord } from "../../../host/gateway/ingest/record.ts";
-import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
-import { Interpreter } from "../../../host/gateway/state/interpreter.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import type { LogRecord } from "../../../host/gateway/data/ingest/record.ts";
+import { newRow, readingsOf } from "../../../host/gateway/data/state/device-row.ts";
+import { Interpreter } from "../../../host/gateway/data/state/interpreter.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";

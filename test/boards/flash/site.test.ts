@@ -1,9 +1,9 @@
 // @module-tag hunt
 /** Simulated sites under all faults, whose boards keep a backlog in flash. */
 import { expect, test } from "vitest";
-import { runSiteWorld } from "../../../host/simulation/delivery/site-world.ts";
-import { SITE_FAULTS } from "../../../host/simulation/delivery/types.ts";
-import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";
+import { runSiteWorld } from "../../../host/simulation/workloads/delivery/site-world.ts";
+import { SITE_FAULTS } from "../../../host/simulation/workloads/delivery/types.ts";
+import { buildSiteFirmware } from "../../../host/simulation/workloads/seeds/site-firmware.ts";
 import { byTier, seedsByTier } from "../../support/tier.ts";
 
 const SEEDS = seedsByTier({ short: 1, hunt: 10 });

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Call, CUTS, scriptedBoard } from "../../support/boards/flash-world.ts";
 import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";

@@ -8,7 +8,7 @@ import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
 import { checkUf2, RP2040, RP2350 } from "../../../boards/flashers/uf2-file.ts";
 import { flashImageCommand } from "../../../host/cli/boards/flash-image-command.ts";
 import { isImage } from "../../../host/develop/flash/flash-image.ts";
-import { standardFirmataPath } from "../../../host/develop/standard-firmata.ts";
+import { standardFirmataPath } from "../../../host/simulation/tools/firmware/standard-firmata.ts";
 import { CHIP_ID, EspRom } from "../../support/boards/esp-rom.ts";
 import { outputOf } from "../../support/command-line.ts";
 import { MAIN, run } from "../../support/processes.ts";

@@ -16,7 +16,7 @@ import { type Entry, inspect } from "../../../boards/toolchain/inspect/inspect.t
 import { compilerOptions } from "../../../boards/toolchain/native/image.ts";
 import { abiEntries, baseKindOf } from "../../../boards/toolchain/native/module.ts";
 import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
-import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 

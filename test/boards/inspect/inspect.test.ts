@@ -8,7 +8,7 @@ import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
-import { writeImage } from "../../../host/develop/image-folder.ts";
+import { writeImage } from "../../../host/simulation/tools/firmware/image-folder.ts";
 import { rolloutText } from "../../../host/terminal/rollout-text.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { IS_HUNT } from "../../support/tier.ts";

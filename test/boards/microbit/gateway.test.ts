@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { decodeRecord } from "../../../host/gateway/ingest/record.ts";
+import { decodeRecord } from "../../../host/gateway/data/ingest/record.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
 import { freePort } from "../../../host/io/free-ports.ts";

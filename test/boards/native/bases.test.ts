@@ -12,7 +12,7 @@ import { withBases } from "../../../boards/toolchain/native/bases.ts";
 import { MEANING_FLAGS } from "../../../boards/toolchain/native/flags.ts";
 import { portFolder, translated } from "../../../boards/toolchain/native/module.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
 import { evaluate, STRUCT_PRELUDE, structPrograms } from "../../support/compiler/struct-programs.ts";
 import { byTier, seedOr } from "../../support/tier.ts";

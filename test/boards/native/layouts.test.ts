@@ -8,7 +8,7 @@ import { buildNative } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { firmwareOf } from "../../../host/testing/firmware.ts";
+import { firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";

@@ -6,7 +6,7 @@
  */
 import { rmSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import { createAppFolder } from "../../support/boards/app-folder.ts";
 import { gccPicoTarget, picoTarget } from "../../support/boards/pico-target.ts";

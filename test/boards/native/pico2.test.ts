@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { PICOS } from "../../support/boards/pico-target.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { updateOf } from "../../support/updates/releases.ts";

@@ -5,8 +5,8 @@
  * that the journal keeps.
  */
 import { expect, test } from "vitest";
-import { RECENT_SESSIONS_MAX } from "../../../host/gateway/ingest/session.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { RECENT_SESSIONS_MAX } from "../../../host/gateway/data/ingest/session.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { byTier, seedOr } from "../../support/tier.ts";

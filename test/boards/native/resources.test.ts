@@ -1,7 +1,7 @@
 // @module-tag slow
 /** What real firmware tells of its board, and what a gateway makes of it. */
 import { expect, test } from "vitest";
-import { resourcesOf } from "../../../host/gateway/state/device-resources.ts";
+import { resourcesOf } from "../../../host/gateway/data/state/device-resources.ts";
 import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";

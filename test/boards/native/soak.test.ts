@@ -5,7 +5,7 @@
  * beyond what is stated, and RAM stays what the build said.
  */
 import { expect, test } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";

@@ -2,7 +2,7 @@
 /** The virtual board has a Pico's time, stack and pins, so what passes there passes on the emulated Pico. */
 import { describe, expect, test } from "vitest";
 import { PulseMeter } from "../../../boards/parts/pulse-meter.ts";
-import { buildFirmware, type Firmware } from "../../../host/testing/firmware.ts";
+import { buildFirmware, type Firmware } from "../../../host/simulation/tools/firmware/firmware.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 
 const APP = "test/fixtures/apps/limits/app.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { type UartFormat, UartTransmitter, uartReceiver } from "../../../boards/parts/buses/uart.ts";
 import { Circuit } from "../../../boards/parts/circuit.ts";
 import { MS } from "../../../boards/parts/timeline.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { seedsByTier } from "../../support/tier.ts";
 
 const PIN = 0;

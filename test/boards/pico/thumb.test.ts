@@ -8,7 +8,7 @@ import { RAM_START } from "../../../boards/simulators/pico/bus.ts";
 import { installCore } from "../../../boards/simulators/pico/core.ts";
 import { createThumb } from "../../../boards/simulators/pico/thumb.ts";
 import { Violations } from "../../../boards/simulators/pico/violation.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { seedOr } from "../../support/tier.ts";
 
 const STATES = 3;

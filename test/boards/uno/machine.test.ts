@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { RECEIVE_BYTES_MAX, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
 import { runInRealTime } from "../../../boards/simulators/uno/real-time.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { standardFirmata } from "../../support/boards/uno-stream.ts";
 
 const REPORT_VERSION = 0xf9;

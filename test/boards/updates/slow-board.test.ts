@@ -1,8 +1,8 @@
 // @module-tag slow
 import { expect, test } from "vitest";
 import { RealTimePico } from "../../../boards/simulators/pico/real-time.ts";
-import { UpdateSender } from "../../../host/gateway/features/updates/sender.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { UpdateSender } from "../../../host/gateway/services/updates/sender.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 
 test("a board that needs five seconds for a signature is not offered it for ever", async () => {
   const clock = new SimulatedClock();

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { Principal } from "../../../host/access/principal.ts";
 import {
   type HttpListenerOptions,
   openHttpListener,
   STORE_MS,
 } from "../../../host/api/ingest/http-listener.ts";
-import type { Principal } from "../../../host/gateway/access/principal.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ManualClock } from "../../support/manual-clock.ts";

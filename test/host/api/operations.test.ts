@@ -2,8 +2,8 @@
 import { Type } from "typebox";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Api, startApi } from "../../../host/api/server.ts";
-import type { ListedOperation } from "../../../host/gateway/operations/operation.ts";
-import { OPERATIONS } from "../../../host/gateway/operations/table.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
+import type { ListedOperation } from "../../../host/model/operations/operation.ts";
 import { testAccess } from "../../support/gateway/access.ts";
 import { ask } from "../../support/gateway/api-rig.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";

@@ -3,7 +3,7 @@
  * whom.
  */
 import { describe, expect, test } from "vitest";
-import { networkOf } from "../../../host/gateway/access/network-of.ts";
+import { networkOf } from "../../../host/access/network-of.ts";
 import { somePeople } from "../../support/gateway/access.ts";
 import { apiRig } from "../../support/gateway/api-rig.ts";
 

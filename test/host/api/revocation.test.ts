@@ -3,7 +3,6 @@
  * outlives them.
  */
 import { describe, expect, test } from "vitest";
-import { LOOK_MS } from "../../../host/api/event-stream.ts";
 import {
   type AccessFile,
   EMPTY_ACCESS,
@@ -11,9 +10,10 @@ import {
   withPassword,
   withToken,
   withUser,
-} from "../../../host/gateway/access/access-file.ts";
-import { brokerLogin, isStillConnected } from "../../../host/gateway/access/broker-login.ts";
-import type { Principal } from "../../../host/gateway/access/principal.ts";
+} from "../../../host/access/access-file.ts";
+import { brokerLogin, isStillConnected } from "../../../host/access/broker-login.ts";
+import type { Principal } from "../../../host/access/principal.ts";
+import { LOOK_MS } from "../../../host/api/event-stream.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { systemSecrets } from "../../../host/io/secrets.ts";
 import { somePeople, type TestPeople, testAccess } from "../../support/gateway/access.ts";

@@ -2,10 +2,10 @@
 /** Who may not: tokens, roles, log-ins, bodies, paths and slow clients, over a real socket. */
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
+import { HASHING_MAX, WAITING_MAX } from "../../../host/access/access-control.ts";
+import { EMPTY_ACCESS, without } from "../../../host/access/access-file.ts";
 import { HEARTBEAT_MS } from "../../../host/api/event-stream.ts";
 import { SESSION_MS } from "../../../host/api/sessions.ts";
-import { HASHING_MAX, WAITING_MAX } from "../../../host/gateway/access/access-control.ts";
-import { EMPTY_ACCESS, without } from "../../../host/gateway/access/access-file.ts";
 import { somePeople } from "../../support/gateway/access.ts";
 import { apiRig } from "../../support/gateway/api-rig.ts";
 import { until } from "../../support/until.ts";

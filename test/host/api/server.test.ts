@@ -4,7 +4,7 @@ import { BODY_BYTES_MAX } from "../../../host/api/guarded-app.ts";
 import { startApi } from "../../../host/api/server.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { errorFromJSON } from "../../../protocols/error-from-json.ts";
 import { testAccess } from "../../support/gateway/access.ts";

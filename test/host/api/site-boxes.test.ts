@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { seldom } from "../../../host/api/shared-answer.ts";
 import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { apiRig } from "../../support/gateway/api-rig.ts";
 import { siteBoxes } from "../../support/site/some-boxes.ts";
 

@@ -1,7 +1,7 @@
 /** What the broker does at its limits, and whom it lets into a session. */
 import { afterEach, expect, test } from "vitest";
 import type { EmbeddedBroker, EmbeddedBrokerLimits } from "../../../host/broker/embedded-broker.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
 

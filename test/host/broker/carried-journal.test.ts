@@ -3,9 +3,9 @@
 import mqttPacket, { type IPublishPacket, type Packet } from "mqtt-packet";
 import { expect, test } from "vitest";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { readCarried } from "../../../host/gateway/ingest/carried-journal.ts";
-import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
-import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
+import { readCarried } from "../../../host/gateway/data/ingest/carried-journal.ts";
+import { decodersOf } from "../../../host/gateway/devices/plain/families.ts";
+import { PlainSource } from "../../../host/gateway/devices/plain/plain-source.ts";
 import type { ByteStream, Disk } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";

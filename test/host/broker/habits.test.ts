@@ -5,7 +5,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { GREETING_MS } from "../../../host/broker/client.ts";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { until } from "../../support/until.ts";
 

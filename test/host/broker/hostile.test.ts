@@ -4,9 +4,9 @@
  */
 import { connect, connectAsync, type MqttClient } from "mqtt";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { topicRules } from "../../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
+import { topicRules } from "../../../host/server/access/acl.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 let broker: EmbeddedBroker;

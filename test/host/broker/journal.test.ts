@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Journal, type JournalEntry, readJournal } from "../../../host/broker/journal.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { SegmentLog } from "../../../host/store/segment-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
 import { quietLogger } from "../../support/quiet.ts";
 import { world } from "../store/log-world.ts";
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 /** It turns an endless loop of the broker into an error. */

@@ -5,9 +5,9 @@
 import { afterEach, expect, test } from "vitest";
 import { GREETING_MS } from "../../../host/broker/client.ts";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 import { seedsByTier } from "../../support/tier.ts";
 

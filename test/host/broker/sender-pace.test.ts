@@ -3,7 +3,7 @@
  */
 import { expect, test } from "vitest";
 import { SenderPace } from "../../../host/broker/sender-pace.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 
 const HOUR_MS = 3_600_000;
 const SYNC_MS = 5;

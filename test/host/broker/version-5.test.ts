@@ -3,7 +3,7 @@ import type { IClientPublishOptions } from "mqtt";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { GREETING_MS } from "../../../host/broker/client.ts";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 
 let broker: EmbeddedBroker<string>;

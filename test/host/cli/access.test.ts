@@ -18,6 +18,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { newPassword } from "../../../host/access/password.ts";
 import {
   accessOpen,
   deviceAdd,
@@ -33,7 +34,6 @@ import { mosquittoFiles } from "../../../host/cli/access/mosquitto-files.ts";
 import { timeOf } from "../../../host/cli/time-range.ts";
 import { placeOf } from "../../../host/config/config-file.ts";
 import { loadConfig } from "../../../host/config/load.ts";
-import { newPassword } from "../../../host/gateway/access/password.ts";
 import { changeText, LOOK_MS, unreadable } from "../../../host/io/access-store.ts";
 import { checkAudit } from "../../../host/io/audit/check.ts";
 import { searchAudit } from "../../../host/io/audit/search.ts";

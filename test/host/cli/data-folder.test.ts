@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { expect, test, vi } from "vitest";
 import { firstLine } from "../../../host/cli/access/first-line.ts";
-import { askSecrets } from "../../../host/cli/wifi/ask-secrets.ts";
+import { askSecrets } from "../../../host/cli/ask-secrets.ts";
 import { appendAudit } from "../../../host/io/audit/log.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 

@@ -1,8 +1,8 @@
 /** The panel of `tardi boards run` in a terminal. */
 import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";
-import { playKeys } from "../../../host/demo/boards/keyboard.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { playKeys } from "../../../host/simulation/tools/live-boards/keyboard.ts";
 import { outputOf } from "../../support/command-line.ts";
 
 test.each(["q", "\u0003"])("it redraws only after a change, and %j gives the terminal back", async (key) => {

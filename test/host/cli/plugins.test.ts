@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildPlugin, scriptEntry } from "../../../boards/toolchain/plugin.ts";
 import { loadConfig } from "../../../host/config/load.ts";
-import { decodedOf, publishOf } from "../../../host/gateway/links/plain/plugin-output.ts";
+import { decodedOf, publishOf } from "../../../host/gateway/devices/plain/plugin-output.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { openPlugins } from "../../../host/server/setup/plugins.ts";
 import { openTestCore } from "../../support/core.ts";

@@ -4,9 +4,9 @@
 import { expect, test } from "vitest";
 import { withAdvice } from "../../../boards/toolchain/typescript/advice.ts";
 import { playWorlds } from "../../../host/cli/simulate/world-play.ts";
-import { isWhole, type StartReport, summarize } from "../../../host/demo/report.ts";
 import { trapPlacesOf } from "../../../host/develop/trap-places.ts";
-import type { DeviceSummary } from "../../../host/gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../host/model/service/devices.ts";
+import { isWhole, type StartReport, summarize } from "../../../host/simulation/workloads/demo/report.ts";
 import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
 import { MAIN, run } from "../../support/processes.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { askUntilDecided } from "../../../host/client/apply-client.ts";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
-import { askEach } from "../../../host/demo/ask-each.ts";
+import { askEach } from "../../../host/simulation/workloads/demo/ask-each.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 const failingOnce = () => vi.fn().mockRejectedValueOnce(new TardigradeError("GATEWAY_UNREACHABLE", "away"));

@@ -4,9 +4,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { withBug } from "../../../host/demo/rollout-runs.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { buildFirmware } from "../../../host/simulation/tools/firmware/firmware.ts";
+import { withBug } from "../../../host/simulation/workloads/demo/rollout-runs.ts";
 import { appWriter } from "../../support/boards/written-app.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unoDrained } from "../../../host/demo/uno-drain.ts";
+import { unoDrained } from "../../../host/simulation/workloads/demo/uno-drain.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** The Uno is muted at 0, and polled from `fromMs` on. */

@@ -3,8 +3,13 @@
  * side is behind.
  */
 import { expect, test } from "vitest";
-import { receiveUno, type UnoMessage, UnoSender, WIRE_BYTES } from "../../../host/demo/boards/uno-wires.ts";
 import { bytesRing } from "../../../host/exports/lockfree.ts";
+import {
+  receiveUno,
+  type UnoMessage,
+  UnoSender,
+  WIRE_BYTES,
+} from "../../../host/simulation/tools/live-boards/uno-wires.ts";
 
 test("serial bytes, shares and levels arrive in order, more of them than the ring holds", async () => {
   const wire = bytesRing({ capacityBytes: WIRE_BYTES });

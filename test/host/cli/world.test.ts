@@ -1,7 +1,7 @@
 // @module-tag slow
 /** `tardi world run`: worlds at a time, and which violation is shown. */
 import { describe, expect, test } from "vitest";
-import { playSeeds } from "../../../host/testing/worlds/play-seeds.ts";
+import { playSeeds } from "../../../host/simulation/workloads/seeds/play-seeds.ts";
 import { MAIN, run } from "../../support/processes.ts";
 
 interface Fake {

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
-import type { SimulatedNode } from "../../../host/world/cluster/simulated-node.ts";
+import type { SimulatedNode } from "../../../host/simulation/workloads/cluster/simulated-node.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
 
 const utf8 = new TextEncoder();

@@ -5,7 +5,7 @@ import { encodeResponse, KIND, MORE } from "../../../host/cluster/service/protoc
 import { decodeHello, encodeAnswer, encodeHello } from "../../../host/cluster/transport/frame.ts";
 import { RECEIVER_SILENT_TICKS_MAX, TICK_MS } from "../../../host/cluster/transport/liveness.ts";
 import type { ByteStream, Network } from "../../../host/io/seams.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
 
 const HEALED_MS = 10_000;

@@ -1,8 +1,8 @@
 /** Boxes are found by their keys, wherever hints lead. */
 import { beforeEach, expect, test } from "vitest";
 import { Locator } from "../../../host/cluster/members/locator.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { quietLogger } from "../../support/quiet.ts";
 
 /** Addresses by key, as the store has them; keys by address, as they are. */

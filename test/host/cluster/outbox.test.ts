@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { HELD_MS, HURRIED_MS, Outbox } from "../../../host/cluster/driver/outbox.ts";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";
-import { PROTOCOLS } from "../../../host/cluster/protocols/protocols.ts";
+import { PROTOCOLS } from "../../../host/library/consensus-protocols.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 

@@ -13,9 +13,9 @@ import {
   recordRunBytesMax,
   type SnapshotMark,
 } from "../../../host/cluster/raft-log/raft-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { type ModelEntry, modelText, runOf, textOf } from "./raft-log-world.ts";
 
 const SYNC_MS = 10;

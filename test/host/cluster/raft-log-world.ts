@@ -6,9 +6,9 @@ import {
   type RaftLogOptions,
   type RecoveredRaftLog,
 } from "../../../host/cluster/raft-log/raft-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 
 export interface RaftLogWorld {
   readonly clock: SimulatedClock;

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { RaftLog } from "../../../host/cluster/raft-log/raft-log.ts";
 import { encodeSnapshotRecord, setSaveHeader } from "../../../host/cluster/raft-log/record.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openSegmentLog } from "../../../host/store/segment-log.ts";
-import { seededRandom } from "../../../host/world/random.ts";
 import { type RaftLogWorld, raftLogWorld, run, textOf } from "./raft-log-world.ts";
 
 const NO_BYTES = new Uint8Array(0);

@@ -1,6 +1,6 @@
 /** Initial state of a node: a log and a state that a crash has left one ahead of the other. */
 import { describe, expect, test } from "vitest";
-import { initialState } from "../../../host/cluster/protocols/raft-start.ts";
+import { initialState } from "../../../host/cluster/driver/raft-start.ts";
 import type { RaftLog, SnapshotMark } from "../../../host/cluster/raft-log/raft-log.ts";
 import { encodeMembers, type RaftMember } from "../../../host/core/raft.ts";
 import { raftLogWorld, run } from "./raft-log-world.ts";

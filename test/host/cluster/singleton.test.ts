@@ -6,7 +6,7 @@ import {
   type SingletonJob,
   untilAborted,
 } from "../../../host/cluster/coordination/singleton.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 
 function started(more: Partial<SingletonJob<Lease>> = {}) {
   const clock = new SimulatedClock();

@@ -3,7 +3,7 @@
  * one, once and in its order; when the network is whole again, every node reaches every other.
  */
 import { expect, test } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { seedsByTier } from "../../support/tier.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
 

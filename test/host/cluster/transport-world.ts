@@ -6,8 +6,8 @@ import {
   type TcpTransportOptions,
 } from "../../../host/cluster/transport/tcp-transport.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openTestCore } from "../../support/core.ts";
 import { SimulatedNetwork, type SimulatedNetworkOptions } from "../../support/world/network.ts";
 

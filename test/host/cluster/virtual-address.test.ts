@@ -6,7 +6,7 @@ import {
   RENEW_MS,
   RETRY_MS,
 } from "../../../host/cluster/members/virtual-address.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { quietLogger } from "../../support/quiet.ts";
 
 let clock: SimulatedClock;

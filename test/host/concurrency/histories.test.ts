@@ -6,14 +6,14 @@
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 import { deque, type Handle, map, queue, ring, stack } from "../../../host/exports/lockfree.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import {
   checkLinearizability,
   describeVerdict,
   type Model,
   type Operation,
-} from "../../../host/world/linearizability/checker.ts";
-import { mapModel, sequenceModel } from "../../../host/world/linearizability/models.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+} from "../../../host/simulation/workloads/linearizability/checker.ts";
+import { mapModel, sequenceModel } from "../../../host/simulation/workloads/linearizability/models.ts";
 import { PAIR } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
 import { byTier, seedOr } from "../../support/tier.ts";

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { bytesRing, deque, latest, map, pool, queue, ring, stack } from "../../../host/exports/lockfree.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { PAIR, WIDE } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
 import { byTier, seedOr } from "../../support/tier.ts";

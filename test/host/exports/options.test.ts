@@ -24,7 +24,7 @@ import * as testing from "../../../host/exports/testing.ts";
 import * as transactions from "../../../host/exports/transactions.ts";
 import * as virtual from "../../../host/exports/virtual.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { PART_TYPES } from "../../../host/testing/part-types.ts";
+import { PART_TYPES } from "../../../host/simulation/tools/firmware/part-types.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
 
 const WRONG = { timeout: 10 } as never;

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { type PlannedDevice, planOf } from "../../../host/fleet/desired/plan.ts";
 import { applySettings } from "../../../host/fleet/site-steps.ts";
-import { checkedRequest } from "../../../host/gateway/bridge/requests.ts";
-import "../../../host/gateway/features/apply/group-transactions.ts";
-import type { Caller } from "../../../host/gateway/operations/dispatcher.ts";
+import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
+import "../../../host/gateway/services/apply/group-transactions.ts";
+import type { Caller } from "../../../host/gateway/feature-api/dispatcher.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 const RULES = [{ name: "Warm", metric: "t", above: 5, forSeconds: 0 }];

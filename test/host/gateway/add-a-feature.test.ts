@@ -39,7 +39,7 @@ function copyWithFeature(): string {
     how === "file" ? dirname(path) : `${code.trim().split("\n").length} line of ${path}`,
   );
   expect(new Set(changes)).toEqual(
-    new Set(["host/gateway/features/greetings", "1 line of host/gateway/feature-list.ts"]),
+    new Set(["host/gateway/features/greetings", "1 line of host/gateway/assembly/feature-list.ts"]),
   );
   return root;
 }
@@ -109,7 +109,7 @@ if (IS_HUNT)
     );
     expect((await compile()).stdout).toBe("");
     edit("host/gateway/features/greetings/index.ts", "start:", "begin:");
-    edit("host/gateway/core-features.ts", "    shadows,\n", "");
+    edit("host/gateway/assembly/core-features.ts", "    shadows,\n", "");
     const { stdout } = await compile();
     expect(stdout).toMatch(/greetings\/index\.ts.*error/);
     expect(stdout).toMatch(/gateway\/gateway\.ts.*error.*\n.*'shadow'/);

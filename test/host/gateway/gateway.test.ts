@@ -2,7 +2,7 @@
  * The whole path on simulated seams: a device's message, the log, the acknowledgement, the retained state.
  */
 import { describe, expect, test } from "vitest";
-import { UNKNOWN_MS } from "../../../host/gateway/runtime/presence-rhythm.ts";
+import { UNKNOWN_MS } from "../../../host/gateway/data/presence/presence-rhythm.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
 describe("gateway", () => {

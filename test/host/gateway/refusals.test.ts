@@ -5,15 +5,15 @@
 import { afterEach, expect, test } from "vitest";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import type { BrokerStorage } from "../../../host/broker/restore.ts";
-import { MODEL_VALUES_MAX } from "../../../host/gateway/device-model.ts";
-import { isAdapterBoot, nextAdapterBoot, SLOTS } from "../../../host/gateway/ingest/adapter-boots.ts";
-import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
-import { ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
-import { QUEUE_MAX } from "../../../host/gateway/links/proxy-device.ts";
-import type { GatewayOptions } from "../../../host/gateway/options.ts";
-import { DISCARD_ALERT_MS } from "../../../host/gateway/storing/discards.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import type { GatewayOptions } from "../../../host/gateway/assembly/options.ts";
+import { isAdapterBoot, nextAdapterBoot, SLOTS } from "../../../host/gateway/data/ingest/adapter-boots.ts";
+import { DISCARD_ALERT_MS } from "../../../host/gateway/data/storing/discards.ts";
+import { QUEUE_MAX } from "../../../host/gateway/devices/links/proxy-device.ts";
+import { PlainSource } from "../../../host/gateway/devices/plain/plain-source.ts";
+import { ruleDecoder } from "../../../host/gateway/devices/plain/rule.ts";
+import { MODEL_VALUES_MAX } from "../../../host/model/device-model.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt/mqtt-raw.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from "vitest";
-import { newRow, parseRow } from "../../../host/gateway/state/device-row.ts";
-import { dropInheritedNumbers, lifeOf } from "../../../host/gateway/state/lives.ts";
+import { newRow, parseRow } from "../../../host/gateway/data/state/device-row.ts";
+import { dropInheritedNumbers, lifeOf } from "../../../host/gateway/data/state/lives.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 import { SiteRig } from "../../support/gateway/site-rig.ts";

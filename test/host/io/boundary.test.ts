@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import mqttPacket, { type IPublishPacket } from "mqtt-packet";
 import { expect, onTestFinished, test } from "vitest";
-import { entityConfigs } from "../../../host/gateway/links/plain/discovery/configs.ts";
-import { KeptMessages, keptMessagesAllowance } from "../../../host/gateway/links/plain/kept-messages.ts";
-import { readPayload } from "../../../host/gateway/links/plain/payload.ts";
+import { entityConfigs } from "../../../host/gateway/devices/plain/discovery/configs.ts";
+import { KeptMessages, keptMessagesAllowance } from "../../../host/gateway/devices/plain/kept-messages.ts";
+import { readPayload } from "../../../host/gateway/devices/plain/payload.ts";
 import { guardedBroker } from "../../../host/io/boundary.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { PacketCutter } from "../../../host/io/mqtt/packet-limit.ts";

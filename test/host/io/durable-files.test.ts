@@ -4,7 +4,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { changeText } from "../../../host/io/access-store.ts";
-import { syncPath } from "../../../host/io/machine/durable-files.ts";
+import { syncPath } from "../../../host/io/durable-files.ts";
 import { segmentName } from "../../../host/store/segment.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 

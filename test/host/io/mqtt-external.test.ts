@@ -3,10 +3,10 @@
  */
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
+import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { topicRules } from "../../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
 import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
+import { topicRules } from "../../../host/server/access/acl.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 import { until } from "../../support/until.ts";
 

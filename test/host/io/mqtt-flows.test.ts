@@ -6,12 +6,12 @@ import { describe, expect, test } from "vitest";
 import {
   type ForwarderJournal,
   openForwarderJournal,
-} from "../../../host/gateway/features/forwarding/forwarder-journal.ts";
+} from "../../../host/gateway/services/forwarding/forwarder-journal.ts";
 import { OutgoingFlows } from "../../../host/io/mqtt/qos2-sender.ts";
 import type { OutgoingPacket, PacketStore } from "../../../host/io/seams.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { type Habits, Qos2Receiver } from "../../support/mqtt/qos2-receiver.ts";
 import { seedsByTier } from "../../support/tier.ts";
 

@@ -6,7 +6,7 @@
 import { componentEmbed, componentNew } from "@bytecodealliance/jco-transpile/wasm-tools";
 import { afterEach, describe, expect, test } from "vitest";
 import type { PluginRunner } from "../../../host/io/seams.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import {
   component,
   EVERYTHING,

@@ -7,6 +7,7 @@ import fs, { mkdirSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
+import { memberFolder, setMembershipAside } from "../../../host/config/membership-file.ts";
 import { changeText, readText } from "../../../host/io/access-store.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
@@ -15,7 +16,6 @@ import { retryWhileBusy, retryWhileBusySync } from "../../../host/io/machine/bus
 import { silentLogger } from "../../../host/observe/logger.ts";
 import { openState } from "../../../host/server/data/state-database.ts";
 import { listenForHangups } from "../../../host/server/process/hangup.ts";
-import { memberFolder, setMembershipAside } from "../../../host/server/site/membership-file.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 

@@ -3,7 +3,7 @@ import { EventEmitter } from "node:events";
 import { threadId } from "node:worker_threads";
 import { describe, expect, test } from "vitest";
 import { attach, channel, select, sharedChannels, trySelect } from "../../../host/exports/channels.ts";
-import { sequenceModel } from "../../../host/world/linearizability/models.ts";
+import { sequenceModel } from "../../../host/simulation/workloads/linearizability/models.ts";
 import { JOBS } from "../../support/concurrency/jobs.ts";
 import {
   code,

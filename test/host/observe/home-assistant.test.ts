@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { MetricModel } from "../../../host/gateway/device-model.ts";
-import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
-import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
-import { meaningOf } from "../../../host/gateway/state/metric-meaning.ts";
+import { meaningOf } from "../../../host/gateway/data/state/metric-meaning.ts";
+import { decodersOf } from "../../../host/gateway/devices/plain/families.ts";
+import { PlainSource } from "../../../host/gateway/devices/plain/plain-source.ts";
+import type { MetricModel } from "../../../host/model/device-model.ts";
 import { openHomeAssistant } from "../../../host/observe/home-assistant.ts";
 import { controlOf, sensorOf } from "../../../host/observe/home-assistant-entities.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { createLogger, redact, silentLogger } from "../../../host/observe/logger.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 function rig(level?: "debug" | "warn" | "silent") {

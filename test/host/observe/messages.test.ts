@@ -4,11 +4,11 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import type { Notification } from "../../../host/gateway/features/alerts/settings.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { postWebhook } from "../../../host/io/http/webhook.ts";
 import { greetingName } from "../../../host/io/mail.ts";
 import { openTemplates } from "../../../host/io/templates.ts";
+import type { Notification } from "../../../host/model/alerts/settings.ts";
 import { mergedMessageOf } from "../../../host/observe/merged-text.ts";
 import { type ReceiverConfig, receiverOf, type Ways } from "../../../host/observe/receivers.ts";
 

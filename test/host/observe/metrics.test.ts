@@ -4,7 +4,7 @@ import type { MetricRow } from "../../../host/io/metric-rows.ts";
 import { METRICS, problemOfRow } from "../../../host/observe/metric-table.ts";
 import { createMetrics, type Metrics, SERIES_MAX } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { openTestCore } from "../../support/core.ts";
 import { fakeService } from "../../support/gateway/fake-service.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { silentLogger as logger } from "../../../host/observe/logger.ts";
 import { tellMoves } from "../../../host/server/site/address-change.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 
 test.each(["voter", "learner"])(
   "a %s keeps its role, and tries until the store has its new address",

@@ -7,7 +7,7 @@ import { addMember, membersOf, removeMember } from "../../../host/cluster/member
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import { systemSecrets } from "../../../host/io/secrets.ts";
 import { type AdmissionParts, admit } from "../../../host/server/site/admission.ts";
-import { addressOf, simulatedChannels } from "../../../host/world/cluster/channels.ts";
+import { addressOf, simulatedChannels } from "../../../host/simulation/workloads/cluster/channels.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
 import { quietLogger } from "../../support/quiet.ts";
 

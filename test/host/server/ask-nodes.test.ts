@@ -3,7 +3,7 @@ import type { Member } from "../../../host/cluster/members/member.ts";
 import type { BoxStatus } from "../../../host/cluster/members/site-boxes.ts";
 import type { ByteStream, Network } from "../../../host/io/seams.ts";
 import { askBox, askBoxes } from "../../../host/server/site/ask-nodes.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 
 const memberOf = (gateway: string, node: number): Member => ({
   ...{ gateway, node, address: `10.0.0.${node}:7300`, fingerprint: gateway },

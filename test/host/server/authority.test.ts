@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { lineOf } from "../../../host/cluster/members/greeting.ts";
 import { loadConfig } from "../../../host/config/load.ts";
+import { openIdentity } from "../../../host/config/membership-file.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { dial, MemberPort } from "../../../host/io/tls/member-port.ts";
 import {
@@ -31,7 +32,6 @@ import {
   signerIn,
 } from "../../../host/server/authority/files.ts";
 import { findSplit, prepareAuthority, renewIfDue } from "../../../host/server/setup/authority.ts";
-import { openIdentity } from "../../../host/server/site/membership-file.ts";
 import { shareAuthority } from "../../../host/server/site/shared-authority.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 

@@ -13,7 +13,7 @@ import type { Logger } from "../../../host/io/seams.ts";
 import { keyIn } from "../../../host/io/tls/pem.ts";
 import { prepareAuthority } from "../../../host/server/setup/authority.ts";
 import { checkCertificates, openCertificates } from "../../../host/server/setup/certificates.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { certificateAuthority, openssl } from "../../support/certificates.ts";
 import { quietLogger } from "../../support/quiet.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { startGateway } from "../../../bench/gateway-process.ts";
-import { APPLIED_KEY, encodeJson } from "../../../host/gateway/state/checkpoint.ts";
+import { APPLIED_KEY, encodeJson } from "../../../host/gateway/data/state/checkpoint.ts";
 import { withUnsaved } from "../../../host/server/data/with-unsaved.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";

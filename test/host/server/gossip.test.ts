@@ -1,11 +1,11 @@
 /** What a gateway tells its gossip group, and what it logs about the group. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { openGossip } from "../../../host/exports/gossip.ts";
-import { sightings } from "../../../host/gateway/features/sightings/sightings.ts";
-import { joinGroup } from "../../../host/gateway/features/sightings/start.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { joinGroup } from "../../../host/library/gossip/join-group.ts";
+import { sightings } from "../../../host/library/gossip/sightings.ts";
 import { silentLogger } from "../../../host/observe/logger.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { until } from "../../support/until.ts";
 

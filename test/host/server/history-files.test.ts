@@ -24,10 +24,10 @@ import { diskSpace, useStartReserve } from "../../../host/server/data/disk-space
 import { exportHistory } from "../../../host/server/data/export.ts";
 import { startScans } from "../../../host/server/data/scan.ts";
 import { type OpenedState, openState } from "../../../host/server/data/state-database.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { beginFiles } from "../../../host/store/history/format.ts";
 import { entriesUnder } from "../../../host/store/history/series.ts";
 import { DAY_MS, digitsOf } from "../../../host/store/history/streams.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import {
   answersOf,

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { SLOTS } from "../../../host/gateway/ingest/adapter-boots.ts";
+import { SLOTS } from "../../../host/gateway/data/ingest/adapter-boots.ts";
 import { mendText } from "../../../host/io/access-store.ts";
 import { claimSlot, type SlotParts } from "../../../host/server/site/node-slot.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 
 function site() {
   const root = mkdtempSync(join(tmpdir(), "tardi-slots-"));

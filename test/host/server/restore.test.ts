@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { EMPTY_ACCESS, serializeAccess } from "../../../host/gateway/access/access-file.ts";
+import { EMPTY_ACCESS, serializeAccess } from "../../../host/access/access-file.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
 import { backupCommand } from "../../../host/server/data/backup.ts";

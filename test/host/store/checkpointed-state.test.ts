@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { SimulatedState } from "../../../host/simulation/machine/state.ts";
 import { CheckpointedState } from "../../../host/store/checkpointed-state.ts";
 import type { StateReader } from "../../../host/store/state-store.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
-import { SimulatedState } from "../../../host/world/state.ts";
 
 function rig() {
   const disk = new SimulatedState({ clock: new SimulatedClock(), random: seededRandom(1) });

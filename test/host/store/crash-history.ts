@@ -8,10 +8,11 @@
  *   - what a start did not find never comes back
  *   - what removeBefore() removed stays removed
  */
+
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openSegmentLog, type SegmentLog } from "../../../host/store/segment-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 
 const SYNC_MS = 10;
 const INTRODUCTION = new Uint8Array(272).fill(0xff);

@@ -1,8 +1,9 @@
 /** A segment log on a simulated disk, for the tests of the log. */
+
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openSegmentLog, type SegmentLog, type SegmentLogOptions } from "../../../host/store/segment-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { seededRandom } from "../../../host/world/random.ts";
 
 export interface World {
   readonly clock: SimulatedClock;

@@ -1,8 +1,8 @@
 /** What a start makes of a folder: whatever is whole is there, damage is named, torn tails are cut. */
 import { describe, expect, test } from "vitest";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { openSegmentLog } from "../../../host/store/segment-log.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
 import { seedOr } from "../../support/tier.ts";
 import { bytesOf, contents, FIRST, type World, world } from "./log-world.ts";
 

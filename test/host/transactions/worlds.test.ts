@@ -9,7 +9,7 @@ import { run as events } from "../../support/worlds/events.ts";
 import { run as locks } from "../../support/worlds/locks.ts";
 import { FAMILIES, type Family, hunt } from "../../support/worlds/planted.ts";
 import { run as transactions } from "../../support/worlds/transactions.ts";
-import { planted } from "../world/planted-hunt.ts";
+import { planted } from "../simulation/workloads/planted-hunt.ts";
 
 describe.each(Object.entries({ locks, events, transactions }))(
   "%s",

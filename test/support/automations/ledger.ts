@@ -4,9 +4,9 @@
  */
 
 import type { Store } from "../../../host/cluster/records/store.ts";
-import type { Automation, Step } from "../../../host/gateway/features/automations/types.ts";
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
-import { World } from "../../../host/simulation/world.ts";
+import type { Automation, Step } from "../../../host/model/service/automations.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import { World } from "../../../host/simulation/tools/site/world.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Command } from "../../../protocols/messages.generated.ts";
 import { AutomatedSite, report } from "./site.ts";

@@ -1,6 +1,6 @@
 /** A simulated site whose devices send readings with their own times. The device `a` has the id `s-a`. */
 import type { Overrides } from "../../../host/config/overrides.ts";
-import type { GatewayHost } from "../../../host/gateway/features/feature.ts";
+import type { GatewayHost } from "../../../host/gateway/feature-api/feature.ts";
 import type { Resolution } from "../../../host/store/history/streams.ts";
 import { AutomatedSite } from "./site.ts";
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runScenarioFiles } from "../../../host/testing/scenario-files.ts";
+import { runScenarioFiles } from "../../../host/simulation/tools/scenarios/scenario-files.ts";
 
 export interface Played {
   /** Why a step has failed, or why a file was refused. */

@@ -1,13 +1,13 @@
 /** A simulated site with automations, a phone for its alerts, and models of boards on the nodes' brokers. */
 import { onTestFinished } from "vitest";
+import type { AuditEntry } from "../../../host/access/audit.ts";
 import type { Store } from "../../../host/cluster/records/store.ts";
 import type { Overrides } from "../../../host/config/overrides.ts";
-import type { AuditEntry } from "../../../host/gateway/access/audit.ts";
-import type { GatewayOptions } from "../../../host/gateway/options.ts";
-import { entriesOf } from "../../../host/gateway/state/device-row.ts";
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
-import { SimulatedSite } from "../../../host/simulation/site.ts";
-import { World } from "../../../host/simulation/world.ts";
+import type { GatewayOptions } from "../../../host/gateway/assembly/options.ts";
+import { entriesOf } from "../../../host/gateway/data/state/device-row.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
+import { World } from "../../../host/simulation/tools/site/world.ts";
 import { DeviceModel, type DeviceModelOptions } from "../gateway/device-model.ts";
 
 const SETTINGS = {

@@ -10,8 +10,8 @@ import {
   type VirtualBoardOptions,
 } from "../../../boards/simulators/virtual/board.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Hello, Message } from "../../../protocols/messages.generated.ts";
 

@@ -1,7 +1,7 @@
 /** Random programs as an app, and what a board makes of them. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, TRAP_KINDS } from "../../../protocols/table.ts";
 import { randomPrograms } from "../compiler/random-programs.ts";
 import { StreamRig } from "./stream-rig.ts";

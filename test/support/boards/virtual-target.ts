@@ -1,7 +1,7 @@
 /** The virtual board with a stream as link: the oracle for the others. */
 import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { builtApp, systemModule } from "./board-rig.ts";
 import type { TargetBoard, TargetOptions } from "./target.ts";
 

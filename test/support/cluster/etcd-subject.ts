@@ -10,7 +10,7 @@ import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { systemRandom } from "../../../host/io/random.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 import type { CoordinationSubject } from "../../conform/coordination-suite.ts";
 import { openTcpProxy } from "../tcp-proxy.ts";
 

@@ -3,10 +3,10 @@
  */
 import type { OpenConsensus } from "../../../host/cluster/driver/consensus.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedNode } from "../../../host/world/cluster/simulated-node.ts";
-import { PeerNetwork } from "../../../host/world/peer-network.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { PeerNetwork } from "../../../host/simulation/machine/peer-network.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { SimulatedNode } from "../../../host/simulation/workloads/cluster/simulated-node.ts";
 import { openTestCore } from "../core.ts";
 
 const core = openTestCore();

@@ -9,11 +9,11 @@ import { openCore } from "../../../host/core/core.ts";
 import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { checkAnswers } from "../../../host/world/cluster/answer-checks.ts";
-import { Clients } from "../../../host/world/cluster/clients.ts";
-import { History } from "../../../host/world/cluster/history.ts";
-import { Locks } from "../../../host/world/cluster/locks.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
+import { checkAnswers } from "../../../host/simulation/workloads/cluster/answer-checks.ts";
+import { Clients } from "../../../host/simulation/workloads/cluster/clients.ts";
+import { History } from "../../../host/simulation/workloads/cluster/history.ts";
+import { Locks } from "../../../host/simulation/workloads/cluster/locks.ts";
 
 const OPERATIONS_A_KEY = 60;
 const STEPS_MAX = 10_000_000;

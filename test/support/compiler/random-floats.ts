@@ -1,5 +1,5 @@
 /** Compares floating point with V8's, on operands that are chosen to be hard to round. */
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { LoadModule } from "./loaded.ts";
 import { wasmOf } from "./wat.ts";
 

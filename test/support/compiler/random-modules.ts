@@ -3,7 +3,7 @@
  * branches out of expressions, swaps in loops, constants at the edges, addresses at the end of memory.
  */
 import { trapKindOf } from "../../../boards/simulators/virtual/traps.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { LoadModule } from "./loaded.ts";
 import { wasmOf } from "./wat.ts";
 

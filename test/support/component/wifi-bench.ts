@@ -15,8 +15,8 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
-import { checkedRequest } from "../../../host/gateway/bridge/requests.ts";
-import { openWifiRelay } from "../../../host/gateway/features/wifi/relay.ts";
+import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
+import { openWifiRelay } from "../../../host/gateway/services/wifi/relay.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { cachedOnce } from "../build-once.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";

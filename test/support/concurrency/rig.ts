@@ -10,7 +10,7 @@ import {
   checkLinearizability,
   type Model,
   type Operation,
-} from "../../../host/world/linearizability/checker.ts";
+} from "../../../host/simulation/workloads/linearizability/checker.ts";
 import { byTier } from "../tier.ts";
 import { timeoutFor } from "../timeout.ts";
 

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
 
 export const DECISIONS = join(import.meta.dirname, "../../../protocols/vectors/decisions.json");

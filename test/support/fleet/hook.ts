@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import type { Notification } from "../../../host/gateway/features/alerts/settings.ts";
+import type { Notification } from "../../../host/model/alerts/settings.ts";
 
 export async function startHook() {
   const received: (Notification & { readonly path: string })[] = [];

@@ -1,7 +1,7 @@
 /** The messages of each protocol, as the mutator changes them. */
 import { Encoder } from "cbor-x";
 import mqttPacket, { type Packet } from "mqtt-packet";
-import { OPERATIONS } from "../../../host/gateway/operations/table.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { VALID } from "../core/vectors.ts";

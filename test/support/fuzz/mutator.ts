@@ -1,7 +1,7 @@
 /**
  * Makes wrong messages from right ones: other types, odd texts, deep nesting, great size and broken bytes.
  */
-import type { SeededRandom } from "../../../host/world/random.ts";
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 
 const NUMBERS = [0, -1, 1, 0.5, 255, 65_536, 2 ** 31, 2 ** 32, 2 ** 53, -(2 ** 53), 9e15, 1e308, 5e-324];
 const TEXTS = [

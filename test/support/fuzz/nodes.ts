@@ -3,10 +3,10 @@
 import { connect } from "node:tls";
 import { encodeRange, encodeRequest } from "../../../host/cluster/service/protocol.ts";
 import { encodeHello, FRAME_HEADER_BYTES, putFrame } from "../../../host/cluster/transport/frame.ts";
-import { encodeFrame, type Frame } from "../../../host/gateway/copies/frames.ts";
+import { openIdentity } from "../../../host/config/membership-file.ts";
+import { encodeFrame, type Frame } from "../../../host/gateway/data/copies/frames.ts";
 import { JOIN_PROTOCOL, REMOVAL_PROTOCOL } from "../../../host/io/tls/member-port.ts";
 import { createAuthority } from "../../../host/server/authority/files.ts";
-import { openIdentity } from "../../../host/server/site/membership-file.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { cbor } from "./messages.ts";
 import type { Mutator } from "./mutator.ts";

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import mqttPacket, { type IPublishPacket, type Packet } from "mqtt-packet";
 import { expect, onTestFinished } from "vitest";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ended, MAIN } from "../processes.ts";
 import { byTier, seedOr } from "../tier.ts";
 import { until } from "../until.ts";

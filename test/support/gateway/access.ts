@@ -2,14 +2,15 @@
  * Access control for tests: real hashes, counted; the core's limiters on the test's clock; an audit that is
  * kept.
  */
+
+import { AccessControl } from "../../../host/access/access-control.ts";
+import { type AccessFile, EMPTY_ACCESS } from "../../../host/access/access-file.ts";
+import { Audit, type AuditEntry } from "../../../host/access/audit.ts";
+import type { Authentication } from "../../../host/access/authentication.ts";
+import { KeyedLimiter } from "../../../host/access/keyed-limiter.ts";
 import { openCore } from "../../../host/core/core.ts";
 import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { createRateLimit } from "../../../host/core/policy/rate-limit.ts";
-import { AccessControl } from "../../../host/gateway/access/access-control.ts";
-import { type AccessFile, EMPTY_ACCESS } from "../../../host/gateway/access/access-file.ts";
-import { Audit, type AuditEntry } from "../../../host/gateway/access/audit.ts";
-import type { Authentication } from "../../../host/gateway/access/authentication.ts";
-import { KeyedLimiter } from "../../../host/gateway/access/keyed-limiter.ts";
 import type { AuditArchive } from "../../../host/io/audit/entry.ts";
 import type { Clock, Secrets } from "../../../host/io/seams.ts";
 import { systemSecrets } from "../../../host/io/secrets.ts";

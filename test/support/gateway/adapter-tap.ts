@@ -5,7 +5,7 @@ import type {
   ProxyHost,
   ProxySource,
   Write,
-} from "../../../host/gateway/links/proxy-port.ts";
+} from "../../../host/gateway/devices/links/proxy-port.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 
 export class AdapterTap {

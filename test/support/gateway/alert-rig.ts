@@ -1,12 +1,9 @@
 /** A simulated gateway with receivers that keep what they get, and devices that speak by themselves. */
-import { every } from "../../../host/gateway/every.ts";
-import type {
-  AlertSettings,
-  Notification,
-  Receiver,
-} from "../../../host/gateway/features/alerts/settings.ts";
-import type { GatewayOptions } from "../../../host/gateway/options.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+
+import type { GatewayOptions } from "../../../host/gateway/assembly/options.ts";
+import { every } from "../../../host/io/every.ts";
+import type { AlertSettings, Notification, Receiver } from "../../../host/model/alerts/settings.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
 
 export const MINUTE = 60_000;

@@ -6,7 +6,7 @@ import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { createMetrics, type Metrics } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
 import { type TestAccess, type TestPeople, testAccess } from "./access.ts";
 import { type FakeService, fakeService } from "./fake-service.ts";
 

@@ -1,13 +1,14 @@
 /** The bridge topics on a real broker on 127.0.0.1, over a service of the test's. */
+
+import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
-import { topicRules } from "../../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
-import { Bridge } from "../../../host/gateway/bridge/bridge.ts";
-import { Dispatcher } from "../../../host/gateway/operations/dispatcher.ts";
-import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
-import { OwnershipGate } from "../../../host/gateway/runtime/ownership-gate.ts";
-import type { GatewayService } from "../../../host/gateway/service.ts";
+import { ErrorMonitor } from "../../../host/gateway/data/errors/error-monitor.ts";
+import { OwnershipGate } from "../../../host/gateway/data/storing/ownership-gate.ts";
+import { Dispatcher } from "../../../host/gateway/feature-api/dispatcher.ts";
+import { Bridge } from "../../../host/gateway/services/bridge/bridge.ts";
 import { systemClock } from "../../../host/io/clock.ts";
+import type { GatewayService } from "../../../host/model/service/service.ts";
+import { topicRules } from "../../../host/server/access/acl.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 
 const SITE = "home";

@@ -3,12 +3,17 @@
  * replay.
  */
 
-import type { CommandView } from "../../../host/gateway/features/commands/types.ts";
-import type { DeviceSummary, HistogramView } from "../../../host/gateway/features/devices/types.ts";
-import type { GroupOutcome, GroupRun } from "../../../host/gateway/features/groups/types.ts";
-import type { ShadowView } from "../../../host/gateway/features/shadows/types.ts";
-import type { AlertView, GatewayEvent, GatewayService, HealthView } from "../../../host/gateway/service.ts";
-import { changedTags } from "../../../host/gateway/tags.ts";
+import type { CommandView } from "../../../host/model/service/commands.ts";
+import type { DeviceSummary, HistogramView } from "../../../host/model/service/devices.ts";
+import type { GroupOutcome, GroupRun } from "../../../host/model/service/groups.ts";
+import type {
+  AlertView,
+  GatewayEvent,
+  GatewayService,
+  HealthView,
+} from "../../../host/model/service/service.ts";
+import type { ShadowView } from "../../../host/model/service/shadows.ts";
+import { changedTags } from "../../../host/model/tags.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 

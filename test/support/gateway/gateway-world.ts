@@ -1,17 +1,17 @@
 /** A gateway on simulated clock, disk and broker, with devices of the protocol's model. */
-import { type Gateway, type GatewayOptions, openGateway } from "../../../host/gateway/gateway.ts";
-import { decodeRecord, type LogRecord } from "../../../host/gateway/ingest/record.ts";
-import { memoryState } from "../../../host/store/memory-state.ts";
-import { openSegmentLog } from "../../../host/store/segment-log.ts";
-import type { StateStore } from "../../../host/store/state-store.ts";
+import { type Gateway, type GatewayOptions, openGateway } from "../../../host/gateway/assembly/gateway.ts";
+import { decodeRecord, type LogRecord } from "../../../host/gateway/data/ingest/record.ts";
 import {
   SimulatedBroker,
   type SimulatedBrokerOptions,
   type SimulatedClient,
-} from "../../../host/world/broker.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+} from "../../../host/simulation/machine/broker.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { memoryState } from "../../../host/store/memory-state.ts";
+import { openSegmentLog } from "../../../host/store/segment-log.ts";
+import type { StateStore } from "../../../host/store/state-store.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { DeviceModel, type DeviceModelOptions } from "./device-model.ts";
 

@@ -1,6 +1,7 @@
 /** Third-party devices that a test describes and feeds directly, without a decoder. */
-import type { DeviceModel } from "../../../host/gateway/device-model.ts";
-import type { ProxyHost, ProxyPort, ProxySource } from "../../../host/gateway/links/proxy-port.ts";
+
+import type { ProxyHost, ProxyPort, ProxySource } from "../../../host/gateway/devices/links/proxy-port.ts";
+import type { DeviceModel } from "../../../host/model/device-model.ts";
 
 export class ModelledDevices implements ProxySource {
   host!: ProxyHost;

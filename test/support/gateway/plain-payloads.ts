@@ -1,9 +1,9 @@
 /**
  * Payloads as the families' manuals print them, with what the gateway makes of each: tested in
- * test/host/gateway/links/plain-payloads.test.ts, and printed by `npm run generate` into
+ * test/host/gateway/devices/plain-payloads.test.ts, and printed by `npm run generate` into
  * docs/reference/device-families.md.
  */
-import type { Family } from "../../../host/gateway/links/plain/family-names.ts";
+import type { Family } from "../../../host/model/family-names.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 
 export interface Case {

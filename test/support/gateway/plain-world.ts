@@ -1,9 +1,9 @@
 /** A gateway that hears all families of plain MQTT devices, and somebody who publishes what they do. */
-import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
-import { FAMILIES } from "../../../host/gateway/links/plain/family-names.ts";
-import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
+import { decodersOf } from "../../../host/gateway/devices/plain/families.ts";
+import { PlainSource } from "../../../host/gateway/devices/plain/plain-source.ts";
 import { openTemplates } from "../../../host/io/templates.ts";
-import type { SimulatedClient } from "../../../host/world/broker.ts";
+import { FAMILIES } from "../../../host/model/family-names.ts";
+import type { SimulatedClient } from "../../../host/simulation/machine/broker.ts";
 import { GatewayWorld } from "./gateway-world.ts";
 
 const templates = openTemplates();

@@ -1,13 +1,13 @@
 /** Seeded rules and series for one device, and a gateway or a site on which they are played. */
 import { onTestFinished } from "vitest";
-import type { Notification, Rule } from "../../../host/gateway/features/alerts/settings.ts";
-import type { Gateway } from "../../../host/gateway/gateway.ts";
-import type { ProxyPort } from "../../../host/gateway/links/proxy-port.ts";
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
-import { SimulatedSite } from "../../../host/simulation/site.ts";
-import { World } from "../../../host/simulation/world.ts";
-import type { SimulatedClock } from "../../../host/world/clock.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import type { Gateway } from "../../../host/gateway/assembly/gateway.ts";
+import type { ProxyPort } from "../../../host/gateway/devices/links/proxy-port.ts";
+import type { Notification, Rule } from "../../../host/model/alerts/settings.ts";
+import type { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
+import { World } from "../../../host/simulation/tools/site/world.ts";
 import { alertRig, MINUTE, pager } from "./alert-rig.ts";
 import { ModelledDevices } from "./modelled-devices.ts";
 

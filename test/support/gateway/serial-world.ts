@@ -1,12 +1,12 @@
 /** A gateway world with a serial line, and a virtual board in stream mode at its end. */
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
-import type { GatewayOptions } from "../../../host/gateway/gateway.ts";
-import type { LogRecord } from "../../../host/gateway/ingest/record.ts";
-import { REOPEN } from "../../../host/gateway/links/serial-link.ts";
-import type { SimulatedClock } from "../../../host/world/clock.ts";
-import type { SeededRandom } from "../../../host/world/random.ts";
-import { type SimulatedLine, SimulatedSerial } from "../../../host/world/serial.ts";
+import type { GatewayOptions } from "../../../host/gateway/assembly/gateway.ts";
+import type { LogRecord } from "../../../host/gateway/data/ingest/record.ts";
+import { REOPEN } from "../../../host/gateway/devices/links/serial-link.ts";
+import type { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
+import { type SimulatedLine, SimulatedSerial } from "../../../host/simulation/machine/serial.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { openTestCore } from "../core.ts";
 import { GatewayWorld } from "./gateway-world.ts";

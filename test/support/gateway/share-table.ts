@@ -1,5 +1,5 @@
 /** Who serves which device, said by hand. */
-import type { DeviceShare, OpenShare, ShareHost } from "../../../host/gateway/runtime/ownership-gate.ts";
+import type { DeviceShare, OpenShare, ShareHost } from "../../../host/gateway/data/storing/ownership-gate.ts";
 
 /** Which gateway has which name. */
 export class ShareTable {

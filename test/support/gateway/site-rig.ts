@@ -1,15 +1,15 @@
 /** Gateways of one site that copy each other's logs, each on a disk of its own, in virtual time. */
 
 import type { PeerTransport } from "../../../host/cluster/transport/peer-transport.ts";
-import type { CopiesOptions } from "../../../host/gateway/copies/copies.ts";
-import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
-import type { GatewayLimits, GatewayOptions } from "../../../host/gateway/options.ts";
+import { type Gateway, openGateway } from "../../../host/gateway/assembly/gateway.ts";
+import type { GatewayLimits, GatewayOptions } from "../../../host/gateway/assembly/options.ts";
+import type { CopiesOptions } from "../../../host/gateway/data/copies/copies.ts";
 import type { Broker } from "../../../host/io/seams.ts";
-import { SiteReceiver } from "../../../host/simulation/delivery/site-receiver.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { PeerNetwork } from "../../../host/simulation/machine/peer-network.ts";
+import { SiteReceiver } from "../../../host/simulation/workloads/delivery/site-receiver.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { PeerNetwork } from "../../../host/world/peer-network.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
 import { Office } from "./office.ts";

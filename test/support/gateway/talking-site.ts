@@ -1,6 +1,7 @@
 /** A site of three boxes whose devices talk on their own, for as many virtual days as a test likes. */
-import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
-import type { Gateway } from "../../../host/gateway/gateway.ts";
+
+import type { Gateway } from "../../../host/gateway/assembly/gateway.ts";
+import { decodeFrame } from "../../../host/gateway/data/copies/frames.ts";
 import type { Resolution } from "../../../host/store/history/history.ts";
 import type { DeviceModel } from "./device-model.ts";
 import { SiteRig } from "./site-rig.ts";

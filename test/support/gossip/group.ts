@@ -1,12 +1,13 @@
 /** Gossiping members in simulated time, on the network of the simulated clusters. Host 3 has address "h3". */
-import { Gossip, type MemberOptions } from "../../../host/cluster/gossip/gossip.ts";
+
 import { type GossipModule, openGossipModule } from "../../../host/core/gossip.ts";
 import { readGossipBytes } from "../../../host/core/gossip-bytes.ts";
 import type { Datagrams } from "../../../host/io/seams.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { PeerNetwork } from "../../../host/world/peer-network.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { Gossip, type MemberOptions } from "../../../host/library/gossip/gossip.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { PeerNetwork } from "../../../host/simulation/machine/peer-network.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 
 export interface Running {
   readonly name: string;

@@ -2,8 +2,8 @@
  * Events that take data from the log or the database. The comparison with the fleet server must bring it
  * back.
  */
-import { joinThrough, removeThrough } from "../../../host/simulation/membership.ts";
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import { joinThrough, removeThrough } from "../../../host/simulation/tools/site/membership.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
 import { EVENTS, type LifeEvent, pick } from "./events.ts";
 import type { Installation } from "./installation.ts";
 

@@ -1,6 +1,6 @@
 /** The ordinary events of an installation's life. None of them may lose, repeat, rename or move a reading. */
 
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
 import type { App, Installation } from "./installation.ts";
 
 export type LifeEvent = (site: Installation) => Promise<void>;

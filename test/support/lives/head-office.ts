@@ -8,7 +8,7 @@ import { Ingest } from "../../../host/fleet/ingest.ts";
 import { readPublish } from "../../../host/fleet/messages.ts";
 import type { RawSink } from "../../../host/fleet/write-readings.ts";
 import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
-import type { Surroundings } from "../../../host/simulation/surroundings.ts";
+import type { Surroundings } from "../../../host/simulation/tools/site/surroundings.ts";
 import { SITE } from "../gateway/gateway-world.ts";
 import type { StoredReading } from "./ledger.ts";
 

@@ -12,7 +12,7 @@ import {
   type SharedMap,
   type Stack,
 } from "../../../host/exports/lockfree.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { PAIR, WIDE } from "./schemas.ts";
 
 type Pair = typeof PAIR;

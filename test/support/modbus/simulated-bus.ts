@@ -1,7 +1,7 @@
 /** Modbus units on a simulated RTU line or TCP server, whose answers a test can delay, drop or refuse. */
 import { loadConfig } from "../../../host/config/load.ts";
-import type { ModbusConfig } from "../../../host/gateway/links/modbus/config.ts";
-import { ModbusSource } from "../../../host/gateway/links/modbus/modbus-source.ts";
+import type { ModbusConfig } from "../../../host/gateway/devices/modbus/config.ts";
+import { ModbusSource } from "../../../host/gateway/devices/modbus/modbus-source.ts";
 import { modbusSerial } from "../../../host/io/devices/modbus.ts";
 import type { ByteStream, Clock } from "../../../host/io/seams.ts";
 import { modbusLines } from "../../../host/server/setup/modbus.ts";

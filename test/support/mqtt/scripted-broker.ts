@@ -1,8 +1,8 @@
 /** The firmware's MQTT client in simulated time, opposite brokers whose every byte the test decides. */
 import mqttPacket, { type Packet } from "mqtt-packet";
 import { MqttClient, type MqttClientOptions } from "../../../boards/simulators/virtual/mqtt-client.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 
 export class ScriptedConnection {

@@ -1,6 +1,6 @@
 /** The devices whose outputs are judged: two boards, a Tasmota plug, a radio valve and a Modbus coil. */
-import type { Device } from "../../../host/simulation/devices/device.ts";
-import type { SimulatedSite } from "../../../host/simulation/site.ts";
+import type { Device } from "../../../host/simulation/tools/site/devices/device.ts";
+import type { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
 import type { Level } from "./ledger.ts";
 import { type Plan, pick } from "./settings.ts";
 

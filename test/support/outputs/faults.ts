@@ -1,7 +1,8 @@
 /** Draws faults. Those of the nodes follow each other, and overlap freely with those of the devices. */
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
-import type { FaultName, FaultOptions } from "../../../host/simulation/types.ts";
-import type { SeededRandom } from "../../../host/world/random.ts";
+
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import type { FaultName, FaultOptions } from "../../../host/simulation/tools/site/types.ts";
 import type { Rig } from "./rig.ts";
 import { pick, writeRules } from "./settings.ts";
 

@@ -1,6 +1,6 @@
 /** A site with a plug, and with a board that senses heat and water. */
 import type { Overrides } from "../../../host/config/overrides.ts";
-import type { Step } from "../../../host/gateway/features/automations/types.ts";
+import type { Step } from "../../../host/model/service/automations.ts";
 import { AutomatedSite, report } from "../automations/site.ts";
 
 export const PLUG = "tasmota-plug";

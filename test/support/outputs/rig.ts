@@ -1,8 +1,8 @@
 /** A simulated site with judged outputs. It writes what can be seen from outside into the ledgers. */
-import type { Device } from "../../../host/simulation/devices/device.ts";
-import type { MqttDevice } from "../../../host/simulation/devices/mqtt-device.ts";
-import type { SimulatedNode } from "../../../host/simulation/node.ts";
-import type { SimulatedSite } from "../../../host/simulation/site.ts";
+import type { Device } from "../../../host/simulation/tools/site/devices/device.ts";
+import type { MqttDevice } from "../../../host/simulation/tools/site/devices/mqtt-device.ts";
+import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
+import type { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
 import type { Hardware } from "./devices.ts";
 import { type Deed, DeviceLedger, type Entry, type OutputLedger, SiteLedger, Spans } from "./ledger.ts";
 import { type Plan, POLL_MS } from "./settings.ts";

@@ -1,6 +1,6 @@
 /** Plays one seed of competing writers and faults, and has every output judged. */
-import { SimulatedSite } from "../../../host/simulation/site.ts";
-import { World } from "../../../host/simulation/world.ts";
+import { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
+import { World } from "../../../host/simulation/tools/site/world.ts";
 import { addDevices } from "./devices.ts";
 import { Faults } from "./faults.ts";
 import { type Failure, formatTime, GROUNDS, type Ground, judge, type Verdict } from "./judge.ts";

@@ -1,5 +1,5 @@
 /** Draws the rules that compete for each output, and writes them as a site's settings. */
-import type { SeededRandom } from "../../../host/world/random.ts";
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 import { BAND, type Writers } from "./ledger.ts";
 
 export const POLL_MS = 10_000;

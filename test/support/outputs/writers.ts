@@ -1,6 +1,6 @@
 /** The people, sensors and buttons that compete for an output. */
 
-import type { SeededRandom } from "../../../host/world/random.ts";
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type Level, NEVER, type Request } from "./ledger.ts";
 import type { Output, Rig } from "./rig.ts";

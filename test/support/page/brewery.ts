@@ -3,7 +3,7 @@
  * The place of each of spindle-1 to spindle-6, which have the tag `hydrometer`, is its tank. There is also a
  * `chiller`. All report once a minute, and have four days of history.
  */
-import type { Card } from "../../../host/gateway/features/dashboards/schemas.ts";
+import type { Card } from "../../../host/model/dashboards/schemas.ts";
 import { History, RETENTION_MS } from "../../../host/store/history/history.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModelOptions } from "../gateway/device-model.ts";

@@ -1,8 +1,8 @@
 /** The real gateway and API on a simulated clock, for a browser to look at. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { startApi } from "../../../host/api/server.ts";
-import { openDashboards } from "../../../host/gateway/features/dashboards/dashboards.ts";
-import type { GatewayOptions } from "../../../host/gateway/gateway.ts";
+import type { GatewayOptions } from "../../../host/gateway/assembly/gateway.ts";
+import { openDashboards } from "../../../host/gateway/services/dashboards/dashboards.ts";
 import { createMetrics } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
 import { type TestPeople, testAccess } from "../gateway/access.ts";

@@ -1,6 +1,6 @@
 /** Bugs that are planted in assembly/consensus/paxos, and the search for a storm that shows each. */
 import { compileAssembly, HOST_FLAGS } from "../../../scripts/build-wasm.ts";
-import { type PlantedBug, planted } from "../../host/world/planted-hunt.ts";
+import { type PlantedBug, planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { storm } from "./storm.ts";
 
 const bug = (name: string, file: string, from: string, to: string): PlantedBug => ({

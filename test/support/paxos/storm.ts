@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import type { RaftMember } from "../../../host/core/raft.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { HEARTBEAT_MS, type Seat, Stage, type StageOptions } from "./stage.ts";
 

@@ -2,7 +2,7 @@
 import { openCore } from "../../../host/core/core.ts";
 import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { compileAssembly, HOST_FLAGS } from "../../../scripts/build-wasm.ts";
-import { loaderWith, type PlantedBug, planted } from "../../host/world/planted-hunt.ts";
+import { loaderWith, type PlantedBug, planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { PLANTED_PBFT } from "./planted.ts";
 import { storm } from "./storm.ts";
 
@@ -38,8 +38,8 @@ async function searchFor(bug: PlantedBug): Promise<Search> {
   }
   using loader = loaderWith(sources);
   const { runWorld } = (await loader.load(
-    "host/world/world.ts",
-  )) as typeof import("../../../host/world/world.ts");
+    "host/simulation/workloads/cluster/world.ts",
+  )) as typeof import("../../../host/simulation/workloads/cluster/world.ts");
   const options = { consensus: "pbft", byzantine: "lying", forMs: 20_000 } as const;
   return async (seed) => (await runWorld(openCore(readCoreBytes()), { ...options, seed })).violation?.what;
 }

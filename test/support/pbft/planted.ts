@@ -2,7 +2,7 @@
  * Bugs as people have made them in PBFT and its kin; where one is published, its name says where. Storms must
  * find those in the machine, worlds those around it: `npm run planted -- pbft`.
  */
-import type { PlantedBug } from "../../host/world/planted-hunt.ts";
+import type { PlantedBug } from "../../host/simulation/workloads/planted-hunt.ts";
 
 const inFolder =
   (folder: string) =>
@@ -11,7 +11,7 @@ const inFolder =
     edits: [{ file: `${folder}/${file}.ts`, from, to }],
   });
 const machine = inFolder("assembly/consensus/pbft");
-const host = inFolder("host/cluster/pbft");
+const host = inFolder("host/library/pbft");
 
 export const PLANTED_PBFT: readonly PlantedBug[] = [
   machine(

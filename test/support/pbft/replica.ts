@@ -5,7 +5,7 @@
  */
 
 import { type Checkpoint, CLIENT, Pbft, requestsOf } from "../../../host/core/pbft.ts";
-import { simulatedSigner } from "../../../host/world/cluster/signers.ts";
+import { simulatedSigner } from "../../../host/simulation/workloads/cluster/signers.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 
 export const TIMES = { timeoutMs: 200, heartbeatMs: 40 } as const;

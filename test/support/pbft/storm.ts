@@ -4,10 +4,11 @@
  * 2021). Held: agreement, validity, that no honest replica votes twice, and progress once the faults are
  * over; the hostile ones go on then.
  */
-import { BYZANTINE_KINDS, Stranger } from "../../../host/world/cluster/byzantine.ts";
-import { decode, PBFT } from "../../../host/world/cluster/pbft-messages.ts";
-import { simulatedSigner } from "../../../host/world/cluster/signers.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { BYZANTINE_KINDS, Stranger } from "../../../host/simulation/workloads/cluster/byzantine.ts";
+import { decode, PBFT } from "../../../host/simulation/workloads/cluster/pbft-messages.ts";
+import { simulatedSigner } from "../../../host/simulation/workloads/cluster/signers.ts";
 import { Replica, requestOf } from "./replica.ts";
 
 const KINDS = [...BYZANTINE_KINDS, "twins"] as const;

@@ -12,8 +12,15 @@
  *   settle, status
  *   quietly COMMAND…      without the messages
  */
-import { batchOf, decode, encode, joined, PBFT, partsOf } from "../../../host/world/cluster/pbft-messages.ts";
-import { simulatedSigner } from "../../../host/world/cluster/signers.ts";
+import {
+  batchOf,
+  decode,
+  encode,
+  joined,
+  PBFT,
+  partsOf,
+} from "../../../host/simulation/workloads/cluster/pbft-messages.ts";
+import { simulatedSigner } from "../../../host/simulation/workloads/cluster/signers.ts";
 import type { Director, Opening } from "../transcripts.ts";
 import { Replica, requestOf, TIMES, wordsOf } from "./replica.ts";
 

@@ -11,7 +11,7 @@ import {
 } from "../../../boards/simulators/pico/flash.ts";
 import { JOURNAL_SECTORS } from "../../../boards/toolchain/native/raft-image.ts";
 import { buildRaftModule, type RaftModule } from "../../../boards/toolchain/raft-module.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { RingBoard, RingBoardOptions, RingBoards } from "./board.ts";
 
 const BYTE_US = 87;

@@ -12,7 +12,7 @@
  *   never back           a board's durable term does not go back
  */
 import type { FlashCut, FlashOperation } from "../../../boards/simulators/pico/flash.ts";
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { RingBoard, RingBoards } from "./board.ts";
 import { createDeframer, type Deframer } from "./deframer.ts";
 import {

@@ -5,7 +5,7 @@
  */
 import type { Core } from "../../../host/core/core.ts";
 import { decodeMembers, Raft, type RaftMember, type RaftOptions } from "../../../host/core/raft.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 
 export interface WorldOptions {
   readonly core: Core;

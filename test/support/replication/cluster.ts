@@ -7,11 +7,11 @@ import { multiLeader } from "../../../host/library/replication/multi-leader.ts";
 import type { Parts, Replicated } from "../../../host/library/replication/replicated.ts";
 import type { WithSiblings } from "../../../host/library/replication/versioned-copy.ts";
 import type { Merge } from "../../../host/library/replication/versions.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { PeerNetwork } from "../../../host/world/peer-network.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { PeerNetwork } from "../../../host/simulation/machine/peer-network.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 
 export type Member<Value> = Replicated<Value> & Partial<LeaderFollowers<Value> & WithSiblings<Value>>;
 

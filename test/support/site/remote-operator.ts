@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { DeviceSummary } from "../../../host/gateway/features/devices/types.ts";
-import type { FirmwareView } from "../../../host/gateway/features/rollouts/types.ts";
-import type { GatewayInfo } from "../../../host/gateway/service.ts";
+import type { DeviceSummary } from "../../../host/model/service/devices.ts";
+import type { FirmwareView } from "../../../host/model/service/rollouts.ts";
+import type { GatewayInfo } from "../../../host/model/service/service.ts";
 import { lanAddress, plugIn, within } from "../namespaces.ts";
 import { MAIN, run } from "../processes.ts";
 import { background, folder, joinBoxes, type LanBox, plugBoxes, step } from "./lan-site.ts";

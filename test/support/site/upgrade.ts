@@ -12,8 +12,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { openPlainBroker } from "../../../host/broker/plain-broker.ts";
-import { openDownstream } from "../../../host/demo/downstream.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { openDownstream } from "../../../host/simulation/workloads/demo/downstream.ts";
 import { connectDevice } from "../mqtt/mqtt-device.ts";
 import { until } from "../until.ts";
 

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import { type Translation, translate } from "../../../boards/toolchain/typescript/translate.ts";
-import { type Firmware, firmwareOf } from "../../../host/testing/firmware.ts";
-import type { Parts } from "../../../host/testing/wiring.ts";
+import { type Firmware, firmwareOf } from "../../../host/simulation/tools/firmware/firmware.ts";
+import type { Parts } from "../../../host/simulation/tools/firmware/wiring.ts";
 
 /** Returns firmware for the virtual board, in which every allocation collects and moves all objects. */
 export async function collectingDraft(path: string): Promise<Firmware<Parts>> {

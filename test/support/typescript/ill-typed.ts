@@ -1,5 +1,5 @@
 /** Programs that pass values of every kind, from JSON and through `any`, where the library declares one. */
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { oneOf } from "./random-expressions.ts";
 
 /** What a sender could write. The programs also use undefined. */

@@ -2,7 +2,7 @@
  * Expands a grammar at random. In a text, `«name»` stands for one of that rule's texts, and `«a¦b»` for a or
  * b.
  */
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { oneOf } from "./random-expressions.ts";
 
 /** The first text of a rule must not lead back to the rule, because it is taken where the nesting is deep. */

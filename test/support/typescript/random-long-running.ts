@@ -3,7 +3,7 @@
  * shrink. A digest of what each turn reads is shown at the end. Each program has one chain, so that its
  * result does not depend on how long the board takes for a turn.
  */
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { oneOf } from "./random-expressions.ts";
 
 const PRELUDE = `import { sleep } from "tardigrade/firmware";

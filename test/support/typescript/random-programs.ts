@@ -1,5 +1,5 @@
 /** Random, well-typed programs over the TypeScript that firmware can use. Each is a case for compare.ts. */
-import { seededRandom } from "../../../host/world/random.ts";
+import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { Scope } from "./random-expressions.ts";
 import { PRELUDE, type Type } from "./random-patterns.ts";
 import { type Place, StatementWriter } from "./random-statements.ts";

@@ -11,14 +11,10 @@ import {
   read,
   trapText,
 } from "../../../host/server/tasks/release-tasks.ts";
-import "../../../host/gateway/features/rollouts/open-rollouts.ts";
-import type {
-  RolloutAction,
-  RolloutRequest,
-  RolloutView,
-} from "../../../host/gateway/features/rollouts/types.ts";
+import "../../../host/gateway/services/rollouts/open-rollouts.ts";
 import type { Logger } from "../../../host/io/seams.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/model/service/rollouts.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { GatewayWorld, SITE } from "../gateway/gateway-world.ts";
 import { quietLogger } from "../quiet.ts";

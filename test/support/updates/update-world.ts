@@ -7,7 +7,7 @@ import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulato
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import type { UpdateProgress, UpdateService } from "../../../host/gateway/features/updates/types.ts";
+import type { UpdateProgress, UpdateService } from "../../../host/model/service/updates.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { builtApp, systemModule } from "../boards/board-rig.ts";
 import { PICOS } from "../boards/pico-target.ts";

@@ -5,8 +5,8 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { systemClock } from "../../../host/io/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import type { RealBroker } from "../mqtt/brokers.ts";
 import { openTcpProxy } from "../tcp-proxy.ts";
 import { until } from "../until.ts";

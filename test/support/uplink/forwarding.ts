@@ -4,17 +4,17 @@
  */
 
 import { connect, type MqttClient } from "mqtt";
-import { type Forwarder, openForwarder } from "../../../host/gateway/features/forwarding/forwarder.ts";
-import { encodeRecord } from "../../../host/gateway/ingest/record.ts";
-import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
-import { applyHelloRecord, type DeviceRow, newRow } from "../../../host/gateway/state/device-row.ts";
-import { Interpreter } from "../../../host/gateway/state/interpreter.ts";
+import { ErrorMonitor } from "../../../host/gateway/data/errors/error-monitor.ts";
+import { encodeRecord } from "../../../host/gateway/data/ingest/record.ts";
+import { applyHelloRecord, type DeviceRow, newRow } from "../../../host/gateway/data/state/device-row.ts";
+import { Interpreter } from "../../../host/gateway/data/state/interpreter.ts";
+import { type Forwarder, openForwarder } from "../../../host/gateway/services/forwarding/forwarder.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { type ForwardLinkOptions, forwardLink } from "../../../host/io/mqtt/forward-connection.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { openSegmentLog, type SegmentLog } from "../../../host/store/segment-log.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 
 const clock = systemClock();

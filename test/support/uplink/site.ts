@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { loadConfig } from "../../../host/config/load.ts";
 import { type Gateway, startGateway } from "../../../host/exports/gateway.ts";
-import type { ForwardConfig } from "../../../host/gateway/features/forwarding/config.ts";
+import type { ForwardConfig } from "../../../host/gateway/services/forwarding/config.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { examineUplink } from "../../../host/server/uplink/examine.ts";
 

@@ -5,7 +5,7 @@
  */
 
 import type { ByteStream, Clock, Dispose, Network } from "../../../host/io/seams.ts";
-import type { SeededRandom } from "../../../host/world/random.ts";
+import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 /** write() says false above this; the stream breaks at the second figure, as the real one does. */

@@ -2,8 +2,8 @@
  * A gossiping group through a storm of all faults, after which it must agree on the truth; then through one
  * fault at a time, for what SWIM and Lifeguard promise of each.
  */
-import type { Fact, GroupMember, MemberOptions } from "../../../host/cluster/gossip/gossip.ts";
-import { GOOD_LINK } from "../../../host/world/peer-network.ts";
+import type { Fact, GroupMember, MemberOptions } from "../../../host/library/gossip/gossip.ts";
+import { GOOD_LINK } from "../../../host/simulation/machine/peer-network.ts";
 import { Group, type Running } from "../gossip/group.ts";
 
 const STATES = ["alive", "suspect", "dead", "left"];

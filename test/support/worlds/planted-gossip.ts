@@ -2,7 +2,7 @@
  * Bugs that the gossiping worlds must find. A number names the issue in which another project had the same.
  */
 import { compileAssembly, HOST_FLAGS } from "../../../scripts/build-wasm.ts";
-import { type PlantedBug, planted } from "../../host/world/planted-hunt.ts";
+import { type PlantedBug, planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { run } from "./gossip.ts";
 
 const inFile =

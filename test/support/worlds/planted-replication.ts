@@ -2,7 +2,7 @@
  * Bugs that the worlds of replication must find. A number names the issue in which another project had the
  * same.
  */
-import { loaderWith, type PlantedBug, planted } from "../../host/world/planted-hunt.ts";
+import { loaderWith, type PlantedBug, planted } from "../../host/simulation/workloads/planted-hunt.ts";
 
 const inFile =
   (file: string) =>

@@ -3,8 +3,8 @@
  */
 import { join } from "node:path";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
-import { SITE_FAULTS } from "../../../host/simulation/delivery/types.ts";
-import { loaderWith, type PlantedBug, planted } from "../../host/world/planted-hunt.ts";
+import { SITE_FAULTS } from "../../../host/simulation/workloads/delivery/types.ts";
+import { loaderWith, type PlantedBug, planted } from "../../host/simulation/workloads/planted-hunt.ts";
 import { ROOT } from "../processes.ts";
 
 export const LINKED_SITE = {
@@ -91,8 +91,8 @@ export async function huntInSites(bug: PlantedBug, seedsMax: number): Promise<st
   };
   using loader = loaderWith(planted(bug), /^file:(?!.*node_modules)/);
   const { runSiteWorld } = (await loader.load(
-    "host/simulation/delivery/site-world.ts",
-  )) as typeof import("../../../host/simulation/delivery/site-world.ts");
+    "host/simulation/workloads/delivery/site-world.ts",
+  )) as typeof import("../../../host/simulation/workloads/delivery/site-world.ts");
   for (let seed = 1; seed <= seedsMax; seed += 1) {
     const { violation } = await runSiteWorld({ ...LINKED_SITE, seed, faults: SITE_FAULTS, system, image });
     if (violation !== undefined) return `seed ${seed}: ${violation.what}`;

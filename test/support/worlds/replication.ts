@@ -5,13 +5,16 @@
  */
 import { preferenceList } from "../../../host/library/replication/leaderless.ts";
 import { isQuorumMissed } from "../../../host/library/replication/replicated.ts";
-import { checkLinearizability, type Operation } from "../../../host/world/linearizability/checker.ts";
+import { GOOD_LINK } from "../../../host/simulation/machine/peer-network.ts";
+import {
+  checkLinearizability,
+  type Operation,
+} from "../../../host/simulation/workloads/linearizability/checker.ts";
 import {
   type RegisterInput,
   type RegisterOutput,
   registerModel,
-} from "../../../host/world/linearizability/models.ts";
-import { GOOD_LINK } from "../../../host/world/peer-network.ts";
+} from "../../../host/simulation/workloads/linearizability/models.ts";
 import { Cluster, type Machine, type Member, MODES, type Mode } from "../replication/cluster.ts";
 
 type Value = number | readonly number[];

@@ -4,11 +4,11 @@
 
 import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
 import type { Store } from "../../../host/cluster/records/store.ts";
-import { every } from "../../../host/gateway/every.ts";
-import { SimulatedClock } from "../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../host/world/disk.ts";
-import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
-import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { every } from "../../../host/io/every.ts";
+import { SimulatedClock } from "../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../host/simulation/machine/disk.ts";
+import { type SeededRandom, seededRandom } from "../../../host/simulation/machine/random.ts";
+import { SkewedClock } from "../../../host/simulation/machine/skewed-clock.ts";
 
 export class SmallWorld {
   readonly clock = new SimulatedClock({ isPure: true });

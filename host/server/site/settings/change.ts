@@ -10,6 +10,7 @@ import {
   membershipRange as rosterRange,
 } from "../../../cluster/ownership/membership.ts";
 import type { ConfigFile } from "../../../config/config-file.ts";
+import { readMembership } from "../../../config/membership-file.ts";
 import { type Difference, isOverridden } from "../../../config/merge.ts";
 import { type Author, effective, latest } from "../../../config/versions.ts";
 import { readVersions } from "../../../config/versions-file.ts";
@@ -22,7 +23,6 @@ import type { Edit } from "../../settings/edit.ts";
 import { recordAgreements } from "../../settings/file-edits.ts";
 import { prefixOf } from "../device-ownership.ts";
 import { openMemberClient } from "../member-client.ts";
-import { readMembership } from "../membership-file.ts";
 import { applyToSite, editSite, rollBackSite } from "./edit.ts";
 import { readSiteVersions } from "./follow.ts";
 import type { SiteVersion, SiteVersions } from "./versions.ts";

@@ -5,8 +5,8 @@ import { parseAddress } from "../../../cluster/address.ts";
 import type { Member } from "../../../cluster/members/member.ts";
 import type { Config } from "../../../config/load.ts";
 import { AUTO_TLS } from "../../../config/sections/authority.ts";
-import { DEFAULT_SETTINGS } from "../../../gateway/features/alerts/settings.ts";
 import type { BrokerLogin } from "../../../io/mqtt/login.ts";
+import { DEFAULT_SETTINGS } from "../../../model/alerts/settings.ts";
 
 /** Of this machine alone. */
 const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;

@@ -1,5 +1,5 @@
 /** All alerts of the site, open or resolved, and what keeps them quiet. */
-import type { AlertView } from "../../../gateway/features/alerts/types.ts";
+import type { AlertView } from "../../../model/service/alerts.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { Choice, CsvButton, SearchField } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";

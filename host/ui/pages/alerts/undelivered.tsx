@@ -1,5 +1,5 @@
 /** The notifications that have failed to reach a recipient. */
-import type { Undelivered } from "../../../gateway/features/alerts/types.ts";
+import type { Undelivered } from "../../../model/service/alerts.ts";
 import { nowMs } from "../../clock.ts";
 import { timeText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";

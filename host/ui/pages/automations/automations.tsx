@@ -1,7 +1,7 @@
 /**
  * The site's automations, each with a switch that pauses it, and its runs with the values that caused them.
  */
-import type { AutomationView, RunView } from "../../../gateway/features/automations/types.ts";
+import type { AutomationView, RunView } from "../../../model/service/automations.ts";
 import { useAction } from "../../action.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Failure } from "../../components/fields.tsx";

@@ -1,12 +1,12 @@
 /** Metrics of several devices in one chart. Its address is all there is to save or share. */
 
 import { useState } from "preact/hooks";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
+import { labelOfValue } from "../../../model/wording/labels.ts";
 import { Choice, DeviceField } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { Graph } from "../../graph/graph.tsx";
-import { SERIES_MAX, seriesKey, seriesKeysOf, seriesNamesOf } from "../../graph/series.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
+import { SERIES_MAX, seriesKey, seriesKeysOf, seriesNamesOf } from "../../series.ts";
 import { useStore } from "../../store.ts";
 
 export function Charts() {

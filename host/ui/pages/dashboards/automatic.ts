@@ -1,7 +1,7 @@
 /** Makes a dashboard, and the contents of a card, from what devices declare. */
-import { CARDS_MAX } from "../../../gateway/features/dashboards/limits.ts";
-import type { Dashboard, Item, Section } from "../../../gateway/features/dashboards/schemas.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { CARDS_MAX } from "../../../model/dashboards/limits.ts";
+import type { Dashboard, Item, Section } from "../../../model/dashboards/schemas.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { wordsOf } from "../../format.ts";
 import { isControl, isGenericCommand, mainValues, rankedStates, stateOf } from "../../values.ts";
 import { type Directory, type Source, sortByName } from "./directory.ts";

@@ -1,15 +1,15 @@
 /** A dashboard as people look at it: its sections of cards, and then its tiles. */
 import { useContext, useState } from "preact/hooks";
-import type { Card, Dashboard } from "../../../gateway/features/dashboards/schemas.ts";
+import type { Card, Dashboard } from "../../../model/dashboards/schemas.ts";
 import { Empty } from "../../components/parts.tsx";
 import { counted } from "../../format.ts";
 import { useAnswer } from "../../forms/parts.tsx";
 import { useRoute } from "../../route.ts";
 import { useStore } from "../../store.ts";
+import { Surroundings, useTagsOf } from "../../surroundings.tsx";
 import { automaticDashboard } from "./automatic.ts";
 import { CardView } from "./card.tsx";
 import { Directory } from "./directory.ts";
-import { Surroundings, useTagsOf } from "./surroundings.tsx";
 
 export const PATH = "api/dashboards";
 /** A card repeats this often, and a button adds as many again. Nobody can press one on a wall. */

@@ -1,21 +1,21 @@
 /** The card of one device, with its values, controls, commands and chart. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { DEFAULT_HOURS } from "../../../gateway/features/dashboards/limits.ts";
-import type { Card, Item } from "../../../gateway/features/dashboards/schemas.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import { DEFAULT_HOURS } from "../../../model/dashboards/limits.ts";
+import type { Card, Item } from "../../../model/dashboards/schemas.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { StateMark } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";
 import { Commands } from "../../controls/commands.tsx";
 import { Control } from "../../controls/control.tsx";
+import { useShadow } from "../../controls/shadow.tsx";
 import { counted, valueText, wordsOf } from "../../format.ts";
 import { SmallGraph, Swatch } from "../../graph/graph.tsx";
-import { seriesKey } from "../../graph/series.ts";
 import { withQuery } from "../../route.ts";
+import { seriesKey } from "../../series.ts";
 import { store } from "../../store.ts";
 import { moodOf, openAlerts, titleOf } from "../../triage.ts";
 import { stateOf, stateText, titleOfValue } from "../../values.ts";
 import { Periods } from "../device/consumption.tsx";
-import { useShadow } from "../device/shadow.tsx";
 import { Timeline } from "../device/timeline.tsx";
 import { automaticItems, itemKey } from "./automatic.ts";
 import { type Directory, nameOf } from "./directory.ts";

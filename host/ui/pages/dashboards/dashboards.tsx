@@ -1,14 +1,14 @@
 /** The view Dashboards, where people choose, create and edit them. */
 import { useState } from "preact/hooks";
-import type { Dashboard } from "../../../gateway/features/dashboards/schemas.ts";
+import type { Dashboard } from "../../../model/dashboards/schemas.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { setParams, withQuery } from "../../route.ts";
 import { ask, store } from "../../store.ts";
-import { WallSetup } from "../wall/wall-setup.tsx";
 import { Board, PATH, useDashboards } from "./board.tsx";
 import { Editor, TitleForm } from "./editor.tsx";
+import { WallSetup } from "./wall-setup.tsx";
 
 export function Dashboards() {
   const { all, shown, isAutomatic, directory, failure, reload } = useDashboards();

@@ -1,6 +1,6 @@
 /** Finds the devices of a card: those with its tag, and those that are inside or beside one of them. */
-import type { Card, Item } from "../../../gateway/features/dashboards/schemas.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { Card, Item } from "../../../model/dashboards/schemas.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 
 export type Source = Pick<Item, "inside" | "beside" | "device">;
 

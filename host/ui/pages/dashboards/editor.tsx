@@ -1,18 +1,18 @@
 /** Edits a dashboard. Each change is saved at once, for all users. */
 import { useContext, useState } from "preact/hooks";
-import { CARDS_MAX, SECTIONS_MAX } from "../../../gateway/features/dashboards/limits.ts";
-import type { Card, Dashboard, Section, Tile } from "../../../gateway/features/dashboards/schemas.ts";
+import { CARDS_MAX, SECTIONS_MAX } from "../../../model/dashboards/limits.ts";
+import type { Card, Dashboard, Section, Tile } from "../../../model/dashboards/schemas.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";
 import { Form } from "../../forms/form.tsx";
 import { Remove } from "../../forms/parts.tsx";
 import type { Schema } from "../../forms/values.ts";
+import { Surroundings } from "../../surroundings.tsx";
 import { withKeys } from "./board.tsx";
 import { CardForm, movedUp } from "./card-form.tsx";
 import type { Directory } from "./directory.ts";
 import { sourceText } from "./offers.ts";
-import { Surroundings } from "./surroundings.tsx";
 import { titleOf } from "./tile.tsx";
 import { TileForm } from "./tile-form.tsx";
 

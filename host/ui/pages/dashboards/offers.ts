@@ -1,7 +1,8 @@
 /** Lists what a card could hold, so that its author picks things and types no names. */
-import { isMeter } from "../../../gateway/features/consumption/types.ts";
-import type { Card, Item } from "../../../gateway/features/dashboards/schemas.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+
+import type { Card, Item } from "../../../model/dashboards/schemas.ts";
+import { isMeter } from "../../../model/service/consumption.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { valueText } from "../../format.ts";
 import { rankedStates, stateOf, stateText } from "../../values.ts";
 import { commandsOf } from "./automatic.ts";

@@ -1,6 +1,7 @@
 /** The form of one tile. */
-import { isMeter } from "../../../gateway/features/consumption/types.ts";
-import type { Tile } from "../../../gateway/features/dashboards/schemas.ts";
+
+import type { Tile } from "../../../model/dashboards/schemas.ts";
+import { isMeter } from "../../../model/service/consumption.ts";
 import { Form } from "../../forms/form.tsx";
 import { useBodySchema } from "../../forms/parts.tsx";
 import type { Values } from "../../forms/values.ts";

@@ -1,22 +1,22 @@
 /** One tile of a saved dashboard. It says when its value is old or its device is gone. */
 
 import type { ComponentChildren } from "preact";
-import { isMeter } from "../../../gateway/features/consumption/types.ts";
-import type { Tile } from "../../../gateway/features/dashboards/schemas.ts";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { Tile } from "../../../model/dashboards/schemas.ts";
+import { isMeter } from "../../../model/service/consumption.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import { labelOfValue } from "../../../model/wording/labels.ts";
 import { StateMark } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";
 import { Control } from "../../controls/control.tsx";
+import { useShadow } from "../../controls/shadow.tsx";
 import { valueText } from "../../format.ts";
 import { SmallGraph } from "../../graph/graph.tsx";
-import { seriesKey } from "../../graph/series.ts";
 import { withQuery } from "../../route.ts";
+import { seriesKey } from "../../series.ts";
 import { store, useStore } from "../../store.ts";
 import { moodOf, titleOf as titleOfAlert } from "../../triage.ts";
 import { alertOfValue, stateText } from "../../values.ts";
 import { Periods } from "../device/consumption.tsx";
-import { useShadow } from "../device/shadow.tsx";
 import { Timeline } from "../device/timeline.tsx";
 
 const DAY = { from: "24h", to: "" };

@@ -7,9 +7,9 @@ import {
   PERIOD_UNITS,
   type PeriodUnit,
   remarksOf,
-} from "../../../gateway/features/consumption/types.ts";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+} from "../../../model/service/consumption.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import { labelOfValue } from "../../../model/wording/labels.ts";
 import { saveCsv } from "../../csv.ts";
 import { unitText, valueText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";

@@ -5,7 +5,7 @@ import {
   type Consumption,
   type Correction,
   correctionText,
-} from "../../../gateway/features/consumption/types.ts";
+} from "../../../model/service/consumption.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted, unitText } from "../../format.ts";

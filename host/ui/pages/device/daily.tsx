@@ -1,6 +1,6 @@
 /** The beginning of a device's page, which is for daily work. The fleet server shows the same. */
 
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { StateMark } from "../../components/parts.tsx";
 import { Commands } from "../../controls/commands.tsx";

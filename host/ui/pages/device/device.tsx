@@ -1,13 +1,14 @@
 /** A device's page. Daily work comes first, and diagnosis and set-up follow. */
 
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
-import { isAdapterBoot } from "../../../gateway/ingest/adapter-boots.ts";
+import { isAdapterBoot } from "../../../gateway/data/ingest/adapter-boots.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
 import { BoardHealth } from "../../components/health.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
 import { Silences } from "../../components/silences.tsx";
 import { DevicePlace } from "../../components/site.tsx";
 import { PastCommands } from "../../controls/commands.tsx";
+import { Shadow } from "../../controls/shadow.tsx";
 import { agoText, countText, numberText } from "../../format.ts";
 import { useStore } from "../../store.ts";
 import { DeviceLog } from "../logs/logs.tsx";
@@ -16,7 +17,6 @@ import { Daily, GenericCommands } from "./daily.tsx";
 import { Histograms } from "./histograms.tsx";
 import { Naming } from "./naming.tsx";
 import { RawMessages } from "./raw-messages.tsx";
-import { Shadow } from "./shadow.tsx";
 
 export function Device({ id }: { readonly id: string }) {
   const { model, connection } = useStore();

@@ -1,5 +1,5 @@
 /** Histograms that a device reported, as quantiles. A device without any has no such part. */
-import type { HistogramView } from "../../../gateway/features/devices/types.ts";
+import type { HistogramView } from "../../../model/service/devices.ts";
 import { Figure } from "../../components/parts.tsx";
 import { countText, numberText, valueText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";

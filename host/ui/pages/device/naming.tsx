@@ -1,8 +1,8 @@
 /** What people say of a device: what they call it and its values, where it is, and its tags. */
 
 import { useState } from "preact/hooks";
-import { labelOfValue } from "../../../gateway/features/devices/labels.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import { labelOfValue } from "../../../model/wording/labels.ts";
 import { useAction } from "../../action.ts";
 import { Choice, Failure } from "../../components/fields.tsx";
 import { useRefusal } from "../../refusal.ts";

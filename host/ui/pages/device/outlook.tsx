@@ -1,6 +1,6 @@
 /** Forecasts: the past as a line, and what is to come as a dashed one in its interval. */
 import { useEffect, useState } from "preact/hooks";
-import { nameOfPart, type Outlook } from "../../../gateway/features/insight/types.ts";
+import { nameOfPart, type Outlook } from "../../../model/service/insight.ts";
 import { messageOf } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { bytesText, dateTimeText, valueText } from "../../format.ts";

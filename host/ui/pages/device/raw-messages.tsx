@@ -1,7 +1,7 @@
 /** The raw messages of a third-party device, and the topics that nothing matched. They load when opened. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { InspectedMessage, UnmatchedTopic } from "../../../gateway/raw-messages.ts";
+import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
 import { counted, dateTimeText, unitText } from "../../format.ts";
 import { ask } from "../../store.ts";
 

@@ -1,12 +1,12 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
 
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { Empty } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";
 import { valueText } from "../../format.ts";
 import { Graph } from "../../graph/graph.tsx";
-import { SERIES_MAX, seriesKey } from "../../graph/series.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
+import { SERIES_MAX, seriesKey } from "../../series.ts";
 import { titleOfValue } from "../../values.ts";
 
 export function Readings({ device }: { readonly device: DeviceSummary }) {

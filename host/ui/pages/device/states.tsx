@@ -1,9 +1,9 @@
 /** A device's states: a card for each, and a timeline for the chosen ones. */
 
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { RangePicker } from "../../components/range-picker.tsx";
-import { SERIES_MAX } from "../../graph/series.ts";
 import { setParams, useRoute } from "../../route.ts";
+import { SERIES_MAX } from "../../series.ts";
 import { rangeOf } from "../../time-range.ts";
 import { rankedStates, stateText, titleOfValue } from "../../values.ts";
 import { Timeline } from "./timeline.tsx";

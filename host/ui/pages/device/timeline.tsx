@@ -1,12 +1,12 @@
 /** One state over time, as a band with a colour for each value. The list below it says the same in words. */
 import { useMemo, useState } from "preact/hooks";
-import type { DeviceSummary, StateChange, StateTimeline } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary, StateChange, StateTimeline } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
 import { saveCsv } from "../../csv.ts";
 import { ageText, counted, dateTimeText, timeText } from "../../format.ts";
-import { SERIES_MAX } from "../../graph/series.ts";
 import { usePolled } from "../../polled.ts";
 import { withQuery } from "../../route.ts";
+import { SERIES_MAX } from "../../series.ts";
 import { fixed, spanOf, type TimeRange } from "../../time-range.ts";
 import { stateOf, stateText } from "../../values.ts";
 

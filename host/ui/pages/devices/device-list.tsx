@@ -1,5 +1,5 @@
 /** The first view: what is wrong, then the fleet. */
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { Choice, CsvButton, SearchField } from "../../components/fields.tsx";
 import { Icon } from "../../components/icons.tsx";
@@ -18,9 +18,9 @@ import {
   talliesOf,
 } from "../../fleet-query.ts";
 import { counted, countText, numberText } from "../../format.ts";
-import { seriesKeysOf } from "../../graph/series.ts";
 import { RATE_MS } from "../../model.ts";
 import { setParams, useRoute, withQuery } from "../../route.ts";
+import { seriesKeysOf } from "../../series.ts";
 import { store, useStore } from "../../store.ts";
 import { isUnreported, keyOf, mostUrgent, openAlerts } from "../../triage.ts";
 import { UnmatchedTopics } from "../device/raw-messages.tsx";

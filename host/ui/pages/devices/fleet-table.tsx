@@ -5,8 +5,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
-import type { AlertView } from "../../../gateway/service.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import type { AlertView } from "../../../model/service/service.ts";
 import { nowMs } from "../../clock.ts";
 import { StateMark } from "../../components/parts.tsx";
 import { ReadingAge } from "../../components/reading-age.tsx";

@@ -1,8 +1,8 @@
 /** One command for all devices of a tag: how many have answered, and which failed and why. */
 
 import { useState } from "preact/hooks";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
-import type { GroupOutcome, GroupReport } from "../../../gateway/features/groups/types.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
+import type { GroupOutcome, GroupReport } from "../../../model/service/groups.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { parseArguments } from "../../format.ts";
 import { useRefusal } from "../../refusal.ts";

@@ -10,7 +10,7 @@ import {
   type RolloutAction,
   type RolloutView,
   waveName,
-} from "../../../gateway/features/rollouts/types.ts";
+} from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";

@@ -1,5 +1,5 @@
 /** New boards that wait to be enrolled. */
-import type { Enrolled, EnrolmentDecision } from "../../../gateway/features/enrolment/types.ts";
+import type { Enrolled, EnrolmentDecision } from "../../../model/service/enrolment.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { usePolled } from "../../polled.ts";

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import type { AlertView } from "../../../gateway/features/alerts/types.ts";
+import type { AlertView } from "../../../model/service/alerts.ts";
 import {
   type Cause,
   changeText,
@@ -10,7 +10,7 @@ import {
   type Topology,
   type TuningView,
   tuningText,
-} from "../../../gateway/features/insight/types.ts";
+} from "../../../model/service/insight.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Prose } from "../../components/parts.tsx";

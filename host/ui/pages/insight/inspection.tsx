@@ -1,6 +1,6 @@
 /** What a release may touch: the picture, the ways from sensors to actuators, and each callback in words. */
 import { useEffect, useState } from "preact/hooks";
-import type { FirmwareView, ReleaseInspection } from "../../../gateway/features/rollouts/types.ts";
+import type { FirmwareView, ReleaseInspection } from "../../../model/service/rollouts.ts";
 import { useAction } from "../../action.ts";
 import { Choice, Failure } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";

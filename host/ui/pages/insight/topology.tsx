@@ -2,7 +2,7 @@
  * Devices on the left, and to the right what they depend on. Devices that depend on the same are one block of
  * squares, and a block is one path a state: so ten thousand are a few dozen elements.
  */
-import { nameOfPart, PART_STATES, type Part } from "../../../gateway/features/insight/types.ts";
+import { nameOfPart, PART_STATES, type Part } from "../../../model/service/insight.ts";
 import { counted } from "../../format.ts";
 
 const WIDTH = 1000;

@@ -1,7 +1,7 @@
 /** Log search: events, log lines and errors of all devices, or the newest of one. */
 
 import { useMemo } from "preact/hooks";
-import { ENTRY_TYPES, LEVELS, type LogEntry } from "../../../gateway/log-search.ts";
+import { ENTRY_TYPES, LEVELS, type LogEntry } from "../../../model/service/log-search.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { Choice, CsvButton, DeviceField, Failure, SearchField } from "../../components/fields.tsx";

@@ -1,18 +1,18 @@
 /** The printable report of one period of a device, such as a batch. */
 
-import type { PeriodReport } from "../../../gateway/features/notes/schemas.ts";
-import type { ReportSeries } from "../../../gateway/features/reports/types.ts";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
+import type { PeriodReport } from "../../../model/schemas/notes.ts";
+import type { ReportSeries } from "../../../model/service/reports.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { CsvButton, Failure } from "../../components/fields.tsx";
 import { Figure } from "../../components/parts.tsx";
 import { ageText, dateTimeText, numberText, valueText } from "../../format.ts";
 import { useAnswer } from "../../forms/parts.tsx";
 import { Graph } from "../../graph/graph.tsx";
-import { SERIES_MAX } from "../../graph/series.ts";
 import { noteText } from "../../notes/note-data.ts";
 import { usePolled } from "../../polled.ts";
 import { useRoute, withQuery } from "../../route.ts";
+import { SERIES_MAX } from "../../series.ts";
 import { useStore } from "../../store.ts";
 import type { TimeRange } from "../../time-range.ts";
 import { DIAGNOSTIC, rankedStates, titleOfValue } from "../../values.ts";

@@ -6,7 +6,7 @@ import {
   type ReportPage,
   type ReportRow,
   type ReportSeries,
-} from "../../../gateway/features/reports/types.ts";
+} from "../../../model/service/reports.ts";
 import { messageOf } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";

@@ -3,8 +3,8 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { AlertEdit, AlertLists, Changed } from "../../../api/admin/schemas.ts";
-import type { ReceiverTest } from "../../../gateway/features/alerts/types.ts";
-import type { DeviceSummary } from "../../../gateway/features/devices/types.ts";
+import type { ReceiverTest } from "../../../model/service/alerts.ts";
+import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted } from "../../format.ts";

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Discovery } from "../../../api/admin/schemas.ts";
-import type { Family } from "../../../gateway/links/plain/family-names.ts";
+import type { Family } from "../../../model/family-names.ts";
 import { useAction } from "../../action.ts";
 import { Failure } from "../../components/fields.tsx";
 import { counted, dateTimeText } from "../../format.ts";

@@ -7,7 +7,7 @@ import {
   type HopTimes,
   type Trace,
   type TracesView,
-} from "../../../gateway/features/traces/types.ts";
+} from "../../../model/service/traces.ts";
 import { messageOf } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";

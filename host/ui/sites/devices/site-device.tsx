@@ -1,8 +1,8 @@
 /** A site's device, from the fleet's database and with the gateway's components. */
 
 import { Empty, Figure } from "../../components/parts.tsx";
+import { Shadow } from "../../controls/shadow.tsx";
 import { Daily, GenericCommands } from "../../pages/device/daily.tsx";
-import { Shadow } from "../../pages/device/shadow.tsx";
 import { useDevices } from "./devices.tsx";
 
 export function SiteDevice({ id }: { readonly id: string }) {

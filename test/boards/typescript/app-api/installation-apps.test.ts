@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { expect, test } from "vitest";
 import { buildApp } from "../../../../boards/toolchain/build.ts";
-import { firmwareOf } from "../../../../host/testing/firmware.ts";
+import { firmwareOf } from "../../../../host/simulation/tools/firmware/firmware.ts";
 
 test.each([
   ["cold-chain/freezer", { setPoint: -22 }],

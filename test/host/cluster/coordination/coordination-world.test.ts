@@ -1,12 +1,16 @@
 /**
  * Coordination in simulated clusters with all faults: whoever follows a prefix by its changes has, in the
- * end, what the store has. Locks are judged in every world (host/world/cluster/locks.ts).
+ * end, what the store has. Locks are judged in every world (host/simulation/workloads/cluster/locks.ts).
  */
 import { expect, test } from "vitest";
 import type { Change, Entry } from "../../../../host/cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../../../host/cluster/coordination/kv-coordination.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
-import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
+import {
+  runWorld,
+  type WorldUser,
+  type WorldUserContext,
+} from "../../../../host/simulation/workloads/cluster/world.ts";
 import { codeOf, codeOfRejection } from "../../../support/core/policy-rig.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { seedsByTier } from "../../../support/tier.ts";

@@ -1,7 +1,7 @@
 /** A lease against a store that answers late, never, or that it is over. */
 import { describe, expect, test } from "vitest";
 import { KeptLease, type LeaseStore } from "../../../../host/cluster/coordination/kept-lease.ts";
-import { SimulatedClock } from "../../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { codeOfRejection } from "../../../support/core/policy-rig.ts";
 

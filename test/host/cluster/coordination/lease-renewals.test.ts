@@ -1,7 +1,7 @@
 /** When a kept lease is first renewed. */
 import { expect, test, vi } from "vitest";
 import { KeptLease, type LeaseStore } from "../../../../host/cluster/coordination/kept-lease.ts";
-import { SimulatedClock } from "../../../../host/world/clock.ts";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 
 test.each([
   [0, 1500],

@@ -8,7 +8,7 @@ import {
 import { memberKey } from "../../../../host/cluster/ownership/membership.ts";
 import { createPlacement, migrationPlan } from "../../../../host/core/placement.ts";
 import { leaseOf } from "../../../../host/server/site/device-ownership.ts";
-import { runWorld, type WorldUserContext } from "../../../../host/world/world.ts";
+import { runWorld, type WorldUserContext } from "../../../../host/simulation/workloads/cluster/world.ts";
 import { codeOf } from "../../../support/core/policy-rig.ts";
 import { openTestCore } from "../../../support/core.ts";
 

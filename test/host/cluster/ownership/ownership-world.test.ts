@@ -7,7 +7,11 @@
 import { describe, expect, test } from "vitest";
 import { DeviceOwnership } from "../../../../host/cluster/ownership/device-ownership.ts";
 import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
-import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
+import {
+  runWorld,
+  type WorldUser,
+  type WorldUserContext,
+} from "../../../../host/simulation/workloads/cluster/world.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 

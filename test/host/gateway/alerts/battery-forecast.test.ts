@@ -1,6 +1,6 @@
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
-import { dailyLoss } from "../../../../host/gateway/features/alerts/watches/battery-forecast.ts";
+import { dailyLoss } from "../../../../host/gateway/alerts/watches/battery-forecast.ts";
 import { alertRig, HOUR } from "../../../support/gateway/alert-rig.ts";
 import { IS_HUNT } from "../../../support/tier.ts";
 

@@ -1,6 +1,6 @@
 /** When notifications go out: around recurring maintenance, and to receivers that refuse. */
 import { expect, test } from "vitest";
-import { occurrences } from "../../../../host/gateway/features/alerts/recurring.ts";
+import { occurrences } from "../../../../host/gateway/alerts/recurring.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 

@@ -1,9 +1,9 @@
 // @module-tag slow
 /** A few faults of `tardi start --drill`. The hunt draws others, and ../../cli/drill.test.ts injects all. */
 import { expect, test } from "vitest";
-import { Drill } from "../../../../host/simulation/drill/drill.ts";
-import { FAULTS } from "../../../../host/simulation/drill/faults.ts";
-import { World } from "../../../../host/simulation/world.ts";
+import { World } from "../../../../host/simulation/tools/site/world.ts";
+import { Drill } from "../../../../host/simulation/workloads/drill/drill.ts";
+import { FAULTS } from "../../../../host/simulation/workloads/drill/faults.ts";
 import { drawVariants, seedOr } from "../../../support/tier.ts";
 
 test(`each fault raises its one alert, and none comes without a fault, seed ${seedOr(1)}`, async () => {

@@ -1,9 +1,9 @@
 /** The file in which a single gateway keeps its alerts. */
 import { expect, test } from "vitest";
-import { FileRecords } from "../../../../host/gateway/features/alerts/file-records.ts";
-import type { Silence } from "../../../../host/gateway/features/alerts/types.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
+import { FileRecords } from "../../../../host/gateway/alerts/file-records.ts";
+import type { Silence } from "../../../../host/model/service/alerts.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 
 test("a change that the disk has refused is written by the next flush", async () => {
   const disk = new SimulatedDisk({ random: seededRandom(1) });

@@ -1,8 +1,8 @@
 /** While the stored times have not yet followed a step of the clock, `unless` would read another time. */
 import { expect, test } from "vitest";
-import { IdleDevices } from "../../../../host/gateway/features/alerts/idle-devices.ts";
-import { Sources } from "../../../../host/gateway/features/expressions/sources.ts";
-import { newRow } from "../../../../host/gateway/state/device-row.ts";
+import { IdleDevices } from "../../../../host/gateway/alerts/idle-devices.ts";
+import { Sources } from "../../../../host/gateway/control/expressions/sources.ts";
+import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 
 test.each([
   { wasIdle: true, isSettled: false, isIdle: true },

@@ -1,6 +1,6 @@
 /** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
 import { expect, test } from "vitest";
-import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
+import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 

@@ -1,10 +1,10 @@
 /** What the leader finds out about other nodes: a wrong clock, and a replica that does not catch up. */
 import { expect, test } from "vitest";
-import type { Records } from "../../../../host/gateway/features/alerts/records.ts";
-import { boxesWatch } from "../../../../host/gateway/features/alerts/watches/boxes.ts";
-import { Findings } from "../../../../host/gateway/features/alerts/watches/findings.ts";
-import type { WatchParts } from "../../../../host/gateway/features/alerts/watches/watch.ts";
-import { WriteBehind } from "../../../../host/gateway/features/alerts/write-behind.ts";
+import { Findings } from "../../../../host/gateway/alerts/findings.ts";
+import { boxesWatch } from "../../../../host/gateway/alerts/watches/boxes.ts";
+import type { WatchParts } from "../../../../host/gateway/alerts/watches/watch.ts";
+import { WriteBehind } from "../../../../host/gateway/alerts/write-behind.ts";
+import type { Records } from "../../../../host/model/alerts/records.ts";
 import { MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 const LOOK_MS = 10_000;

@@ -1,16 +1,16 @@
 /** Each recipient gets each notification once, the critical ones first, and a backlog as one message. */
 import { expect, test } from "vitest";
-import { AlertManager } from "../../../../host/gateway/features/alerts/alert-manager.ts";
-import type { Pending } from "../../../../host/gateway/features/alerts/deliveries.ts";
-import { FileRecords } from "../../../../host/gateway/features/alerts/file-records.ts";
-import type { Condition } from "../../../../host/gateway/features/alerts/records.ts";
-import { SendOrder } from "../../../../host/gateway/features/alerts/send-order.ts";
+import { AlertManager } from "../../../../host/gateway/alerts/alert-manager.ts";
+import type { Pending } from "../../../../host/gateway/alerts/deliveries.ts";
+import { FileRecords } from "../../../../host/gateway/alerts/file-records.ts";
+import { SendOrder } from "../../../../host/gateway/alerts/send-order.ts";
+import type { Condition } from "../../../../host/model/alerts/records.ts";
 import {
   DEFAULT_SETTINGS,
   type Notification,
   type Receiver,
   type Rule,
-} from "../../../../host/gateway/features/alerts/settings.ts";
+} from "../../../../host/model/alerts/settings.ts";
 import { messageOf } from "../../../../host/observe/alert-text.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";

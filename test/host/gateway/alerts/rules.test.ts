@@ -1,7 +1,7 @@
 // @module-tag slow
 /** What a rule's alert says while its breach lasts, when it has ended, and when it arrives late. */
 import { expect, test } from "vitest";
-import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
+import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";
 import { messageOf } from "../../../../host/observe/alert-text.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";

@@ -1,8 +1,8 @@
 // @module-tag slow
 /** Generated rules and series give the same alerts, whatever happens to the gateway meanwhile. */
 import { expect, test } from "vitest";
-import type { AlertView } from "../../../../host/gateway/features/alerts/types.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
+import type { AlertView } from "../../../../host/model/service/alerts.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import {
   gatewayStage,
   play,

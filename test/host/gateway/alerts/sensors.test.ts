@@ -1,10 +1,10 @@
 // @module-tag slow
 /** Sensors that have failed, and sensors that only look so. */
 import { expect, test } from "vitest";
-import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
-import { CADENCE_READINGS, cadenceOf } from "../../../../host/gateway/features/alerts/watches/cadence.ts";
-import { MINUTE_MS } from "../../../../host/gateway/features/alerts/watches/watch.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
+import { CADENCE_READINGS, cadenceOf } from "../../../../host/gateway/alerts/watches/cadence.ts";
+import { MINUTE_MS } from "../../../../host/gateway/alerts/watches/watch.ts";
+import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
 import { alertRig } from "../../../support/gateway/alert-rig.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";

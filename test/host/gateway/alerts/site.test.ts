@@ -2,17 +2,13 @@
 /** A site has one list of alerts, and sends each alert once, whichever node dies. */
 import { expect, onTestFinished, test } from "vitest";
 import type { Store } from "../../../../host/cluster/records/store.ts";
-import type {
-  Notification,
-  SiteAlerts,
-  SiteStore,
-} from "../../../../host/gateway/features/alerts/settings.ts";
-import { LIST_KEY } from "../../../../host/gateway/features/rollouts/records.ts";
-import type { GatewayOptions } from "../../../../host/gateway/options.ts";
+import type { GatewayOptions } from "../../../../host/gateway/assembly/options.ts";
+import { LIST_KEY } from "../../../../host/gateway/services/rollouts/records.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
-import { BOARDS, DrillSite, NODES } from "../../../../host/simulation/drill/drill-site.ts";
-import type { SimulatedNode } from "../../../../host/simulation/node.ts";
-import { World } from "../../../../host/simulation/world.ts";
+import type { Notification, SiteAlerts, SiteStore } from "../../../../host/model/alerts/settings.ts";
+import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
+import { World } from "../../../../host/simulation/tools/site/world.ts";
+import { BOARDS, DrillSite, NODES } from "../../../../host/simulation/workloads/drill/drill-site.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { byTier, seedsByTier } from "../../../support/tier.ts";

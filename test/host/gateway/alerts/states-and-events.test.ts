@@ -1,9 +1,9 @@
 // @module-tag slow
 /** Alerts on states and events, and alerts that are sent again. */
 import { describe, expect, test } from "vitest";
-import type { DeviceModel } from "../../../../host/gateway/device-model.ts";
-import type { AlertSettings, Rule } from "../../../../host/gateway/features/alerts/settings.ts";
-import type { GatewayOptions } from "../../../../host/gateway/options.ts";
+import type { GatewayOptions } from "../../../../host/gateway/assembly/options.ts";
+import type { AlertSettings, Rule } from "../../../../host/model/alerts/settings.ts";
+import type { DeviceModel } from "../../../../host/model/device-model.ts";
 import { receiverOf } from "../../../../host/observe/receivers.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";

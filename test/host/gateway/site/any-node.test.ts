@@ -1,16 +1,16 @@
 /** In a site, any node answers for the devices of all nodes. Two gateways share a broker, in virtual time. */
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { topicRules } from "../../../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../../../host/gateway/access/principal.ts";
-import { type Gateway, openGateway } from "../../../../host/gateway/gateway.ts";
-import type { ListedOperation } from "../../../../host/gateway/operations/operation.ts";
-import { OPERATIONS } from "../../../../host/gateway/operations/table.ts";
-import { VALID_MS } from "../../../../host/gateway/runtime/site-presence.ts";
+import { ANONYMOUS } from "../../../../host/access/principal.ts";
+import { type Gateway, openGateway } from "../../../../host/gateway/assembly/gateway.ts";
+import { OPERATIONS } from "../../../../host/gateway/assembly/operation-table.ts";
+import { VALID_MS } from "../../../../host/gateway/devices/site-presence.ts";
 import type { AuditEntry } from "../../../../host/io/audit/entry.ts";
 import type { Broker, Delivery } from "../../../../host/io/seams.ts";
+import type { ListedOperation } from "../../../../host/model/operations/operation.ts";
+import { topicRules } from "../../../../host/server/access/acl.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 import { ShareTable } from "../../../support/gateway/share-table.ts";

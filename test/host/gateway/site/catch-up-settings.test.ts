@@ -1,10 +1,10 @@
 // @module-tag long
 /** A node serves devices while it catches up, and the log that it copies has all their earlier settings. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { decodersOf } from "../../../../host/gateway/links/plain/families.ts";
-import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
-import type { Patch } from "../../../../host/gateway/outside-values.ts";
-import { entriesOf } from "../../../../host/gateway/state/device-row.ts";
+import { entriesOf } from "../../../../host/gateway/data/state/device-row.ts";
+import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
+import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
+import type { Patch } from "../../../../host/model/outside-values.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { IS_HUNT } from "../../../support/tier.ts";

@@ -1,9 +1,9 @@
 // @module-tag long
 /** A box that was away for longer than the logs reach back, or is new, gets all that the others have. */
 import { afterEach, expect, test } from "vitest";
-import { decodeFrame } from "../../../../host/gateway/copies/frames.ts";
+import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
+import { GOOD_LINK } from "../../../../host/simulation/machine/peer-network.ts";
 import { headerOf, isInRows } from "../../../../host/store/history/chunk.ts";
-import { GOOD_LINK } from "../../../../host/world/peer-network.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 

@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Nodes compare their histories by content, repair what one lacks, and report what they cannot repair. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ROUND_PAUSE_MS } from "../../../../host/gateway/copies/comparison.ts";
+import { ROUND_PAUSE_MS } from "../../../../host/gateway/data/copies/comparison.ts";
 import { lackedOf } from "../../../../host/store/history/difference.ts";
 import { History } from "../../../../host/store/history/history.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";

@@ -1,6 +1,6 @@
 /** A box's new run is copied and the end of the run before is not; then its disk dies. Found by worlds. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { decodeFrame } from "../../../../host/gateway/copies/frames.ts";
+import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";

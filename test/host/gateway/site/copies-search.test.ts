@@ -6,7 +6,7 @@
  * gateways took while they did not hear each other has the time of the one that a box heard first.
  */
 import { describe, expect, test } from "vitest";
-import { isAfter } from "../../../../host/gateway/ingest/session.ts";
+import { isAfter } from "../../../../host/gateway/data/ingest/session.ts";
 import { decodeMessage } from "../../../../protocols/message.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";

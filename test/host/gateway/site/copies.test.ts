@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Gateways that copy each other's logs: what is told durable outlives a box and its disk. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { decodeFrame } from "../../../../host/gateway/copies/frames.ts";
+import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { SiteRig } from "../../../support/gateway/site-rig.ts";
 

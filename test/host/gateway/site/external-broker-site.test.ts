@@ -1,11 +1,11 @@
 // @module-tag slow
 /** Nodes that share an external broker store a third-party device's readings once, whatever owner it has. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
-import { ruleDecoder } from "../../../../host/gateway/links/plain/rule.ts";
-import { METER_RULE } from "../../../../host/simulation/delivery/simulated-meter.ts";
-import type { SimulatedClient } from "../../../../host/world/broker.ts";
-import { SkewedClock } from "../../../../host/world/skewed-clock.ts";
+import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
+import { ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
+import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";
+import { SkewedClock } from "../../../../host/simulation/machine/skewed-clock.ts";
+import { METER_RULE } from "../../../../host/simulation/workloads/delivery/simulated-meter.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 
 const meterDecoder = () => ruleDecoder({ rules: [METER_RULE], controls: [] });

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { expect, test } from "vitest";
-import { ROUND_PAUSE_MS } from "../../../../host/gateway/copies/comparison.ts";
+import { ROUND_PAUSE_MS } from "../../../../host/gateway/data/copies/comparison.ts";
 import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
 import { DAY_MS } from "../../../../host/store/history/streams.ts";
 import { readingsOf, storeReadings } from "../../../support/filed-history.ts";

@@ -1,8 +1,8 @@
 /** A new node copies the other nodes' logs in any order, and those logs may be copies themselves. */
 import { expect, test } from "vitest";
-import { LogPass } from "../../../../host/gateway/copies/log-pass.ts";
-import { copyOf, encodeRecord, isCopiedIntroduction } from "../../../../host/gateway/ingest/record.ts";
-import { applyReadings, newRow } from "../../../../host/gateway/state/device-row.ts";
+import { LogPass } from "../../../../host/gateway/data/copies/log-pass.ts";
+import { copyOf, encodeRecord, isCopiedIntroduction } from "../../../../host/gateway/data/ingest/record.ts";
+import { applyReadings, newRow } from "../../../../host/gateway/data/state/device-row.ts";
 
 const HOUR = 3_600_000;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { OwnershipGate, type OwnershipParts } from "../../../../host/gateway/runtime/ownership-gate.ts";
+import { OwnershipGate, type OwnershipParts } from "../../../../host/gateway/data/storing/ownership-gate.ts";
 import { ShareTable } from "../../../support/gateway/share-table.ts";
 
 test("each gateway of a site knows at whose port a device hangs; one alone has nobody to tell", () => {

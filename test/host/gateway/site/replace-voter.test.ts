@@ -1,8 +1,8 @@
 // @module-tag slow
 /** `tardi cluster remove` in a site of two nodes, of which only the first votes. */
 import { expect, test } from "vitest";
-import { SimulatedSite } from "../../../../host/simulation/site.ts";
-import { World } from "../../../../host/simulation/world.ts";
+import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
+import { World } from "../../../../host/simulation/tools/site/world.ts";
 
 test("the only voter can be replaced while it runs", async () => {
   await using world = new World({ seed: 1 });

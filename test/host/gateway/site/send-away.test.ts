@@ -1,6 +1,6 @@
-/** Which boards a node disconnects when it is cut off. test/host/simulation/site.test.ts follows them. */
+/** Which boards a node disconnects when it is cut off. test/host/simulation/tools/site.test.ts follows them. */
 import { expect, test } from "vitest";
-import { SendAway } from "../../../../host/gateway/storing/send-away.ts";
+import { SendAway } from "../../../../host/gateway/data/storing/send-away.ts";
 import type { Broker, Clock } from "../../../../host/io/seams.ts";
 
 test.each([

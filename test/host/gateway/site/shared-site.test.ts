@@ -3,11 +3,11 @@
  * it in shared-site-processes.test.ts.
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type Gateway, openGateway } from "../../../../host/gateway/gateway.ts";
-import { decodersOf } from "../../../../host/gateway/links/plain/families.ts";
-import { PlainSource } from "../../../../host/gateway/links/plain/plain-source.ts";
+import { type Gateway, openGateway } from "../../../../host/gateway/assembly/gateway.ts";
+import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
+import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 import { ShareTable } from "../../../support/gateway/share-table.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";

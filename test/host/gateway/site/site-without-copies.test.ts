@@ -1,9 +1,9 @@
 /** Gateways that do not replicate their logs must not both store a reading, because nothing would notice. */
 
 import { expect, test, vi } from "vitest";
-import { every } from "../../../../host/gateway/every.ts";
-import type { OpenShare } from "../../../../host/gateway/runtime/ownership-gate.ts";
-import type { SimulatedClient } from "../../../../host/world/broker.ts";
+import type { OpenShare } from "../../../../host/gateway/data/storing/ownership-gate.ts";
+import { every } from "../../../../host/io/every.ts";
+import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 
 const UP = `tardi/${SITE}/pot/up`;

@@ -1,8 +1,8 @@
 // @module-tag slow
 /** A third-party device sends a state only when it changes, so no change of owner may lose or revert one. */
 import { describe, expect, test } from "vitest";
-import type { GatewayHost } from "../../../../host/gateway/features/feature.ts";
-import type { SimulatedNode } from "../../../../host/simulation/node.ts";
+import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
+import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
 import { byTier } from "../../../support/tier.ts";
 

@@ -1,7 +1,7 @@
 // @module-tag slow
 /** What a node does with a board that another node has served until now. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { SimulatedClient } from "../../../../host/world/broker.ts";
+import type { SimulatedClient } from "../../../../host/simulation/machine/broker.ts";
 import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { BOXES, METRICS, TalkingSite } from "../../../support/gateway/talking-site.ts";
 

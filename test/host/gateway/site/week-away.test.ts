@@ -5,8 +5,8 @@
  * reaches back less than the week. The budget is a thirtieth. `npm test` has the same in catch-up.test.ts.
  */
 import { expect, test } from "vitest";
-import { CATCH_UP_BYTES_PER_SECOND } from "../../../../host/gateway/copies/budget.ts";
-import { DEFAULT_LIMITS } from "../../../../host/gateway/options.ts";
+import { DEFAULT_LIMITS } from "../../../../host/gateway/assembly/options.ts";
+import { CATCH_UP_BYTES_PER_SECOND } from "../../../../host/gateway/data/copies/budget.ts";
 import { BOXES, TalkingSite } from "../../../support/gateway/talking-site.ts";
 import { timeoutFor } from "../../../support/timeout.ts";
 

@@ -6,8 +6,8 @@ import {
   type FleetRateLimit,
   type FleetRateLimitOptions,
 } from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
-import { SimulatedClock } from "../../../../host/world/clock.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
 import { openTestCore } from "../../../support/core.ts";

@@ -9,7 +9,11 @@ import {
   createFleetRateLimit,
   type FleetRateLimit,
 } from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
-import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
+import {
+  runWorld,
+  type WorldUser,
+  type WorldUserContext,
+} from "../../../../host/simulation/workloads/cluster/world.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 

@@ -6,7 +6,7 @@ import { IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 import { testTranscripts } from "../../../support/transcripts.ts";
 import { huntInReplication, PLANTED_REPLICATION } from "../../../support/worlds/planted-replication.ts";
 import { run } from "../../../support/worlds/replication.ts";
-import { planted } from "../../world/planted-hunt.ts";
+import { planted } from "../../simulation/workloads/planted-hunt.ts";
 
 const LONG = { timeout: 3_600_000 };
 

@@ -14,7 +14,7 @@ import { runGateway } from "../../../../host/server/run-gateway.ts";
 import { findDifferences } from "../../../../host/server/settings/file-findings.ts";
 import { SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../../host/server/setup/gateway-init.ts";
-import { runScenarioFiles } from "../../../../host/testing/scenario-files.ts";
+import { runScenarioFiles } from "../../../../host/simulation/tools/scenarios/scenario-files.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 import { until } from "../../../support/until.ts";
 

@@ -1,9 +1,9 @@
 /** When a period's file is due, and when it expires. Only the keys and the files' descriptions matter here. */
 import { expect, test } from "vitest";
-import { FILE_PREFIX, keysOf, type PeriodFile } from "../../../../host/store/files/periods.ts";
 import { duePeriods, expiredFiles } from "../../../../host/store/files/schedule.ts";
 import { writeBatches } from "../../../../host/store/history/batches.ts";
 import { correctClock } from "../../../../host/store/history/clocks.ts";
+import { FILE_PREFIX, keysOf, type PeriodFile } from "../../../../host/store/history/periods.ts";
 import { DAY_MS, HOUR_MS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 

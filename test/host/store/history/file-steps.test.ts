@@ -1,12 +1,12 @@
 /** The steps in which one day's file is written, replaced, repaired and deleted. */
 import { expect, test, vi } from "vitest";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
+import { SimulatedState } from "../../../../host/simulation/machine/state.ts";
 import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
-import { fileOf, keysOf, nameOf } from "../../../../host/store/files/periods.ts";
 import { encodeChunk } from "../../../../host/store/history/chunk.ts";
-import { SimulatedClock } from "../../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
-import { SimulatedState } from "../../../../host/world/state.ts";
+import { fileOf, keysOf, nameOf } from "../../../../host/store/history/periods.ts";
 
 const period = "r/000001";
 const keyOf = (device: string): string => `${keysOf(period).from}${device}/t/0`;

@@ -1,18 +1,18 @@
 /** Closed periods of the history in files, on a simulated disk. */
 import { expect, test } from "vitest";
+import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
+import { SimulatedState } from "../../../../host/simulation/machine/state.ts";
 import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
-import { allFiles, nameOf, sizeOf, spanOf } from "../../../../host/store/files/periods.ts";
 import { encodeChunk } from "../../../../host/store/history/chunk.ts";
 import { correctClock, correctionOf } from "../../../../host/store/history/clocks.ts";
 import { History } from "../../../../host/store/history/history.ts";
+import { allFiles, nameOf, sizeOf, spanOf } from "../../../../host/store/history/periods.ts";
 import { entriesUnder } from "../../../../host/store/history/series.ts";
 import { DAY_MS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
-import { SimulatedClock } from "../../../../host/world/clock.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
-import { SimulatedState } from "../../../../host/world/state.ts";
 import {
   answersOf,
   KEEP_A_YEAR,

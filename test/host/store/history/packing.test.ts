@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Maintenance } from "../../../../host/gateway/features/maintenance.ts";
+import { Maintenance } from "../../../../host/gateway/services/upkeep/maintenance.ts";
 import { systemClock } from "../../../../host/io/clock.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { BlockBuilder, seriesOfBlocks } from "../../../../host/store/history/block.ts";
 import { isInRows, rawEntries } from "../../../../host/store/history/chunk.ts";
 import { packColumn, readColumn } from "../../../../host/store/history/columns.ts";
@@ -17,7 +18,6 @@ import { ValueReader } from "../../../../host/store/history/values.ts";
 import { openLmdbState } from "../../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../../host/store/state-store.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
 import { scratchFolder } from "../../../support/command-line.ts";
 import { byTier } from "../../../support/tier.ts";
 

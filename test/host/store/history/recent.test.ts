@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { CheckpointedState } from "../../../../host/store/checkpointed-state.ts";
 import { readBatches } from "../../../../host/store/history/batches.ts";
 import { BlockBuilder, seriesOfBlocks } from "../../../../host/store/history/block.ts";
@@ -18,7 +19,6 @@ import { allSeries } from "../../../../host/store/history/series.ts";
 import { DAY_MS, HOUR_MS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateReader } from "../../../../host/store/state-store.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
 const START_MS = Date.UTC(2026, 5, 1, 22);

@@ -1,8 +1,10 @@
 /** Replacing a range of a series, compared with a plain list of its readings. */
 
 import { expect, test } from "vitest";
-import type { RecordBody } from "../../../../host/gateway/ingest/record.ts";
+import type { RecordBody } from "../../../../host/gateway/data/ingest/record.ts";
 import { derivedState } from "../../../../host/server/data/log-replay.ts";
+import { SimulatedDisk } from "../../../../host/simulation/machine/disk.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
 import { HistoryFiles } from "../../../../host/store/files/history-files.ts";
 import { duePeriods } from "../../../../host/store/files/schedule.ts";
 import { correctClock } from "../../../../host/store/history/clocks.ts";
@@ -16,8 +18,6 @@ import { entriesUnder } from "../../../../host/store/history/series.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../host/store/history/streams.ts";
 import { memoryState } from "../../../../host/store/memory-state.ts";
 import type { StateReader } from "../../../../host/store/state-store.ts";
-import { SimulatedDisk } from "../../../../host/world/disk.ts";
-import { seededRandom } from "../../../../host/world/random.ts";
 import { answersOf, readingsOf, START_MS, storeReadings } from "../../../support/filed-history.ts";
 import { seedOr } from "../../../support/tier.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { listDesired } from "../../../../host/fleet/desired/wanted.ts";
 import { listJobs, stopJob } from "../../../../host/fleet/jobs.ts";
-import { codeOf } from "../../../../host/gateway/ports.ts";
-import type { SeededRandom } from "../../../../host/world/random.ts";
+import { codeOf } from "../../../../host/model/ports.ts";
+import type { SeededRandom } from "../../../../host/simulation/machine/random.ts";
 import { Ledger, LIMIT_BASE } from "./ledger.ts";
 import type { Office } from "./office.ts";
 

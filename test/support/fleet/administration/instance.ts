@@ -8,7 +8,7 @@ import { readTopic } from "../../../../host/fleet/identity/names.ts";
 import { Ingest } from "../../../../host/fleet/ingest.ts";
 import type { SiteLink } from "../../../../host/fleet/site-link.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
-import type { World } from "../../../../host/simulation/world.ts";
+import type { World } from "../../../../host/simulation/tools/site/world.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
 
 /** The chores run less often than in a real server, to save queries. */

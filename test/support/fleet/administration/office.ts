@@ -7,7 +7,7 @@ import { type NewDesired, saveDesired } from "../../../../host/fleet/desired/wan
 import { choose, showBehind } from "../../../../host/fleet/generations/choice.ts";
 import { createJob } from "../../../../host/fleet/jobs.ts";
 import { migrate } from "../../../../host/fleet/migrations.ts";
-import { World } from "../../../../host/simulation/world.ts";
+import { World } from "../../../../host/simulation/tools/site/world.ts";
 import { POSTGRES_BIN } from "../postgres.ts";
 import { Instance } from "./instance.ts";
 import { Shop, type ShopOptions } from "./shop.ts";

@@ -1,7 +1,7 @@
 /** A simulated site with real gateways, and a third-party freezer that notes what it is told. */
-import type { MqttDevice } from "../../../../host/simulation/devices/mqtt-device.ts";
-import { SimulatedSite } from "../../../../host/simulation/site.ts";
-import type { World } from "../../../../host/simulation/world.ts";
+import type { MqttDevice } from "../../../../host/simulation/tools/site/devices/mqtt-device.ts";
+import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
+import type { World } from "../../../../host/simulation/tools/site/world.ts";
 
 const STATES = ["target", "mode"];
 const SETTINGS = {

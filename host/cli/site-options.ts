@@ -1,0 +1,242 @@
+/** What the commands take that ask a running gateway. */
+
+import { Argument, type Command, Option } from "commander";
+import { isGroup } from "../model/tags.ts";
+import { brokerUrl, commaList, duration, MQTT_PORT, SEED_HELP, seconds, withPassword } from "./arguments.ts";
+import { addConsumption } from "./consumption/consumption-options.ts";
+import { addHistory } from "./history/history-options.ts";
+import { addInsight } from "./insight/insight-options.ts";
+import { pastMoment } from "./moment.ts";
+import { addReport } from "./report/report-options.ts";
+
+export function addSite(program: Command): void {
+  const commands = () => import("./site/site-commands.ts");
+  const groups = () => import("./site/group-commands.ts");
+  withSite(program.command("devices").description("list the devices that a gateway knows")).action(
+    async (options) => (await commands()).devicesCommand(withPassword(options)),
+  );
+  withSite(
+    program.command("monitor").description("show a live table of all devices, through any MQTT broker"),
+  )
+    .option("--for <seconds>", "stop after this many seconds", seconds)
+    .action(async (options) => (await commands()).monitorCommand(withPassword(options)));
+  withSite(
+    program
+      .command("command <device> <name> [args...]")
+      .description("send a command to a device, or to all devices in tag:NAME"),
+  )
+    .option("--timeout <seconds>", "seconds to wait for the device's response", seconds)
+    .option("--key <text>", "idempotency key: repeating the command with the same key runs it only once")
+    .action(async (device, name, args, options) =>
+      isGroup(device)
+        ? (await groups()).commandGroupCommand(device, name, args, withPassword(options))
+        : (await commands()).commandCommand(device, name, args, withPassword(options)),
+    );
+  addDevice(program);
+  addHealth(program);
+  const shadow = program
+    .command("shadow")
+    .description("show or change a device's desired and reported settings");
+  withSite(
+    shadow.command("get <device>").description("show a device's desired and reported settings"),
+  ).action(async (device, options) => (await commands()).shadowGetCommand(device, withPassword(options)));
+  withSite(
+    shadow
+      .command("set <device> <values...>")
+      .description(
+        "change the desired settings of a device, or of all devices in tag:NAME; the value null removes a setting",
+      )
+      .option("--enforce", "undo changes that are made at the device"),
+  ).action(async (device, values, options) =>
+    isGroup(device)
+      ? (await groups()).shadowSetGroupCommand(device, values, withPassword(options))
+      : (await commands()).shadowSetCommand(device, values, withPassword(options)),
+  );
+  addOutput(program);
+}
+
+function addOutput(program: Command): void {
+  const commands = () => import("./site/output-commands.ts");
+  const output = program
+    .command("output")
+    .description("show who has decided a device's outputs, or override them for a time");
+  withSite(
+    output
+      .command("why <device>")
+      .description("show who has decided each output, until when, and who was overruled"),
+  ).action(async (device, options) => (await commands()).whyCommand(device, withPassword(options)));
+  withSite(
+    output
+      .command("override <device> <values...>")
+      .description("set outputs for a time in which no automation changes them")
+      .requiredOption("--for <time>", "how long the override lasts, such as 40m; at most 7d", duration),
+  ).action(async (device, values, options) =>
+    (await commands()).overrideCommand(device, values, withPassword(options)),
+  );
+  withSite(
+    output.command("release <device> <states...>").description("end the overrides of outputs early"),
+  ).action(async (device, states, options) =>
+    (await commands()).releaseCommand(device, states, withPassword(options)),
+  );
+}
+
+function addDevice(program: Command): void {
+  const commands = () => import("./site/device-commands.ts");
+  const device = program
+    .command("device")
+    .description("label, tag, inspect and remove devices, and manage their passwords");
+  withSite(
+    device
+      .command("rename <id> [label]")
+      .description(
+        "set the label that is shown beside a device's id; omit the label to use the device's own name again",
+      ),
+  ).action(async (id, label, options) =>
+    (await commands()).deviceRenameCommand(id, label ?? "", withPassword(options)),
+  );
+  withSite(
+    device
+      .command("label <id> <value> [label]")
+      .description("set the label of a metric, state or event; omit the label to use the declared one again"),
+  ).action(async (id, value, label, options) =>
+    (await commands()).valueLabelCommand(id, value, label ?? "", withPassword(options)),
+  );
+  withSite(
+    device
+      .command("remove <id>")
+      .description("remove a device from all lists; it reappears if it sends another message"),
+  ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));
+  withSite(
+    device
+      .command("inspect [id]")
+      .description(
+        "show a third-party device's last raw messages and what became of each field; without an id, show the MQTT topics that nothing matched",
+      ),
+  ).action(async (id, options) =>
+    (await import("./site/inspect-command.ts")).inspectDeviceCommand(id, withPassword(options)),
+  );
+  withSite(
+    device
+      .command("tag <tag> <devices...>")
+      .description("add a tag to devices, so that you can address them together as tag:NAME"),
+  ).action(async (tag, ids, options) => (await commands()).deviceTagCommand(tag, ids, withPassword(options)));
+  withSite(
+    device.command("at").description("show the firmware and settings that a device had at an earlier time"),
+  )
+    .argument("<id>")
+    .argument(
+      "<time>",
+      "time to look up, such as 2027-03-01T08:00, 3d (three days ago) or yesterday",
+      (text) => pastMoment(text),
+    )
+    .action(async (id, timeMs, options) =>
+      (await import("./config/apply-commands.ts")).deviceAtCommand(id, timeMs, withPassword(options)),
+    );
+  withSite(device.command("untag <tag> <devices...>").description("remove a tag from devices")).action(
+    async (tag, ids, options) =>
+      (await commands()).deviceTagCommand(tag, ids, { ...withPassword(options), isRemoved: true }),
+  );
+  withSite(
+    device
+      .command("place <id> [place]")
+      .description("record where a device is installed; omit the place to clear it"),
+  ).action(async (id, place, options) =>
+    (await commands()).devicePlaceCommand(id, place ?? "", withPassword(options)),
+  );
+  withSite(
+    device
+      .command("out-of-service <id>")
+      .description("stop the alerts and automations of a device that is idle"),
+  ).action(async (id, options) => (await commands()).deviceServiceCommand(id, true, withPassword(options)));
+  withSite(device.command("in-service <id>").description("put a device back into service")).action(
+    async (id, options) => (await commands()).deviceServiceCommand(id, false, withPassword(options)),
+  );
+}
+
+function addHealth(program: Command): void {
+  const commands = () => import("./site/health-commands.ts");
+  withSite(program.command("health [device]"))
+    .description(
+      "show health checks, resource use and health history of the gateway and its site, or of one device",
+    )
+    .action(async (device, options) =>
+      device === undefined
+        ? (await commands()).healthCommand(withPassword(options))
+        : (await commands()).deviceHealthCommand(device, withPassword(options)),
+    );
+  withSite(program.command("trace [id]"))
+    .description("show message latency for each hop, or the path of the message with the given trace id")
+    .option("--device <id>", "show only this device's traces, fetched from the node that owns it")
+    .action(async (id, options) =>
+      (await import("./trace/trace-command.ts")).traceCommand(id, withPassword(options)),
+    );
+  addConsumption(program, withSite, withPassword);
+  addHistory(program, withSite, withPassword);
+  addReport(program, withSite, withPassword);
+  addInsight(program, withSite, withPassword);
+  const recovery = program
+    .command("recovery")
+    .description("show and configure the gateway's automatic recovery actions");
+  withSite(recovery.command("list", { isDefault: true }))
+    .description("list automatic restarts of apps, links and plugins, and takeovers by other nodes")
+    .action(async (options) => (await commands()).recoveryCommand(withPassword(options)));
+  for (const [name, enabled, description] of [
+    [
+      "on",
+      true,
+      "turn automatic restarts on; an app is restarted up to three times a day, and then drives its outputs unattended",
+    ],
+    ["off", false, "turn automatic restarts off, so that a failed app, link or plugin stays stopped"],
+    ["default", null, "return to the default, which restarts links and plugins but not stopped apps"],
+  ] as const)
+    withSite(recovery.command(name).description(description))
+      .addArgument(new Argument("<kind>", "what to restart").choices(["app", "link", "plugin"]))
+      .argument("[target]", "device or plugin (default: all links or all plugins)")
+      .action(async (kind, target, options) =>
+        (await commands()).recoveryCommand(withPassword(options), { kind, target, enabled }),
+      );
+}
+
+async function findUrl(command: Command): Promise<void> {
+  const { find, seed } = command.opts<{ find?: readonly string[]; seed?: readonly string[] }>();
+  if (find === undefined) {
+    if (seed !== undefined)
+      command.error("error: --seed needs --find, which gives the fingerprints of the nodes to look for.");
+    return (await import("./login/find-gateway.ts")).findGateway(command);
+  }
+  const { url, site } = await (await import("../server/site/find-nodes.ts")).findBroker(find, seed);
+  command.setOptionValue("url", url);
+  if (command.getOptionValueSource("site") === "default") command.setOptionValue("site", site);
+}
+
+export function withSite(command: Command): Command {
+  return command
+    .option(
+      "--url <url>",
+      "URL of the MQTT broker; not needed in a gateway's folder, or after `tardi login`",
+      brokerUrl,
+      `mqtt://127.0.0.1:${MQTT_PORT}`,
+    )
+    .addOption(
+      new Option(
+        "--config <file>",
+        "configuration file (default: ./tardigrade.yaml, if it exists)",
+      ).conflicts(["url", "find"]),
+    )
+    .addOption(
+      new Option(
+        "--find <fingerprints>",
+        "find one of the nodes with these certificate fingerprints on the network, and use its broker",
+      )
+        .argParser(commaList)
+        .conflicts("url"),
+    )
+    .option("--seed <names>", SEED_HELP, commaList)
+    .hook("preAction", findUrl)
+    .option("--site <name>", "site name", "home")
+    .option(
+      "--username <name>",
+      "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
+    )
+    .option("--json", "print the result as JSON");
+}

@@ -1,0 +1,191 @@
+/** Runs the life of alerts (lifecycle.ts) on one set of records, and has the notifier send what is stored. */
+
+import {
+  isNotice,
+  isOpen,
+  type KeptAlert,
+  keyOf,
+  type Records,
+  type Table,
+  viewOf,
+} from "../../model/alerts/records.ts";
+import type { AlertSettings } from "../../model/alerts/settings.ts";
+import type { AlertView, Remark, Undelivered } from "../../model/service/alerts.ts";
+import { isReported, REPORTED_MS, withReported } from "./closed-breaches.ts";
+import { hasTaken, highestSerial, listUndelivered } from "./deliveries.ts";
+import type { Facts } from "./facts.ts";
+import { type Changes, changedAlerts } from "./lifecycle.ts";
+import { Notifier, type NotifierParts } from "./notifier.ts";
+import { WriteBehind } from "./write-behind.ts";
+
+/** Resolved alerts that are kept; five times as many while a receiver has not got them. */
+export const RESOLVED_MAX = 200;
+const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
+  "patience",
+  "waited",
+  "clocks",
+  "sent",
+  "deliveries",
+  "reported",
+  "rules",
+]);
+const LEADER_MS = 3_000;
+
+export interface ManagerParts extends Omit<NotifierParts, "receivers"> {
+  readonly settings: () => AlertSettings;
+  readonly silencesAt: Facts["silencesAt"];
+  /** step() is due. */
+  readonly onChange: () => void;
+  /** A write failed, and may have been done: the records are to be read again before the next. */
+  readonly onDoubt: () => void;
+}
+
+/** Returns the resolved alerts beyond the newest `count`. Notices count apart, so they push out no alert. */
+export function resolvedBeyond<T extends AlertView>(alerts: readonly T[], count: number): T[] {
+  const resolved = alerts
+    .filter((alert) => !isOpen(alert))
+    .sort((a, b) => (b.clearedMs ?? 0) - (a.clearedMs ?? 0));
+  return [...Map.groupBy(resolved, isNotice).values()].flatMap((alike) => alike.slice(count));
+}
+
+export class AlertManager {
+  readonly records: Records;
+  readonly conditions: WriteBehind<"conditions">;
+  readonly closed: WriteBehind<"closed">;
+  readonly notifier: Notifier;
+  readonly #parts: ManagerParts;
+  readonly #views = new WeakMap<KeptAlert, AlertView>();
+  readonly #startedMs: number;
+  /** The monotonic times of the steps whose age was asked for last. */
+  #stepsMs = new Map<string, number>();
+  #isStoring = false;
+
+  constructor(parts: ManagerParts) {
+    this.#parts = parts;
+    this.#startedMs = parts.clock.monotonicMs();
+    this.records = parts.records;
+    this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
+    this.closed = new WriteBehind(parts.records, "closed", parts.onChange);
+    this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
+    parts.records.onChange = (table) => {
+      if (!UNSHOWN_TABLES.has(table)) parts.onChange();
+    };
+  }
+
+  /** The alerts as they are now, stored or not yet. An unchanged one is the same object as before. */
+  step(): readonly AlertView[] {
+    const { records, clock, settings, silencesAt, leads } = this.#parts;
+    const kept = [...records.all("alerts").values()];
+    // Nearly all steps find nothing wrong, and must not pay for the hundreds of alerts that have ended.
+    if (this.conditions.all().size + this.closed.all().size === 0 && !kept.some(isOpen)) {
+      this.notifier.wake();
+      return this.#viewsOf(kept);
+    }
+    const stores = leads() && !this.#isStoring;
+    const alerts = new Map(records.all("alerts"));
+    const { changed, settled } = changedAlerts({
+      alerts,
+      serial: highestSerial(records),
+      conditions: this.conditions.all(),
+      closed: this.closed.all(),
+      silences: silencesAt(clock.wallMs()),
+      silencesAt,
+      hasTaken: (name, serial) =>
+        settings().receivers.every((one) => one.name !== name || hasTaken(records, one, serial)),
+      nowMs: clock.wallMs(),
+      uptimeMs: clock.monotonicMs() - this.#startedMs,
+      ageOf: this.#ages(),
+      acknowledgements: records.all("acknowledgements"),
+      settings: stores ? settings() : { ...settings(), receivers: [] },
+    });
+    if (stores && changed.size + settled.size > 0) void this.#store({ changed, settled });
+    else this.notifier.wake();
+    // What is one alert, and when it ended, is for the leader to say; unless it says nothing.
+    for (const [key, alert] of changed) {
+      const isSettled = alerts.has(key) || Math.abs(clock.wallMs() - alert.raisedMs) >= LEADER_MS;
+      if ((isOpen(alert) && isSettled) || records.isLocal) alerts.set(key, alert);
+    }
+    return this.#viewsOf([...alerts.values()]);
+  }
+
+  #viewsOf(alerts: readonly KeptAlert[]): readonly AlertView[] {
+    return alerts.map((alert) => {
+      const known = this.#views.get(alert);
+      const view = known ?? viewOf(alert);
+      if (known === undefined) this.#views.set(alert, view);
+      return view;
+    });
+  }
+
+  undelivered(): readonly Undelivered[] {
+    const { records, settings, clock } = this.#parts;
+    return listUndelivered(records, settings().receivers, clock.wallMs());
+  }
+
+  /** The first to answer stays on record. */
+  async acknowledge(alert: AlertView, remark: Remark): Promise<void> {
+    const { records, clock } = this.#parts;
+    if (!records.all("acknowledgements").has(keyOf(alert)))
+      await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...remark });
+    await records.flush();
+  }
+
+  /** The wall clock is believed once, when a step is first seen: a jump must not call the next person. */
+  #ages(): Facts["ageOf"] {
+    const { clock } = this.#parts;
+    const [known, nowMs] = [this.#stepsMs, clock.monotonicMs()];
+    this.#stepsMs = new Map();
+    return (id, timeMs) => {
+      const key = `${timeMs} ${id}`;
+      const atMs = known.get(key) ?? nowMs - Math.max(clock.wallMs() - timeMs, 0);
+      this.#stepsMs.set(key, atMs);
+      return Math.round(nowMs - atMs);
+    };
+  }
+
+  async #store({ changed, settled }: Changes): Promise<void> {
+    const { records, onChange, onDoubt } = this.#parts;
+    this.#isStoring = true;
+    try {
+      await records.replace("alerts", changed);
+      this.notifier.wake();
+      if (settled.size > 0) await this.#settle(settled);
+      await this.#prune();
+    } catch {
+      onDoubt();
+    }
+    this.#isStoring = false;
+    onChange();
+  }
+
+  /** A breach is removed only after its alert and its span are stored, so that a crash cannot lose it. */
+  async #settle(settled: Changes["settled"]): Promise<void> {
+    const { records, clock } = this.#parts;
+    const reported = new WriteBehind(records, "reported");
+    for (const [id, spans] of records.all("reported"))
+      if (spans.every(([, endedMs]) => endedMs < clock.wallMs() - REPORTED_MS)) reported.set(id, undefined);
+    for (const { id, breach, outcome } of settled.values())
+      if (outcome !== "withdraw") reported.set(id, withReported(reported.get(id) ?? [], breach));
+    await reported.write();
+    for (const [key, { id, breach, outcome }] of settled)
+      if (outcome === "withdraw" || isReported(records, id, breach)) this.closed.set(key, undefined);
+  }
+
+  async #prune(): Promise<void> {
+    const { records } = this;
+    const alerts = [...records.all("alerts").values()];
+    const old = resolvedBeyond(alerts, RESOLVED_MAX);
+    if (old.length === 0) return;
+    const tooOld = new Set(resolvedBeyond(alerts, 5 * RESOLVED_MAX));
+    const waiting = this.notifier.waitingAmong(old);
+    // A notice whose condition still stands would be raised again.
+    const standing = new Set([...this.conditions.all().values()].filter(isNotice).map(({ group }) => group));
+    for (const alert of old) {
+      if (standing.has(alert.group) || (waiting.has(alert) && !tooOld.has(alert))) continue;
+      if (waiting.has(alert)) this.notifier.abandon(alert);
+      const key = keyOf(alert);
+      if (records.all("acknowledgements").has(key)) await records.write("acknowledgements", key, undefined);
+      await records.write("alerts", key, undefined);
+    }
+  }
+}

@@ -1,0 +1,153 @@
+/**
+ * Errors and alerts of the gateway, its devices and its site.
+ *
+ *   watches/ ──► conditions ──► grouping ──► lifecycle ──► notifier ──► receivers
+ *   each box     one a device   one alert    who answered,   the leader alone
+ *                or box         a cause      who is called
+ */
+
+import { generalReceivers } from "../../model/alerts/match.ts";
+import { isOpen, keyOf } from "../../model/alerts/records.ts";
+import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS } from "../../model/alerts/settings.ts";
+import { codeOf, reportError } from "../../model/ports.ts";
+import type { AlertService, Silence } from "../../model/service/alerts.ts";
+import type { MachineResources } from "../../model/service/machine.ts";
+import { Sources } from "../control/expressions/sources.ts";
+import type { Feature } from "../feature-api/feature.ts";
+import { AlertLog } from "./alert-log.ts";
+import { alertTopic } from "./alert-topic.ts";
+import { Alerting } from "./alerting.ts";
+import { DeviceErrors } from "./device-errors.ts";
+import { FileRecords } from "./file-records.ts";
+import { Findings } from "./findings.ts";
+import { IdleDevices } from "./idle-devices.ts";
+import { occurrences } from "./recurring.ts";
+import { previewRule } from "./rules/preview.ts";
+import { Silences } from "./silences.ts";
+import { testReceiver } from "./test-receiver.ts";
+import { batteryForecastWatch } from "./watches/battery-forecast.ts";
+import { boxesWatch } from "./watches/boxes.ts";
+import { clockWatch } from "./watches/clock.ts";
+import { combinedRulesWatch } from "./watches/combined-rules.ts";
+import { crashesWatch } from "./watches/crashes.ts";
+import { diskForecastWatch } from "./watches/disk-forecast.ts";
+import { idleRulesWatch } from "./watches/idle-rules.ts";
+import { machineWatch } from "./watches/machine.ts";
+import { proxyWatch } from "./watches/proxy.ts";
+import { reportsWatch } from "./watches/reports.ts";
+import { resourcesWatch } from "./watches/resources.ts";
+import { rulesWatch } from "./watches/rules.ts";
+import { sensorsWatch } from "./watches/sensors.ts";
+import { silenceWatch } from "./watches/silence.ts";
+
+const WATCHES = [
+  reportsWatch,
+  boxesWatch,
+  machineWatch,
+  clockWatch,
+  crashesWatch,
+  silenceWatch,
+  sensorsWatch,
+  rulesWatch,
+  combinedRulesWatch,
+  idleRulesWatch,
+  resourcesWatch,
+  diskForecastWatch,
+  batteryForecastWatch,
+  proxyWatch,
+];
+
+export function alerts(
+  options: AlertsOptions = {},
+  machine: () => MachineResources = () => ({}),
+): Feature<keyof AlertService | "errors"> {
+  const settings = (): AlertSettings => ({ ...DEFAULT_SETTINGS, ...options.settings?.() });
+  return async (host) => {
+    const { monitor, appender, events, projection, ownership, logger } = host;
+    const { site, proxyProblems } = options;
+    const file = new FileRecords(host.disk);
+    const damage = await file.load().catch((error: Error) => {
+      if (codeOf(error) !== "STATE_CORRUPT") throw error;
+      reportError(monitor, "alerts", error);
+      return error.message;
+    });
+    monitor.restore(projection.alerts);
+    if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
+    const logged = new Set(projection.alerts.map(keyOf));
+    const alertLog = new AlertLog(appender, monitor);
+    const topic = alertTopic(host, () => alerting.alerts());
+    const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
+      occurrences(settings().maintenance, host.timeZone, timeMs);
+    const alerting: Alerting = new Alerting(host, {
+      ...{ file, site, settings, recurring },
+      onAlert: (alert, isTurn) => {
+        events.emit({ type: "alert", offset: -1, alert });
+        topic.changed();
+        host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
+        if (!isTurn || (isOpen(alert) && logged.has(keyOf(alert)))) return;
+        alertLog.add(alert);
+        const fields = { code: alert.code, alert: alert.id };
+        if (alert.clearedMs === undefined) logger.warn(`alert raised: ${alert.message}`, fields);
+        else logger.info(`alert cleared: ${alert.message}`, fields);
+      },
+    });
+    const sources = new Sources(host);
+    const findings = new Findings(
+      host,
+      alerting.site.conditions,
+      site?.gateway,
+      new IdleDevices(sources, settings),
+    );
+    const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems };
+    const watches = WATCHES.map((open) => open(parts));
+    const deviceErrors = new DeviceErrors(monitor);
+    const silences = new Silences(alerting.site.records, host, recurring);
+    alerting.step();
+    return {
+      name: "alerts",
+      service: parts,
+      stored: (applied) => sources.applied(applied),
+      applied: (applied) => {
+        for (const watch of watches) watch.applied?.(applied);
+        deviceErrors.applied(applied);
+      },
+      copied: (applied) => {
+        for (const watch of watches) watch.copied?.(applied);
+      },
+      presence: (device, state) => {
+        for (const watch of watches) watch.presence?.(device, state);
+      },
+      brokerUp: topic.publish,
+      ownershipGained: () => {
+        topic.publish();
+        for (const watch of watches) watch.ownershipGained?.();
+      },
+      tick: () => {
+        sources.tick();
+        const served = [...projection.rows.values()].filter(
+          (row) => !row.isRemoved && ownership.serves(row.id),
+        );
+        for (const watch of watches) watch.look(served);
+        findings.followDevices();
+        alerting.step();
+        alertLog.flush();
+        void alerting.save();
+      },
+      answers: {
+        errors: () => monitor.errors(),
+        alerts: () => alerting.alerts(),
+        acknowledge: (id, remark) => alerting.acknowledge(id, remark),
+        silences: () => silences.list(),
+        silence: (request) => silences.add(request),
+        unsilence: (id, remark) => silences.end(id, remark),
+        previewRule: (rule, options) => host.longReads.run(previewRule(rule, sources.forPreview()), options),
+        undelivered: () => alerting.undelivered(),
+        testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
+      },
+      close: () => {
+        for (const watch of watches) watch.close?.();
+        return alerting.close();
+      },
+    };
+  };
+}

@@ -1,0 +1,184 @@
+/** How watches say what they see. Saying the same again changes nothing. */
+import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { KINDS } from "../../model/alerts/kinds.ts";
+import { rankOf } from "../../model/alerts/match.ts";
+import type { Condition } from "../../model/alerts/records.ts";
+import type { LastValue } from "../../model/service/alerts.ts";
+import type { DeviceRow } from "../data/state/device-row.ts";
+import type { GatewayHost } from "../feature-api/feature.ts";
+import { suspectOf } from "./causes/causes.ts";
+import type { IdleDevices } from "./idle-devices.ts";
+import type { WriteBehind } from "./write-behind.ts";
+
+const VALUES_MAX = 6;
+/** Searches for a suspect in ten seconds: a fleet that breaks at once has one. */
+const SEARCHES_MAX = 20;
+/**
+ * A condition whose values have changed is written again after this long. With very many conditions it takes
+ * longer, so that the records get a bounded number of writes each second.
+ */
+const REFRESH_MS = { least: 30_000, perCondition: 200, most: 600_000 };
+const CODES = { ...ERRORS, ...KINDS };
+
+export interface Finding extends Partial<Omit<Condition, "id">> {
+  readonly code: keyof typeof KINDS | ErrorCode;
+  readonly summary: string;
+}
+
+export class Findings {
+  readonly conditions: WriteBehind<"conditions">;
+  readonly #host: GatewayHost;
+  readonly #gateway: string | undefined;
+  readonly #idle: IdleDevices | undefined;
+  /** When this node last wrote each condition, by the monotonic clock. */
+  readonly #writtenMs = new Map<string, number>();
+  #searchesMs: readonly number[] = [];
+
+  constructor(
+    host: GatewayHost,
+    conditions: WriteBehind<"conditions">,
+    gateway: string | undefined,
+    idle?: IdleDevices,
+  ) {
+    this.#host = host;
+    this.#idle = idle;
+    this.conditions = conditions;
+    this.#gateway = gateway;
+  }
+
+  /** The key of a condition that each box has for itself. */
+  own(id: string): string {
+    return `${id}@${this.#gateway ?? ""}`;
+  }
+
+  has(key: string): boolean {
+    return this.conditions.get(key) !== undefined;
+  }
+
+  /** Returns the devices that have a condition. Nothing needs to be cleared for the others. */
+  devices(): ReadonlySet<string | undefined> {
+    return new Set(Array.from(this.conditions.all(), ([, { device }]) => device));
+  }
+
+  ofBox(id: string, finding: Finding): void {
+    this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
+  }
+
+  ofDevice(id: string, row: DeviceRow, finding: Finding): void {
+    if (this.#isDue(id, finding))
+      this.#set(id, id, { ...(row.id && { device: row.id }), values: valuesOf(row), ...finding });
+  }
+
+  ofSite(id: string, finding: Finding): void {
+    this.#set(id, id, finding);
+  }
+
+  clear(key: string): void {
+    this.#writtenMs.delete(key);
+    this.conditions.set(key, undefined);
+  }
+
+  /** A removed device has no conditions, and silences find the others by their tags and place of today. */
+  followDevices(): void {
+    const { row: rowOf, ownership } = this.#host;
+    for (const [key, { tags, place, isOutOfService, ...condition }] of this.conditions.all()) {
+      const row = rowOf(condition.device ?? "");
+      if (row === undefined || !ownership.serves(row.id)) continue;
+      const notes = this.#notesOf(row, condition, isOutOfService);
+      if (row.isRemoved && key === condition.id) this.clear(key);
+      else if (JSON.stringify({ tags, place, isOutOfService }) !== JSON.stringify(notes))
+        this.conditions.set(key, { ...condition, ...notes });
+    }
+    this.#idle?.dropUnused();
+  }
+
+  /** Returns the condition that a finding stands for. One that is `known` keeps its place in its alert. */
+  conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition {
+    const nowMs = this.#host.clock.wallMs();
+    const isNew = known === undefined && !finding.breach?.isClosed;
+    const suspect = isNew ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known?.suspect;
+    return {
+      ...(suspect && { suspect }),
+      id,
+      group: id,
+      severity: CODES[finding.code].severity,
+      sinceMs: nowMs,
+      foundMs: nowMs,
+      ...this.#notesOf(this.#host.row(finding.device ?? ""), finding, known?.isOutOfService),
+      ...finding,
+      ...(known && { sinceMs: known.sinceMs, foundMs: known.foundMs }),
+    };
+  }
+
+  #notesOf(
+    row: DeviceRow | undefined,
+    { code, breach }: Pick<Condition, "code" | "breach">,
+    wasIdle = false,
+  ): Pick<Condition, "tags" | "place" | "isOutOfService"> {
+    if (row === undefined) return {};
+    // A breach that has ended while its device was idle is no news when the device is needed again.
+    const staysIdle = wasIdle && breach?.endedMs !== undefined;
+    return {
+      ...(row.tags && { tags: row.tags }),
+      ...(row.place && { place: row.place }),
+      ...((row.isOutOfService || staysIdle || this.#idle?.isIdle(row, code, wasIdle)) && {
+        isOutOfService: true,
+      }),
+    };
+  }
+
+  #set(key: string, id: string, finding: Finding): void {
+    const known = this.conditions.get(key);
+    if (!this.#isDue(key, finding) && known?.message === finding.message) return;
+    this.#writtenMs.set(key, this.#host.clock.monotonicMs());
+    this.conditions.set(key, this.conditionOf(id, finding, known));
+  }
+
+  #isDue(key: string, finding: Finding): boolean {
+    const known = this.conditions.get(key);
+    if (known === undefined || isNews(finding, known)) return true;
+    const { code, severity = CODES[code].severity, summary, breach, values } = finding;
+    // Only an edit of its rule lowers the severity of a condition.
+    if (severity !== known.severity) return breach !== undefined;
+    if (summary === known.summary && (values ?? known.values)?.[0]?.value === known.values?.[0]?.value)
+      return false;
+    const ageMs = this.#host.clock.monotonicMs() - (this.#writtenMs.get(key) ?? Number.NEGATIVE_INFINITY);
+    return (
+      ageMs >=
+      Math.min(Math.max(REFRESH_MS.least, REFRESH_MS.perCondition * this.#writtenMs.size), REFRESH_MS.most)
+    );
+  }
+
+  #suspectOf({ device, ...finding }: Finding & { readonly sinceMs: number }): string | undefined {
+    const nowMs = this.#host.clock.monotonicMs();
+    this.#searchesMs = this.#searchesMs.filter((ms) => nowMs - ms < 10_000);
+    if (device === undefined || this.#searchesMs.length >= SEARCHES_MAX) return undefined;
+    this.#searchesMs = [...this.#searchesMs, nowMs];
+    return suspectOf(this.#host, { ...finding, devices: [device] });
+  }
+}
+
+function isNews(finding: Finding, known: Condition): boolean {
+  const { code, severity = CODES[code].severity, occurrences, breach, version } = finding;
+  return (
+    code !== known.code ||
+    rankOf(severity) > rankOf(known.severity) ||
+    occurrences !== known.occurrences ||
+    version !== known.version ||
+    breach?.sinceMs !== known.breach?.sinceMs ||
+    breach?.endedMs !== known.breach?.endedMs
+  );
+}
+
+export function valuesOf({ id, values }: DeviceRow, only?: string): readonly LastValue[] {
+  return Object.entries(values)
+    .filter(([metric, { value }]) => (only ?? metric) === metric && Number.isFinite(value))
+    .slice(0, VALUES_MAX)
+    .map(([metric, { value, unit, timeMs }]) => ({ device: id, metric, value, unit, timeMs }));
+}
+
+/** The row of a rule about the whole site has an empty id. */
+export function nameOf({ id, givenLabel, label }: DeviceRow): string {
+  const called = givenLabel || label;
+  return called && !id.endsWith(called) ? `${called} (${id})` : id || "The site";
+}

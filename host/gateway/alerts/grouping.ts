@@ -1,0 +1,96 @@
+/**
+ * Conditions into alerts. What is of one kind and began at one time has one cause: sixty boards behind a dead
+ * switch are one alert. What a standing condition explains is its effect, and no alert at all.
+ */
+import { type Condition, isOpen, type KeptAlert } from "../../model/alerts/records.ts";
+
+const TOGETHER_MS = 30_000;
+/** A device that speaks once a day is not put with whatever else died on that day. */
+const SLACK_MS_MAX = 900_000;
+/** Effects outlast their cause: devices need time to connect again. */
+const AFTERMATH_MS = 120_000;
+/** Open alerts of one group; further conditions join the newest. */
+export const GROUP_ALERTS_MAX = 100;
+
+export interface Incident {
+  /** Absent for a new one. */
+  readonly alert?: KeptAlert;
+  readonly sinceMs: number;
+  /** Empty when it is over. */
+  readonly members: Condition[];
+  readonly explains: Set<string>;
+  readonly effects: Condition[];
+}
+
+export function incidentsOf(
+  alerts: readonly KeptAlert[],
+  conditions: ReadonlyMap<string, Condition>,
+  nowMs: number,
+): readonly Incident[] {
+  const groups = new Map<string, Incident[]>();
+  const begin = (group: string, start: Pick<Incident, "alert" | "sinceMs">): Incident => {
+    const incident = { ...start, members: [], explains: new Set<string>(), effects: [] };
+    groups.set(group, [...(groups.get(group) ?? []), incident]);
+    return incident;
+  };
+  const causes = new Set<string>();
+  for (const alert of alerts.filter(isOpen).sort((a, b) => a.raisedMs - b.raisedMs))
+    begin(alert.group, { alert, sinceMs: alert.sinceMs });
+  for (const alert of alerts)
+    if (nowMs - (alert.clearedMs ?? nowMs) < AFTERMATH_MS)
+      for (const [cause] of lingering(alert, nowMs)) causes.add(cause);
+  for (const [key, { explains = [] }] of conditions)
+    for (const cause of [key, ...explains]) causes.add(cause);
+
+  const effects = new Map<string, Condition>();
+  const explainers = new Map<string, Incident>();
+  // In one order on every box, so that all name a new alert alike.
+  const ordered = [...conditions].sort(
+    ([one, a], [other, b]) => a.foundMs - b.foundMs || (one < other ? -1 : 1),
+  );
+  for (const [key, condition] of ordered) {
+    const { group, sinceMs, follows = [], explains = [] } = condition;
+    const known = groups.get(group) ?? [];
+    let incident = known.find((one) => beganWith(condition, one.sinceMs));
+    if (!isNamedIn(incident?.alert, condition) && follows.some((cause) => causes.has(cause))) {
+      effects.set(key, condition);
+      continue;
+    }
+    incident ??= known[GROUP_ALERTS_MAX - 1] ?? begin(group, { sinceMs });
+    incident.members.push(condition);
+    for (const cause of [...explains, key]) {
+      incident.explains.add(cause);
+      explainers.set(cause, incident);
+    }
+  }
+  const followed = new Set([...effects.values()].flatMap(({ follows = [] }) => follows));
+  for (const [key, effect] of effects) {
+    const incident = explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "");
+    incident?.effects.push(effect);
+    // The effects of an effect need their time to end too.
+    if (followed.has(key)) incident?.explains.add(key);
+  }
+  return [...groups.values()].flat();
+}
+
+/** What the alert explained and whose effects may still last, as if all of it had ended by now. */
+export function lingering({ explains, clearedMs }: KeptAlert, nowMs: number): KeptAlert["explains"] {
+  return explains
+    .map(([cause, endedMs]) => [cause, endedMs ?? clearedMs ?? nowMs] as const)
+    .filter(([, endedMs]) => Math.abs(nowMs - endedMs) < AFTERMATH_MS);
+}
+
+/** Who has an alert keeps it, whatever breaks later. A long list does not name all. */
+export function isNamedIn(
+  alert: Pick<KeptAlert, "devices" | "deviceCount"> | undefined,
+  { device }: Condition,
+): boolean {
+  const { devices = [], deviceCount = 0 } = alert ?? {};
+  return (
+    alert !== undefined && (device === undefined || devices.includes(device) || deviceCount > devices.length)
+  );
+}
+
+export function beganWith({ sinceMs, slackMs = 0 }: Condition, atMs: number): boolean {
+  return Math.abs(atMs - sinceMs) <= TOGETHER_MS + Math.min(slackMs, SLACK_MS_MAX);
+}

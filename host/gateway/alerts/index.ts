@@ -1,0 +1,22 @@
+/** Alerts: the gateway watches for faults, groups them, and notifies receivers. */
+
+import { counter, gauge } from "../../io/metric-rows.ts";
+import { configSection, declareFeature } from "../feature-api/declaration.ts";
+import { Alerts, checkAlerts } from "./config.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const alerts = declareFeature({
+  operations: OPERATIONS,
+  sections: { alerts: configSection({ schema: Alerts, isLive: true, check: checkAlerts }) },
+  isBuiltIn: true,
+  start: async ({ machine }) => ({ alerts: await machine.openAlerts() }),
+  metrics: [
+    gauge("tardigrade_alerts_active", "Alerts that are currently open."),
+    counter(
+      "tardigrade_notifications_total",
+      "Attempts to notify an alert receiver, by result: sent, failed or dropped.",
+      ["receiver", "outcome"],
+    ),
+    gauge("tardigrade_apps_stopped", "Devices whose app is stopped because it failed repeatedly."),
+  ],
+});

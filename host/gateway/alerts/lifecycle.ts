@@ -1,0 +1,290 @@
+/**
+ * The life of alerts, as a function of what is kept and the time. Every box runs it to show alerts; the
+ * leader alone stores the result, and only what is stored is sent.
+ *
+ *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called
+ *      │          └── notified again when it worsens, grows or repeats (updates.ts)
+ *      └── silenced, maintenance: nothing is sent until that ends
+ *
+ * Each notice is an alert of its own, in a group of its own. It ends the one before it that has the same id,
+ * and each receiver's `noticeEnds` says whether it is notified of an end.
+ */
+
+import { generalReceivers, isIgnored, matches, rankOf } from "../../model/alerts/match.ts";
+import {
+  type Condition,
+  hasEnded,
+  isNotice,
+  isOpen,
+  type KeptAlert,
+  type KeptStep,
+  keyOf,
+  type Tables,
+} from "../../model/alerts/records.ts";
+import { settleBreaches } from "./closed-breaches.ts";
+import type { Facts } from "./facts.ts";
+import { type Incident, incidentsOf, lingering } from "./grouping.ts";
+import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
+import { describe, labelsOf, spanOf } from "./wording.ts";
+
+/** Beyond it the oldest step that nobody is sent makes room. */
+const STEPS_MAX = 48;
+/** After a start the watches have looked again by then; what broke as the box shut down is over. */
+const RECHECK_MS = 45_000;
+/** A notification that is younger than this may still be on its way. */
+const DELIVERY_MS = 15_000;
+const EXPLAINS_MAX = 32;
+
+export interface Changes {
+  /** The alerts that change, in the order of their serials. */
+  readonly changed: ReadonlyMap<string, KeptAlert>;
+  /** The closed breaches that are dealt with once those alerts are stored. */
+  readonly settled: Facts["closed"];
+}
+
+export function changedAlerts(facts: Facts): Changes {
+  const { alerts, settings, nowMs } = facts;
+  const over = new Set([...alerts.values()].filter((one) => isNotice(one) && !isOpen(one)).map(startOf));
+  const heeded = [...facts.conditions].filter(
+    ([, one]) => !over.has(startOf(one)) && !isIgnored(settings, one),
+  );
+  const incidents = incidentsOf([...alerts.values()], new Map(heeded), nowMs).toSorted(
+    (a, b) => noticeMsOf(a) - noticeMsOf(b),
+  );
+  const lastOfId = new Map(incidents.map((one) => [one.members[0]?.id, one]));
+  const ids = new Set(incidents.flatMap(({ alert, members }) => (members.length > 0 && alert?.id) || []));
+  const changed = new Map<string, KeptAlert>();
+  const replaced: (readonly [KeptAlert, Incident | undefined])[] = [];
+  const results = new Map<Incident | undefined, KeptAlert>();
+  let { serial } = facts;
+  for (const incident of incidents) {
+    const before = incident.alert ?? raised(incident, ids, (key) => alerts.has(key) || changed.has(key));
+    const next = incident.members.length === 0 ? resolved(before, facts) : continued(before, incident, facts);
+    const isReplaced = isNotice(next) && isOpen(next) && lastOfId.get(next.id) !== incident;
+    results.set(incident, next);
+    if (isReplaced) replaced.push([next, lastOfId.get(next.id)]);
+    if (isReplaced || JSON.stringify(next) !== JSON.stringify(incident.alert)) changed.set(keyOf(next), next);
+  }
+  for (const [notice, by] of replaced) changed.set(keyOf(notice), resolved(notice, facts, results.get(by)));
+  const settled = settleBreaches(facts, changed);
+  for (const next of changed.values()) {
+    const history = next.history.map((step) =>
+      step.to === undefined || step.serial !== undefined ? step : { ...step, serial: ++serial },
+    );
+    changed.set(keyOf(next), { ...next, history });
+  }
+  return { changed, settled };
+}
+
+/** Identifies a notice. The group is not enough, because a node of version 0.4.0 uses it again. */
+function startOf({ group, sinceMs }: Condition | KeptAlert): string {
+  return `${sinceMs} ${group}`;
+}
+
+/** Returns when a new notice was written, because notices may be found in another order. Others have 0. */
+function noticeMsOf({ alert, members: [first] }: Incident): number {
+  return alert === undefined && first && isNotice(first) ? (first.breach ?? first).sinceMs : 0;
+}
+
+function raised(incident: Incident, ids: Set<string>, isTaken: (key: string) => boolean): KeptAlert {
+  const first = incident.members[0] as Condition;
+  const { id: name, group, foundMs } = first;
+  let id = name;
+  for (let number = 2; ids.has(id) && !isNotice(first); number += 1) id = `${name} (${number})`;
+  ids.add(id);
+  let raisedMs = foundMs;
+  while (isTaken(keyOf({ id, raisedMs }))) raisedMs += 1;
+  const history = [{ step: "raised", timeMs: raisedMs }] as const;
+  return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
+}
+
+/** `successor` is the notice that takes this one's place. */
+function resolved(
+  { silence, notified, peak, ...last }: KeptAlert,
+  facts: Facts,
+  successor?: KeptAlert,
+): KeptAlert {
+  // These describe only the device that recovered last.
+  const { place, suspect, values, ...general } = last;
+  const alert = peak === undefined ? last : { ...general, ...peak };
+  const known = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
+  const to = isNotice(alert) ? known.filter((name) => getsEnd(name, alert, successor, facts)) : known;
+  const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
+  return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
+}
+
+function getsEnd(
+  name: string,
+  { notice }: KeptAlert,
+  successor: KeptAlert | undefined,
+  facts: Facts,
+): boolean {
+  const { noticeEnds = "all" } = facts.settings.receivers.find((one) => one.name === name) ?? {};
+  if (noticeEnds !== "keyed") return noticeEnds === "all";
+  return notice?.key !== undefined && !receiversOf(successor?.history ?? []).has(name);
+}
+
+function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAlert {
+  const { id, raisedMs, group, sinceMs } = alert;
+  const { members } = incident;
+  const lasting = members.filter((one) => !hasEnded(one));
+  const described = describe(incident);
+  const history = answered(alert, facts).map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
+  const isAcknowledged = facts.acknowledgements.has(keyOf(alert));
+  const silence = silenceOf(id, lasting.length > 0 ? lasting : members, facts);
+  const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");
+  if (silence?.id !== alert.silence) {
+    if (history.length >= STEPS_MAX)
+      history.splice(
+        history.findIndex(({ step }) => /silenced|maintenance/.test(step)),
+        1,
+      );
+    history.push(silence && muted ? mutedStep(muted, silence, history) : unsilencedStep(alert, facts));
+  }
+  const { code, severity } = described;
+  const steps =
+    muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
+  const isAnnounced = steps.length > 0;
+  const update =
+    muted || lasting.length === 0 ? undefined : updateStep(alert, { members, severity, isAnnounced }, facts);
+  const isRenamed = update?.update === "worsened" || (isAnnounced && alert.notifiedAs === undefined);
+  const notifiedAs = isRenamed ? { code, severity } : alert.notifiedAs;
+  // An alert that an earlier version has sent does not say what it was about then.
+  const notified =
+    update || (notifiedAs && !alert.notified)
+      ? notifiedOf(members, facts.nowMs, (alert.notified?.updates ?? -1) + 1)
+      : alert.notified;
+  const labels = isAnnounced && alert.notifiedAs === undefined ? labelsOf(members) : alert.labels;
+  return {
+    ...{ id, ...described, raisedMs, sinceMs, group },
+    ...spanOf(members),
+    state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
+    ...(silence && { silence: silence.id }),
+    ...(notifiedAs && { notifiedAs }),
+    ...(notified && { notified }),
+    ...(labels && { labels }),
+    ...peakOf(alert, described.deviceCount),
+    explains: [
+      ...[...incident.explains].map((cause) => [cause, null] as const),
+      ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
+    ].slice(0, EXPLAINS_MAX),
+    history: [...(update ? withUpdate(history, update) : history), ...steps],
+  };
+}
+
+function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
+  const {
+    message,
+    summary = message,
+    cause,
+    advice,
+    devices = [],
+    deviceCount = 0,
+    place,
+  } = alert.peak ?? alert;
+  if (deviceCount <= countNow) return {};
+  const details = { ...(cause && { cause }), ...(advice && { advice }), ...(place && { place }) };
+  return { peak: { summary, message, devices, deviceCount, ...details } };
+}
+
+/** `isAnnounced`: a further receiver gets the alert now, so the others must not be left behind it. */
+function updateStep(
+  alert: KeptAlert,
+  now: Pick<Incident, "members"> & Pick<KeptAlert, "severity"> & { readonly isAnnounced: boolean },
+  facts: Facts,
+): KeptStep | undefined {
+  const { id, notified, notifiedAs, history } = alert;
+  if (notified === undefined || notifiedAs === undefined) return undefined;
+  const isPaused = facts.ageOf(id, notified.timeMs) < pauseMsAfter(notified) && !now.isAnnounced;
+  const news = newsOf(alert, now, facts.acknowledgements.has(keyOf(alert)));
+  const hasWorsened = news?.update === "worsened";
+  if (news === undefined || (isPaused && !hasWorsened)) return undefined;
+  const about = news.about.filter((one) => silenceOf(id, [one], facts) === undefined);
+  const known = receiversOf(history);
+  const to = facts.settings.receivers
+    .filter((one) => known.has(one.name) && (hasWorsened || about.some((member) => matches(one, member))))
+    .map(({ name }) => name);
+  if (to.length === 0) return undefined;
+  const step = { step: "notified", timeMs: facts.nowMs, to, update: news.update } as const;
+  return hasWorsened ? { ...step, replaces: notifiedAs } : step;
+}
+
+/** An update replaces the earlier ones, so that a receiver that was unreachable gets only the last. */
+function withUpdate(history: readonly KeptStep[], update: KeptStep): readonly KeptStep[] {
+  const kept = history.flatMap((step) => {
+    if (step.update === undefined || step.update === "worsened") return [step];
+    const to = step.to?.filter((name) => !update.to?.includes(name)) ?? [];
+    return to.length > 0 ? [{ ...step, to }] : [];
+  });
+  return [...kept, update];
+}
+
+/** Takes a notification back from the receivers that have failed to take it. */
+function recalled(step: KeptStep, { hasTaken, nowMs }: Facts): KeptStep {
+  const { to = [], serial = 0, timeMs } = step;
+  const missed = nowMs - timeMs < DELIVERY_MS ? [] : to.filter((name) => !hasTaken(name, serial));
+  return missed.length === 0 ? step : { ...step, to: to.filter((name) => !missed.includes(name)), missed };
+}
+
+function receiversOf(history: readonly KeptStep[]): ReadonlySet<string> {
+  return new Set(history.flatMap((step) => step.to ?? []));
+}
+
+function answered(alert: KeptAlert, { acknowledgements }: Facts): KeptStep[] {
+  const given = acknowledgements.get(keyOf(alert));
+  const isNew = given !== undefined && !alert.history.some(({ step }) => step === "acknowledged");
+  return isNew ? [...alert.history, { step: "acknowledged", ...given }] : [...alert.history];
+}
+
+/** One device in maintenance does not silence the fifty-nine that died with it. */
+function silenceOf(id: string, members: readonly Condition[], facts: Facts): Tables["silences"] | undefined {
+  const { silences, nowMs } = facts;
+  const active = [...silences.values()]
+    .filter(({ fromMs, createdMs, untilMs }) => (fromMs <= nowMs || fromMs <= createdMs) && nowMs < untilMs)
+    .filter(({ match, endedBy }) => endedBy === undefined && (match.alert ?? id) === id)
+    .sort((a, b) => b.untilMs - a.untilMs);
+  const found = members.map((member) => active.find(({ match }) => matches(match, member)));
+  return found.includes(undefined) ? undefined : found[0];
+}
+
+function mutedStep(
+  step: KeptStep["step"],
+  { by, comment, fromMs }: Tables["silences"],
+  before: readonly KeptStep[],
+): KeptStep {
+  return { step, timeMs: Math.max(fromMs, before.at(-1)?.timeMs ?? 0), by, ...(comment && { comment }) };
+}
+
+function unsilencedStep({ silence = "" }: KeptAlert, { silences, nowMs }: Facts): KeptStep {
+  const { untilMs = nowMs, endedBy } = silences.get(silence) ?? {};
+  return { step: "unsilenced", timeMs: Math.min(untilMs, nowMs), ...(endedBy && { by: endedBy }) };
+}
+
+function notifyingSteps(
+  { id, history, severity }: KeptAlert,
+  { members, effects }: Incident,
+  facts: Facts,
+): KeptStep[] {
+  const { settings, nowMs, uptimeMs } = facts;
+  // Nobody could answer while it was silenced.
+  const beganMs = history.findLast(({ step }) => step === "raised" || step === "unsilenced")?.timeMs ?? 0;
+  const ageMs = facts.ageOf(id, beganMs);
+  // For a box without a clock battery, what began before its start lies in the future.
+  const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
+  const isUrgent = severity === "fatal" || members.some((one) => one.isUrgent);
+  if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && !isUrgent) return [];
+  // Smoke that lasted only an instant is still sent at once. Other breaches that have ended wait to close.
+  const isFresh = isUrgent && history.length === 1 && ageMs < RECHECK_MS;
+  const all = [...members, ...effects].filter((one) => isFresh || !hasEnded(one));
+  // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
+  const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);
+  const notified = receiversOf(history);
+  const named = settings.receivers.find(({ name }) => name === members[0]?.receiver)?.name;
+  if (named !== undefined)
+    return notified.has(named) ? [] : [{ step: "notified", timeMs: nowMs, to: [named] }];
+  const due = generalReceivers(settings)
+    .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
+    .filter((one) => rank >= rankOf(one.severity ?? "warning") && all.some((member) => matches(one, member)));
+  const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));
+  return [...byStep].map(([step, to]) => ({ step, timeMs: nowMs, to: to.map(({ name }) => name) }));
+}

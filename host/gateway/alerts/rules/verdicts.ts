@@ -1,0 +1,128 @@
+/** Brings the stored conditions into line with the breaches that a track has found. */
+
+import type { Condition } from "../../../model/alerts/records.ts";
+import type { SeriesName } from "../../control/expressions/stored-samples.ts";
+import type { Breach } from "../../control/tracks/track.ts";
+import type { AlertManager } from "../alert-manager.ts";
+import { isReported } from "../closed-breaches.ts";
+import { type Finding, type Findings, nameOf, valuesOf } from "../findings.ts";
+import type { Check } from "./checks.ts";
+import { isImpossible } from "./sensor-check.ts";
+
+export interface Found {
+  /** The oldest is first, and only the last can be open. */
+  readonly breaches: readonly Breach[];
+  /** A breach that ended before this time has been judged already, or is older than its rule. */
+  readonly newsFromMs: number;
+  /** A correction of a clock has moved the samples, so their times differ from the recorded ones. */
+  readonly isMoved: boolean;
+}
+
+export function conditionIdOf({ row, subject, name }: SeriesName, { group }: Check): string {
+  return subject === "event" ? `${group} ${row.id}` : `${group} ${row.id} ${name}`;
+}
+
+export class Verdicts {
+  readonly #findings: Findings;
+  readonly #manager: AlertManager;
+
+  constructor(findings: Findings, manager: AlertManager) {
+    this.#findings = findings;
+    this.#manager = manager;
+  }
+
+  standing(series: SeriesName, check: Check): Condition | undefined {
+    return this.#findings.conditions.get(conditionIdOf(series, check));
+  }
+
+  record(series: SeriesName, check: Check, { breaches, newsFromMs, isMoved }: Found): void {
+    const [id, standing] = [conditionIdOf(series, check), this.standing(series, check)];
+    const open = breaches.find(({ isClosed }) => !isClosed);
+    const known = standing?.version === check.version && !isMoved ? standing.breach : undefined;
+    const continued = standing && (known ? breaches.find((one) => overlaps(one, known)) : open);
+    if (standing !== undefined && (continued === undefined || continued.isClosed)) {
+      if (known && !continued && !check.isOnlyPresent) this.#withdraw(series, check, standing, known);
+      this.#findings.clear(id);
+    }
+    for (const breach of breaches) {
+      const before = breach === continued ? standing : undefined;
+      const isNews = (breach.endedMs ?? 0) >= newsFromMs;
+      if (breach === open) this.#findings.ofDevice(id, series.row, findingOf(series, check, breach));
+      else if (before !== undefined) this.#close(series, check, breach, { before, isNews: true });
+      else if ((isNews || isMoved) && !check.isOnlyPresent && !isReported(this.#manager.records, id, breach))
+        this.#close(series, check, breach, { isNews });
+    }
+  }
+
+  #close(
+    series: SeriesName,
+    check: Check,
+    breach: Breach,
+    how: { before?: Condition; isNews: boolean },
+  ): void {
+    const [id, { before, isNews }] = [conditionIdOf(series, check), how];
+    const finding = {
+      ...findingOf(series, check, breach),
+      ...(series.row.id && { device: series.row.id }),
+      foundMs: breach.firedMs,
+    };
+    // An impossible value has the alert READING_IMPOSSIBLE.
+    const isFault = isImpossible(series.name, unitOf(series), Number(breach.worst?.value ?? 0));
+    this.#manager.closed.set(`${id} ${breach.sinceMs} ${breach.endedMs}`, {
+      ...this.#findings.conditionOf(id, finding, before),
+      breach,
+      outcome: isNews && !isFault && !check.isOnlyPresent ? "report" : "record",
+    });
+  }
+
+  /** The alert was raised on a value that was taken to hold, and late samples show that it did not. */
+  #withdraw({ row, name }: SeriesName, check: Check, standing: Condition, breach: Breach): void {
+    if (check.rule === undefined) return;
+    this.#manager.closed.set(`${standing.id} ${breach.sinceMs}`, {
+      ...standing,
+      summary: `Later data shows that ${name} of ${nameOf(row)} did not break the rule ${check.rule.name}`,
+      breach,
+      outcome: "withdraw",
+    });
+  }
+}
+
+export function unitOf({ row, subject, name }: SeriesName): string {
+  return subject === "metric" ? (row.values[name]?.unit ?? "") : "";
+}
+
+function overlaps({ sinceMs, endedMs = Number.POSITIVE_INFINITY }: Breach, known: Breach): boolean {
+  return (
+    sinceMs === known.sinceMs ||
+    (sinceMs <= Math.max(known.firedMs, known.last.timeMs) && endedMs > known.sinceMs)
+  );
+}
+
+function findingOf(series: SeriesName, check: Check, breach: Breach): Finding {
+  const [{ row, subject, name }, { group, rule, version }] = [series, check];
+  const described = check.describe(breach, unitOf(series));
+  const about = check.isAboutDevice ? nameOf(row) : `${name} of ${nameOf(row)}`;
+  const { worst } = breach;
+  const peak = described.code === "THRESHOLD" &&
+    worst && { worst: Number(worst.value), worstMs: worst.timeMs };
+  const battery = [`low battery ${row.id}`];
+  return {
+    ...(rule && {
+      rule: rule.name,
+      severity: rule.severity ?? "error",
+      ofMany: `${breach.endedMs === undefined ? "break" : "broke"} the rule ${rule.name}`,
+    }),
+    ...(rule?.advice && { advice: rule.advice }),
+    ...described,
+    summary: `${about} ${described.summary}${rule ? ` (${rule.name})` : ""}`,
+    group,
+    version,
+    breach,
+    sinceMs: breach.sinceMs,
+    ...(subject === "metric" && {
+      values: valuesOf(row, name).map((value) => ({ ...value, ...peak })),
+      follows: rule ? [`sensor ${row.id} ${name}`, `silent ${row.id}`] : battery,
+    }),
+    ...(subject === "state" && described.code === "BATTERY_LOW" && { explains: battery }),
+  };
+}

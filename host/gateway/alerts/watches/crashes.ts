@@ -1,0 +1,134 @@
+/** Boards that crash or lose their power again and again, and apps that trap or are left stopped. */
+import { errorCodeOf } from "../../../../protocols/error.ts";
+import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
+import type { DeviceError } from "../../data/state/device-error.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { nameOf } from "../findings.ts";
+import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
+
+const POWER_CUTS = 3;
+const RESETS_MS = 15 * MINUTE_MS;
+const TRAPS_MS = 5 * MINUTE_MS;
+const OF_APP = {
+  group: "app",
+  explains: ["rate APP_TRAP", "rate APP_ISOLATED", "rate APP_EXCEPTION", "rate APP_OUT_OF_MEMORY"],
+};
+/** An app in TypeScript reports these with its file and line as their component, and then it traps. */
+const BEFORE_TRAP: Readonly<Record<string, (line: string) => string>> = {
+  APP_EXCEPTION: (line) =>
+    `The app threw an exception at ${line}, and did not catch it. The device's log has the message.`,
+  APP_OUT_OF_MEMORY: (line) =>
+    `The app's heap was full at ${line}. Keep less data, or raise heapBytes in app.json.`,
+};
+const OF_BOARD = {
+  code: "RESTARTED",
+  group: "resets",
+  explains: ["rate RESTARTED", "rate POWER_CUT"],
+} as const;
+
+/** Times are monotonic, and begin when this gateway took the device. */
+interface Past {
+  boot?: number;
+  resetMs: number;
+  trapMs: number;
+  /** What the app has said about the trap that comes next. */
+  trapCause?: string | undefined;
+  readonly powerCutsMs: number[];
+}
+
+export function crashesWatch({ host, findings }: WatchParts): Watch {
+  const { clock, meter, projection } = host;
+  const pasts = new PerDevice<Past>(() => ({
+    resetMs: clock.monotonicMs(),
+    trapMs: clock.monotonicMs(),
+    powerCutsMs: [],
+  }));
+
+  const countStopped = (): void => {
+    const stopped = [...projection.rows.values()].filter((row) => row.stopped && !row.isRemoved);
+    meter.gauge("tardigrade_apps_stopped", stopped.length);
+  };
+
+  const lookAtApp = (row: DeviceRow): void => {
+    const id = `app ${row.id}`;
+    if (!row.stopped) {
+      const isTrap = findings.conditions.get(id)?.code === "APP_TRAP";
+      if (!isTrap || clock.monotonicMs() - pasts.of(row.id).trapMs >= TRAPS_MS) findings.clear(id);
+      return;
+    }
+    const code = errorCodeOf(row.stopped) ?? "ERROR_UNKNOWN";
+    const advice = `To start it, run \`tardi command ${row.id} restart-app\`.`;
+    findings.ofDevice(id, row, {
+      ...{
+        ...OF_APP,
+        code,
+        advice,
+        summary: `The app of ${nameOf(row)} is stopped`,
+        ofMany: "have stopped their apps",
+      },
+      cause: findings.conditions.get(id)?.cause ?? ERRORS[code].help,
+      message: `The app of ${row.id} is stopped: ${ERRORS[code].help} ${advice}`,
+    });
+  };
+
+  const greeted = (row: DeviceRow): void => {
+    lookAtApp(row);
+    const [past, nowMs] = [pasts.of(row.id), clock.monotonicMs()];
+    const hasBooted = past.boot !== undefined && row.helloBoot > past.boot;
+    past.boot = row.helloBoot;
+    // A proxy counts its own starts as boots.
+    if (!hasBooted || RESET_REASONS[row.reason] !== "power-on" || host.isProxied(row.id)) return;
+    past.resetMs = nowMs;
+    if (past.powerCutsMs.push(nowMs) > POWER_CUTS) past.powerCutsMs.shift();
+    const forMs = nowMs - (past.powerCutsMs[0] ?? 0);
+    if (past.powerCutsMs.length < POWER_CUTS || forMs > RESETS_MS) return;
+    findings.ofDevice(`resets ${row.id}`, row, {
+      ...{ ...OF_BOARD, severity: "error", sinceMs: Math.round(clock.wallMs() - forMs) },
+      ...{ summary: `${nameOf(row)} keeps restarting`, ofMany: "keep restarting" },
+    });
+  };
+
+  const failed = (row: DeviceRow, { code, severity, component, message: cause }: DeviceError): void => {
+    if (code === "RESTARTED" && severity === "critical") {
+      pasts.of(row.id).resetMs = clock.monotonicMs();
+      const advice = "Read the device's errors. Its crash log shows what went wrong before the restart.";
+      findings.ofDevice(`resets ${row.id}`, row, {
+        ...OF_BOARD,
+        summary: `${nameOf(row)} has crashed`,
+        ofMany: "have crashed",
+        cause,
+        advice,
+      });
+    } else if ((code === "APP_TRAP" || code in BEFORE_TRAP) && !row.stopped) {
+      const past = pasts.of(row.id);
+      const announced = BEFORE_TRAP[code]?.(component);
+      const trapCause = announced ?? past.trapCause ?? cause;
+      past.trapCause = announced;
+      past.trapMs = clock.monotonicMs();
+      findings.ofDevice(`app ${row.id}`, row, {
+        ...OF_APP,
+        code: "APP_TRAP",
+        summary: `The app of ${nameOf(row)} has runtime errors (traps)`,
+        ofMany: "have apps with runtime errors (traps)",
+        cause: trapCause,
+      });
+    }
+  };
+
+  countStopped();
+  return {
+    applied: (applied) => {
+      for (const one of applied)
+        if (one.type === "hello") greeted(one.row);
+        else if (one.type === "error" && one.error !== undefined) failed(one.row, one.error);
+      if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
+    },
+    look: (served) => {
+      pasts.keepOnly(served);
+      for (const row of served) {
+        lookAtApp(row);
+        if (clock.monotonicMs() - pasts.of(row.id).resetMs >= RESETS_MS) findings.clear(`resets ${row.id}`);
+      }
+    },
+  };
+}

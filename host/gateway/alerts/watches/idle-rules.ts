@@ -1,0 +1,127 @@
+/**
+ * A rule with a misspelt name or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
+ */
+
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { nearest } from "../../../../protocols/nearest.ts";
+import { hasSelector, matches } from "../../../model/alerts/match.ts";
+import type { Rule } from "../../../model/alerts/settings.ts";
+import type { Subject } from "../../../model/sample.ts";
+import { comparableOf, truthOfWord, type Worded } from "../../../model/value-words.ts";
+import { keyOfName } from "../../control/expressions/translation.ts";
+import { fits } from "../../control/tracks/signals.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import type { Meanings } from "../../data/state/meanings.ts";
+import { SUBJECTS, shownValue, watchedName } from "../rules/checks.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+
+/** For the devices of a new site to speak. */
+const IDLE_MS = 10 * MINUTE_MS;
+
+export function idleRulesWatch({ host, findings, alerting, sources, settings }: WatchParts): Watch {
+  const { clock, projection, ownership, copies } = host;
+  let idle = new Map<string, number>();
+  /** A device that each rule applied to at the last look. While it still does, no other is visited. */
+  let examples = new Map<string, DeviceRow>();
+
+  return {
+    look: () => {
+      // Without copies no box knows all devices.
+      if (!alerting.leads || (ownership.isShared && copies === undefined)) return;
+      const [before, known, nowMs] = [idle, examples, clock.monotonicMs()];
+      [idle, examples] = [new Map(), new Map()];
+      for (const rule of settings().rules) {
+        if (rule.when !== undefined) continue;
+        const [id, last] = [`idle ${rule.name}`, projection.rows.get(known.get(rule.name)?.id ?? "")];
+        const isGuarded = (row: DeviceRow): boolean =>
+          isMeant(rule, row) &&
+          (canMatch(rule, row, host.meanings) ||
+            (row.isOutOfService === true && hasSelector(rule)) ||
+            sources.computed?.isResting(row.id, rule.metric ?? "", clock.wallMs()) === true);
+        const example =
+          last !== undefined && isGuarded(last) ? last : [...projection.rows.values()].find(isGuarded);
+        if (example !== undefined) {
+          examples.set(rule.name, example);
+          continue;
+        }
+        const sinceMs = before.get(id) ?? nowMs;
+        idle.set(id, sinceMs);
+        if (nowMs - sinceMs < IDLE_MS || findings.has(id)) continue;
+        const rows = [...projection.rows.values()].filter((row) => isMeant(rule, row));
+        findings.ofSite(id, {
+          code: "RULE_IDLE",
+          summary: `The alert rule ${rule.name} matches no ${rule.metric ? "readings" : `${subjectOf(rule)}s`}`,
+          cause: whyIdle(rule, rows),
+        });
+      }
+      for (const [key, { code }] of findings.conditions.all())
+        if (code === "RULE_IDLE" && key.startsWith("idle ") && !idle.has(key)) findings.clear(key);
+    },
+  };
+}
+
+/** Returns why a rule without `when` can match nothing on these devices, if that is so. */
+export function idleReasonOf(rule: Rule, rows: readonly DeviceRow[], meanings: Meanings): string | undefined {
+  return rows.some((row) => canMatch(rule, row, meanings)) ? undefined : whyIdle(rule, rows);
+}
+
+function isMeant(rule: Rule, { id: device, tags = [], place = "", isRemoved }: DeviceRow): boolean {
+  return !isRemoved && matches(rule, { device, tags, place });
+}
+
+function canMatch(rule: Rule, row: DeviceRow, meanings: Meanings): boolean {
+  if (rule.event !== undefined)
+    // A board does not declare its events, so it may send any.
+    return row.model === undefined || find(row, "event", rule.event) !== undefined;
+  if (find(row, "metric", rule.metric) !== undefined) return true;
+  const state = find(row, "state", watchedName(rule, "state"));
+  const value = state === undefined ? undefined : row.reported.entries[state];
+  return (
+    state !== undefined && (value === undefined || canCompare(rule, value, meanings.ofState(row, state)))
+  );
+}
+
+/** Returns false if no value of this one's type can be what the rule asks for. */
+function canCompare(rule: Rule, value: Value, words: Worded): boolean {
+  if (typeof value === "boolean") return fits(rule, true, words) || fits(rule, false, words);
+  if (rule.notEquals !== undefined) return true;
+  if (rule.equals === undefined) return typeof comparableOf(value) === "number";
+  const wanted = comparableOf(rule.equals);
+  return typeof value === "string" || typeof wanted === "number" || truthOfWord(wanted, words) !== undefined;
+}
+
+function whyIdle(rule: Rule, rows: readonly DeviceRow[]): string {
+  const subject = subjectOf(rule);
+  const wanted = rule[subject] ?? "";
+  const all = (kind: Subject): readonly string[] => [...new Set(rows.flatMap((row) => namesOf(row, kind)))];
+  if (SUBJECTS.every((kind) => all(kind).length === 0))
+    return "No device with readings matches the rule's device, tag or place.";
+  for (const row of rows) {
+    const value = row.reported.entries[find(row, "state", watchedName(rule, "state")) ?? ""];
+    if (value !== undefined)
+      return `The state "${wanted}" has values such as ${shownValue(value)}, which the rule's comparison does not suit.`;
+  }
+  const missing = `None of the rule's devices has the ${subject} "${wanted}"`;
+  const other = SUBJECTS.find((kind) => rows.some((row) => find(row, kind, wanted) !== undefined));
+  if (other !== undefined)
+    return `${missing}, but one has the ${other} of that name. Write a rule with "${other}".`;
+  const names = [...all(subject), ...(subject === "metric" ? all("state") : [])];
+  const near = nearest(wanted, [...new Set(names.map((name) => name.toLowerCase()))]);
+  return `${missing}${near ? `; did you mean "${near}"?` : "."}`;
+}
+
+function subjectOf(rule: Rule): Subject {
+  return SUBJECTS.find((subject) => rule[subject] !== undefined) ?? "metric";
+}
+
+function find(row: DeviceRow, subject: Subject, wanted: string | undefined): string | undefined {
+  return wanted === undefined
+    ? undefined
+    : namesOf(row, subject).find((name) => keyOfName(name) === keyOfName(wanted));
+}
+
+function namesOf({ values, reported, model }: DeviceRow, subject: Subject): readonly string[] {
+  if (subject === "metric") return Object.keys(values);
+  if (subject === "event") return model?.events?.map(({ name }) => name) ?? [];
+  return [...Object.keys(reported.entries), ...(model?.states?.map(({ name }) => name) ?? [])];
+}

@@ -1,0 +1,78 @@
+/** The box runs short of disk, memory, processor or file handles. */
+import type { MachineResources } from "../../../model/service/machine.ts";
+import type { Finding } from "../findings.ts";
+import { size } from "../wording.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+
+/** It ends only well below its bound, so that a figure at the edge is one alert. */
+const EASED = 0.8;
+
+interface Shortage {
+  readonly forMs: number;
+  /** 1 at the bound; NaN where the system does not tell. */
+  pressure(figures: Required<MachineResources>): number;
+  finding(figures: Required<MachineResources>): Finding;
+}
+
+const SHORTAGES: Readonly<Record<string, Shortage>> = {
+  disk: {
+    forMs: MINUTE_MS,
+    pressure: ({ diskFreeBytes, diskBytes }) =>
+      Math.max(Math.min(0.05 * diskBytes, 2e9), Math.min(1e8, diskBytes / 4)) / diskFreeBytes,
+    finding: ({ diskFreeBytes, diskBytes }) => ({
+      code: "DISK_LOW",
+      summary: `The disk is nearly full: ${size(diskFreeBytes)} of ${size(diskBytes)} are free`,
+    }),
+  },
+  memory: {
+    forMs: 2 * MINUTE_MS,
+    pressure: ({ memoryFreeBytes, memoryBytes }) => (0.05 * memoryBytes) / memoryFreeBytes,
+    finding: ({ memoryFreeBytes, memoryBytes, residentBytes }) => ({
+      code: "MEMORY_LOW",
+      summary: `Memory is low: ${size(memoryFreeBytes)} of ${size(memoryBytes)} are available`,
+      ...(residentBytes > memoryBytes / 2 && { cause: `The gateway itself uses ${size(residentBytes)}.` }),
+    }),
+  },
+  processor: {
+    forMs: 5 * MINUTE_MS,
+    pressure: ({ eventLoopDelayMs = 0, processShare = 0 }) =>
+      Math.max(eventLoopDelayMs / 250, processShare / 0.95),
+    finding: ({ eventLoopDelayMs = 0, processShare }) => ({
+      code: "PROCESSOR_SHORT",
+      summary: `The CPU is overloaded: messages wait ${Math.round(eventLoopDelayMs)} ms before they are processed`,
+      ...(processShare > EASED && {
+        cause: "The gateway itself uses a whole CPU core, because it receives more than it can process.",
+      }),
+    }),
+  },
+  files: {
+    forMs: MINUTE_MS,
+    pressure: ({ openFiles, openFilesMax }) => openFiles / (0.9 * openFilesMax || Number.NaN),
+    finding: ({ openFiles, openFilesMax }) => ({
+      code: "FILES_LOW",
+      summary: `File handles are running out: ${openFiles} of ${openFilesMax} are open`,
+    }),
+  },
+};
+
+export function machineWatch({ host: { clock }, findings, machine }: WatchParts): Watch {
+  const states = new Map<string, { readonly isShort: boolean; readonly sinceMs: number }>();
+  return {
+    look: () => {
+      const [figures, nowMs] = [machine() as Required<MachineResources>, clock.monotonicMs()];
+      for (const [id, { forMs, pressure, finding }] of Object.entries(SHORTAGES)) {
+        const isShort = pressure(figures) >= (findings.has(findings.own(id)) ? EASED : 1);
+        if (states.get(id)?.isShort !== isShort) states.set(id, { isShort, sinceMs: nowMs });
+        const lastedMs = nowMs - (states.get(id)?.sinceMs ?? nowMs);
+        if (lastedMs < forMs) continue;
+        if (!isShort) findings.clear(findings.own(id));
+        else
+          findings.ofBox(id, {
+            ...finding(figures),
+            sinceMs: Math.round(clock.wallMs() - lastedMs),
+            follows: id === "disk" ? [findings.own("disk-full")] : [],
+          });
+      }
+    },
+  };
+}

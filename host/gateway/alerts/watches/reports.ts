@@ -1,0 +1,165 @@
+/**
+ * What the gateway's own parts raise and report: the error monitor's conditions, plugins, stamps, receivers.
+ */
+import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
+import { KINDS } from "../../../model/alerts/kinds.ts";
+import type { Report } from "../../../model/ports.ts";
+import type { AlertView } from "../../../model/service/alerts.ts";
+import { type Finding, nameOf } from "../findings.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+import { weakSignalOf } from "./weak-signal.ts";
+
+/** After a start, for the parts to find again what was wrong before it. */
+const AGAIN_MS = 30_000;
+/** A board that seldom sends has been told the right time after this long. */
+const TOLD_MS = 3_600_000;
+/** A run of errors is over after so long without one. */
+const RUN_MS = 5 * MINUTE_MS;
+const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
+/** Conditions that name a device are about its port, except for discards, Modbus and clocks. */
+const OF_PORT = {
+  cause: "The cable is unplugged, the board is off, or another program is using the port.",
+  advice: "Check the cable; `tardi ports` lists what is plugged in.",
+};
+/** Every box raises these alike. They are one condition of the site, which the leader keeps. */
+const OF_SITE: ReadonlySet<string> = new Set(["ROLLOUT_STOPPED"]);
+const MESSAGE_CHARS_MAX = 2000;
+
+/** Times are monotonic. */
+interface Run {
+  readonly count: number;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+export function reportsWatch({ host, findings, alerting, settings, site }: WatchParts): Watch {
+  const { monitor, clock, ownership } = host;
+  const startedMs = clock.monotonicMs();
+  const runs = new Map<string, Run>();
+
+  const take = ({
+    id,
+    code,
+    severity,
+    message: whole,
+    advice: given,
+    raisedMs,
+    clearedMs,
+    devices: [device] = [],
+  }: AlertView): void => {
+    const isOfSite = OF_SITE.has(code);
+    if (isOfSite && !alerting.leads) return;
+    if (clearedMs !== undefined) return findings.clear(isOfSite ? id : findings.own(id));
+    // What the store has of it from before the start is not known yet, and would be overwritten.
+    if (!alerting.site.records.isLoaded && clock.monotonicMs() - startedMs < AGAIN_MS) return;
+    // A sleeper's line is silent most of the time; it is missed by its rhythm.
+    if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs)
+      return findings.clear(findings.own(id));
+    const message = whole.slice(0, MESSAGE_CHARS_MAX);
+    const [summary = ""] = message.split(/\.(?: |$)/);
+    const more = message.slice(summary.length + 1).trim();
+    const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
+    const causedBy = monitor.causeOf(id);
+    // A board on Wi-Fi has a serial link too, whose port is its connection.
+    const row = device && /^SERIAL_(SILENT|LOST)$/.test(code) ? host.row(device) : undefined;
+    const finding: Finding = {
+      ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
+      ...(advice && { advice }),
+      ...(given && more && { cause: more }),
+      ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_|CLOCK_)/.test(code) && OF_PORT) }),
+      ...(row && weakSignalOf(row)),
+      // The report of a node that was cut off reaches the leader only when the partition is over.
+      ...(code === "ONE_COPY" && site && { follows: [`box ${site.gateway}`] }),
+      ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),
+      ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
+    };
+    if (isOfSite) findings.ofSite(id, finding);
+    else findings.ofBox(id, finding);
+  };
+
+  const counted = (key: string): Run => {
+    const lastMs = clock.monotonicMs();
+    const { count = 0, firstMs = lastMs } = runs.get(key) ?? {};
+    const run = { count: count + 1, firstMs, lastMs };
+    runs.set(key, run);
+    return run;
+  };
+
+  /** Boards take their time from the gateway, so they are ahead after its own clock was set back. */
+  const wasSetBack = (): boolean => {
+    const { stepMs = 0, wallMs = 0 } = host.time.lastLargeMove ?? {};
+    const leadMs = host.appender.highestStampMs - clock.wallMs();
+    return leadMs > RUN_MS || (stepMs < 0 && clock.wallMs() < wallMs - stepMs + TOLD_MS);
+  };
+  const reported = (code: ErrorCode, { component, device = "" }: Report): void => {
+    const row =
+      code === "CLOCK_DRIFT" && !wasSetBack() && !findings.has(`clock ${site?.gateway}`)
+        ? host.row(device)
+        : undefined;
+    // Not before a box's own wrong clock would have been found.
+    if (row !== undefined && clock.monotonicMs() - counted(`drift ${device}`).firstMs >= RUN_MS)
+      findings.ofDevice(`drift ${device}`, row, {
+        ...{
+          code,
+          group: "drift",
+          summary: `The clock of ${nameOf(row)} is ahead`,
+          ofMany: "have clocks that are ahead",
+        },
+        ...{ follows: ["clock"], explains: [`rate ${code}`] },
+      });
+    if (!component.startsWith("plugin ") || !PLUGIN_FAILURES.test(code)) return;
+    const key = findings.own(component);
+    if (counted(key).count < 5 && code !== "PLUGIN_ISOLATED") return;
+    const known = findings.conditions.get(key);
+    if (known !== undefined && code !== "PLUGIN_ISOLATED") return;
+    findings.ofBox(component, {
+      ...{ code, summary: `The ${component} keeps failing, so its messages are skipped` },
+      cause: known?.cause ?? (code === "PLUGIN_TIMEOUT" ? KINDS[code].cause : ERRORS[code].help),
+      advice: KINDS.PLUGIN_TIMEOUT.advice,
+      explains: [`rate ${code}`, "rate BREAKER_OPEN"],
+    });
+  };
+
+  const lookAtReceivers = (nowMs: number): void => {
+    const failing = new Set<string>();
+    for (const { name } of settings().receivers) {
+      const failure = alerting.site.notifier.failureOf(name);
+      if (failure === undefined) continue;
+      failing.add(`receiver ${name}`);
+      if (nowMs - failure.sinceMs < RUN_MS) continue;
+      findings.ofSite(`receiver ${name}`, {
+        code: "RECEIVER_FAILING",
+        summary: `Alerts cannot be delivered to ${name}`,
+        cause: failure.reason,
+      });
+    }
+    for (const [key, { code }] of findings.conditions.all())
+      if (code === "RECEIVER_FAILING" && !failing.has(key)) findings.clear(key);
+  };
+
+  for (const alert of monitor.raised()) take(alert);
+  // Judged at once: a store that failed ends the process.
+  const stops = [monitor.onAlert(take), monitor.onAlert(() => alerting.step()), monitor.onReport(reported)];
+  return {
+    look: () => {
+      const nowMs = clock.monotonicMs();
+      for (const alert of monitor.raised()) take(alert);
+      for (const [key, { lastMs }] of runs) if (nowMs - lastMs >= RUN_MS) runs.delete(key);
+      if (nowMs - startedMs < AGAIN_MS) return;
+      for (const [key, { id, code, group, device = "", message }] of findings.conditions.all()) {
+        const isOwn = key === findings.own(id) || (OF_SITE.has(code) && alerting.leads);
+        const isRun = (isOwn && id.startsWith("plugin ")) || (group === "drift" && ownership.serves(device));
+        if (
+          isRun
+            ? !runs.has(key) && nowMs - startedMs >= RUN_MS
+            : isOwn && message !== undefined && !monitor.isRaised(id)
+        )
+          findings.clear(key);
+      }
+      if (alerting.leads) lookAtReceivers(nowMs);
+    },
+    close: () => {
+      for (const stop of stops) stop();
+    },
+  };
+}

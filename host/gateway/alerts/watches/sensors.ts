@@ -1,0 +1,148 @@
+/** Finds sensors that have failed: their metric has stopped, is stuck, or has impossible values. */
+import type { Applied } from "../../data/state/apply-message.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { type Finding, nameOf, valuesOf } from "../findings.ts";
+import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
+import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
+import { outagesOf } from "./silence.ts";
+import { PerDevice, type Watch, type WatchParts } from "./watch.ts";
+
+const GROUP = "sensor";
+/** One look reads the history of at most this many metrics. The others wait for the next. */
+const READS_MAX = 300;
+
+/** The times of these two types are monotonic, so that a device's wrong clock does not make it look dead. */
+interface Sensor {
+  check: SensorCheck | undefined;
+  /** When its last good reading arrived. */
+  goodMs: number;
+  /** A good reading has arrived since the last look. */
+  isFresh: boolean;
+  /** No reading has arrived since the start, so `goodMs` follows from the wall clock. */
+  isInferred: boolean;
+  evidence?: Evidence;
+}
+
+interface Watched {
+  readonly sensors: Map<string, Sensor>;
+  presentSinceMs: number;
+  app?: string;
+  version?: string;
+}
+
+export function sensorsWatch(parts: WatchParts): Watch {
+  const { host, findings, alerting } = parts;
+  const { clock } = host;
+  const devices = new PerDevice<Watched>(() => ({ sensors: new Map(), presentSinceMs: clock.monotonicMs() }));
+  const takeStep = host.time.follow();
+  let reads = 0;
+
+  const sensorOf = (row: DeviceRow, { sensors }: Watched, metric: string): Sensor => {
+    const known = sensors.get(metric);
+    if (known !== undefined) return known;
+    const lastMs = row.values[metric]?.timeMs ?? bootOf(row)?.originMs ?? clock.wallMs();
+    const goodMs = clock.monotonicMs() - Math.max(clock.wallMs() - lastMs, 0);
+    const sensor = { check: checkOf(row, metric), goodMs, isFresh: false, isInferred: true };
+    sensors.set(metric, sensor);
+    return sensor;
+  };
+
+  const follow = (applied: readonly Applied[]): void => {
+    const nowMs = clock.monotonicMs();
+    for (const one of applied) {
+      if (one.type !== "readings" || !host.ownership.serves(one.row.id)) continue;
+      const watched = devices.of(one.row.id);
+      for (const { metric, value, timeMs } of one.readings) {
+        if (one.isBacklog && timeMs < (one.row.values[metric]?.timeMs ?? 0)) continue;
+        const sensor = sensorOf(one.row, watched, metric);
+        sensor.check?.add(value, timeMs);
+        if (Number.isNaN(value)) continue;
+        sensor.goodMs = nowMs;
+        sensor.isFresh = true;
+        sensor.isInferred = false;
+      }
+    }
+  };
+
+  const lookAt = (row: DeviceRow, nowMs: number, isTroubled: boolean): void => {
+    const watched = devices.of(row.id);
+    renewChecks(row, watched);
+    if (isTroubled && findings.has(`silent ${row.id}`)) watched.presentSinceMs = nowMs;
+    for (const { name: metric } of bootOf(row)?.metrics ?? []) {
+      const sensor = sensorOf(row, watched, metric);
+      const { isFresh, evidence, goodMs } = sensor;
+      sensor.isFresh = false;
+      let verdict = sensor.check?.verdict();
+      const standing = isTroubled ? findings.conditions.get(`${GROUP} ${row.id} ${metric}`) : undefined;
+      if (standing?.code === "READING_STALE" && !isFresh) continue;
+      if (typeof verdict !== "object" && nowMs - goodMs >= shortestAbsenceMs(row) && reads < READS_MAX) {
+        const presentMs = nowMs - watched.presentSinceMs;
+        verdict =
+          judgeAbsence(parts, { row, metric, ageMs: nowMs - goodMs, presentMs, cache: sensor }) ?? verdict;
+        if (sensor.evidence !== evidence) reads += 1;
+      }
+      if (typeof verdict === "object") raise(parts, row, metric, verdict);
+      else if (standing && (verdict === "well" || standing.code === "READING_STALE"))
+        findings.clear(standing.id);
+    }
+  };
+
+  return {
+    applied: follow,
+    copied: follow,
+    look: (served) => {
+      devices.keepOnly(served);
+      if (!alerting.site.records.isLoaded) return;
+      const [nowMs, troubled] = [clock.monotonicMs(), findings.devices()];
+      reads = 0;
+      if (takeStep().hasMoved) for (const { id } of served) forgetInferred(devices.of(id));
+      for (const row of served) lookAt(row, nowMs, troubled.has(row.id));
+      clearUndeclared(parts);
+    },
+  };
+}
+
+/** A clock that was behind has made an old reading look new, so its age is worked out again. */
+function forgetInferred({ sensors }: Watched): void {
+  for (const [metric, { isInferred }] of sensors) if (isInferred) sensors.delete(metric);
+}
+
+function bootOf({ boots, helloBoot }: DeviceRow): DeviceRow["boots"][number] | undefined {
+  return boots.find(({ boot }) => boot === helloBoot);
+}
+
+function checkOf(row: DeviceRow, metric: string): SensorCheck | undefined {
+  const { unit = "" } = bootOf(row)?.metrics.find(({ name }) => name === metric) ?? row.values[metric] ?? {};
+  return isNatural(metric, unit) ? new SensorCheck(unit) : undefined;
+}
+
+/** Other firmware may filter or round its readings differently, so what is usual is learnt again. */
+function renewChecks(row: DeviceRow, watched: Watched): void {
+  if (watched.app === row.app && watched.version === row.version) return;
+  if (watched.app !== undefined)
+    for (const [metric, sensor] of watched.sensors) sensor.check = checkOf(row, metric);
+  watched.app = row.app;
+  watched.version = row.version;
+}
+
+function raise({ findings }: WatchParts, row: DeviceRow, metric: string, finding: Finding): void {
+  findings.ofDevice(`${GROUP} ${row.id} ${metric}`, row, {
+    ...finding,
+    group: GROUP,
+    summary: `${metric} of ${nameOf(row)} ${finding.summary}`,
+    ofMany: "have failing sensors",
+    values: valuesOf(row, metric),
+    ...(finding.code === "READING_STALE" && {
+      follows: [`silent ${row.id}`, `app ${row.id}`, ...outagesOf(row, findings)],
+    }),
+  });
+}
+
+/** Ends the conditions of metrics that a device no longer has. A stopped app declares none. */
+function clearUndeclared({ host, findings }: WatchParts): void {
+  for (const [key, { group, device = "" }] of findings.conditions.all()) {
+    const row = group === GROUP && host.ownership.serves(device) ? host.row(device) : undefined;
+    const metrics = row && !row.stopped ? bootOf(row)?.metrics : undefined;
+    if (metrics?.every(({ name }) => key !== `${GROUP} ${device} ${name}`)) findings.clear(key);
+  }
+}

@@ -1,0 +1,267 @@
+/**
+ * Devices that are silent, and those whose link comes and goes. Offline is not enough for an alert: a sleeper
+ * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
+ */
+
+import type { Patience } from "../../../model/alerts/records.ts";
+import { hasOutputAtRisk } from "../../../model/arbiter/arbiter.ts";
+import { AWAKE_MS, type Heard } from "../../data/presence/presence.ts";
+import { isLoneOutage, NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { type Finding, type Findings, nameOf } from "../findings.ts";
+import { quantity } from "../wording.ts";
+import { WriteBehind } from "../write-behind.ts";
+import { Partition } from "./partition.ts";
+import { earlierWaitMs, WaitingTimes } from "./waiting-times.ts";
+import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
+import { weakSignalOf } from "./weak-signal.ts";
+
+const PAUSES_KEPT = 32;
+const PATIENCE = 3;
+/** No sleeper stays connected for so long. */
+const AWAKE_MS_MAX = 5 * MINUTE_MS;
+/** For a device to find a gateway that has just begun to serve it. */
+const ARRIVAL_MS = 2 * MINUTE_MS;
+/** A device gets less time for that if one of its outputs may not be as decided meanwhile. */
+const URGENT_ARRIVAL_MS = 80_000;
+/** The patience with a well-known device that is online is worked out again this often. */
+const RELEARN_MS = 5 * MINUTE_MS;
+/** With usual keep-alive times, a broker publishes a last will within this time of a failure. */
+const WILL_MS = 2 * MINUTE_MS;
+const FLAPS = 5;
+const FLAP_WINDOW_MS = 10 * MINUTE_MS;
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+/** Times are monotonic. */
+interface Habit {
+  readonly servedMs: number;
+  /** The waiting time that was stored at `servedMs`. */
+  storedWaitMs?: number;
+  heardMs?: number;
+  cameMs: number;
+  relearnMs: number;
+  /** It was seen to stay connected longer than a sleeper does. */
+  stays: boolean;
+  wasGone: boolean;
+  /** One a look at most; negative where its connection ended meanwhile. */
+  readonly pausesMs: number[];
+  readonly dropsMs: number[];
+}
+
+export function silenceWatch(parts: WatchParts): Watch {
+  const { host, findings, alerting, settings } = parts;
+  const { clock } = host;
+  const partition = new Partition(parts);
+  const kept = new WriteBehind(alerting.site.records, "patience");
+  const waits = new WaitingTimes(alerting.site.records);
+  const habits = new PerDevice<Habit>(() => {
+    const nowMs = clock.monotonicMs();
+    return {
+      servedMs: nowMs,
+      cameMs: nowMs,
+      relearnMs: 0,
+      stays: false,
+      wasGone: false,
+      pausesMs: [],
+      dropsMs: [],
+    };
+  });
+
+  const patienceOf = ({ id }: DeviceRow, habit: Habit, heard: Heard | undefined): Patience => {
+    const known = kept.get(id);
+    if (heard?.isStated) {
+      const stated = { quietMs: heard.limitMs, goneMs: heard.limitMs };
+      if (known?.quietMs !== stated.quietMs) kept.set(id, stated);
+      return stated;
+    }
+    habit.stays ||= known?.stays === true && known.goneMs === 0;
+    const learnt = heard && learntPatience(habit, heard);
+    if (learnt === undefined) return known ?? { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS };
+    // A sleeper's first seconds after a restart say nothing of its sleep.
+    if (
+      known !== undefined &&
+      !habit.stays &&
+      habit.pausesMs.length < PAUSES_KEPT &&
+      known.goneMs > learnt.goneMs
+    )
+      return known;
+    // Nor do its first pauses, if it sleeps without closing its connection.
+    const knownMs = habit.pausesMs.length < PAUSES_KEPT && !heard?.isAwake ? (known?.quietMs ?? 0) : 0;
+    const patience = { ...learnt, arrivalMs: known?.arrivalMs, quietMs: Math.max(learnt.quietMs, knownMs) };
+    if (habit.pausesMs.length >= PATIENCE && (known === undefined || differs(known, patience)))
+      kept.set(id, patience);
+    return patience;
+  };
+
+  /** A board that stays awake connects soon after a gateway's start, however seldom it sends readings. */
+  const learnArrival = ({ id }: DeviceRow, { cameMs }: Habit, { isAwake, atMs }: Heard): void => {
+    const [known, arrivalMs] = [kept.get(id), isAwake ? 2 * ARRIVAL_MS : undefined];
+    if (arrivalMs !== known?.arrivalMs && (isAwake || atMs - cameMs > AWAKE_MS.within))
+      kept.set(id, { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS, ...known, arrivalMs });
+  };
+
+  /** Returns how long the site has listened for a device in vain, and stores that if it is long. */
+  const countWait = ({ id, lastSeenMs }: DeviceRow, habit: Habit, heard: Heard | undefined): number => {
+    const limitMs = kept.get(id)?.quietMs ?? NO_RHYTHM_MS;
+    let waitedMs = clock.monotonicMs() - (heard?.atMs ?? habit.servedMs);
+    if (heard === undefined) {
+      habit.storedWaitMs ??= waits.storedMs(id);
+      waitedMs += earlierWaitMs(clock.wallMs() - waitedMs - lastSeenMs, habit.storedWaitMs, limitMs);
+    }
+    waits.update(id, waitedMs, limitMs);
+    return waitedMs;
+  };
+
+  const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number, isTroubled: boolean): void => {
+    const heard = host.heard(row.id);
+    const isOnline = host.presence(row.id) === "online";
+    const isWell = isOnline && !isTroubled;
+    const isReported = isTroubled && findings.has(`silent ${row.id}`);
+    if (isReported) waits.forget(row.id);
+    const waitedMs = isReported ? 0 : countWait(row, habit, heard);
+    if (isOnline && heard && row.model === undefined) learnArrival(row, habit, heard);
+    // There is nothing to learn until the device is heard again.
+    if (isWell && heard?.atMs === habit.heardMs) return;
+    if (heard !== undefined) learn(habit, heard);
+    if (isOnline && (heard?.atMs ?? 0) - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
+    if (isWell && habit.pausesMs.length === PAUSES_KEPT && clock.monotonicMs() < habit.relearnMs) return;
+    habit.relearnMs = clock.monotonicMs() + RELEARN_MS;
+    const { quietMs, goneMs, arrivalMs = NEVER } = patienceOf(row, habit, heard);
+    if (isWell) return;
+    const [id, nowMs] = [`silent ${row.id}`, clock.monotonicMs()];
+    if (isOnline) return findings.clear(id);
+    if (findings.has(id)) return;
+    const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
+    if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
+    const isGone = host.isGone(row.id);
+    // A device without readings has nothing to say, but a board that stays awake must answer when asked.
+    const answerMs = heard && arrivalMs !== NEVER ? heard.limitMs + ARRIVAL_MS : NEVER;
+    const patienceMs = isGone ? goneMs : row.counts.readings === 0 ? answerMs : quietMs;
+    const awakeMs = isUrgent && arrivalMs !== NEVER ? URGENT_ARRIVAL_MS : arrivalMs;
+    const limitMs = Math.min(patienceMs, heard === undefined || isGone ? awakeMs : NEVER);
+    const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
+    // What it said while nobody listened is not known; and one that speaks seldom may have gone just now.
+    const missedMs =
+      heard === undefined ? nowMs - habit.servedMs : isGone ? nowMs - (habit.dropsMs.at(-1) ?? 0) : silentMs;
+    const wasOverdue = heard === undefined && waitedMs >= Math.max(floorMs, patienceMs);
+    if (missedMs < Math.max(floorMs, limitMs) && !wasOverdue) return;
+    const slackMs = Math.round(usualMs(habit.pausesMs.map(Math.abs), habit));
+    // A valve's last message may be hours older than its failure, which its last will dates better.
+    const lostMs = heard && isGone ? Math.min(silentMs, missedMs + WILL_MS) : silentMs;
+    const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(lostMs, slackMs);
+    if (unreachable === undefined) return;
+    findings.ofDevice(id, row, {
+      ...{
+        code: "DEVICE_SILENT",
+        group: "silent",
+        summary: `${nameOf(row)} is silent`,
+        ofMany: "are silent",
+      },
+      sinceMs: Math.round(clock.wallMs() - silentMs),
+      slackMs,
+      follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
+      ...whySilent(row, heard === undefined || isGone),
+    });
+  };
+
+  const lookForFlaps = (row: DeviceRow, { dropsMs, stays, servedMs }: Habit): void => {
+    const [id, nowMs] = [`flapping ${row.id}`, clock.monotonicMs()];
+    if (nowMs - (dropsMs.at(-1) ?? servedMs) >= FLAP_WINDOW_MS) return findings.clear(id);
+    const forMs = nowMs - (dropsMs[0] ?? 0);
+    if (dropsMs.length < FLAPS || forMs > FLAP_WINDOW_MS || !stays) return;
+    findings.ofDevice(id, row, {
+      ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "keep losing their connections" },
+      summary: `${nameOf(row)} keeps losing its connection`,
+      sinceMs: Math.round(clock.wallMs() - forMs),
+      follows: [...outagesOf(row, findings), `resets ${row.id}`],
+    });
+  };
+
+  return {
+    presence: (device, state) => {
+      const habit = habits.of(device);
+      if (state === "online") {
+        habit.cameMs = clock.monotonicMs();
+        findings.clear(`silent ${device}`);
+      } else if (host.isGone(device)) {
+        const heard = host.heard(device);
+        if (heard !== undefined) learn(habit, heard);
+        if (clock.monotonicMs() - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
+        habit.wasGone = true;
+        if (habit.dropsMs.push(clock.monotonicMs()) > FLAPS) habit.dropsMs.shift();
+      }
+    },
+    look: (served) => {
+      habits.keepOnly(served);
+      if (!alerting.site.records.isLoaded) return;
+      partition.look();
+      const floorMs = settings().silentSeconds * 1000;
+      const troubled = findings.devices();
+      for (const row of served) {
+        const [habit, isTroubled] = [habits.of(row.id), troubled.has(row.id)];
+        lookForSilence(row, habit, floorMs, isTroubled);
+        if (isTroubled || habit.dropsMs.length >= FLAPS) lookForFlaps(row, habit);
+      }
+      void kept.write();
+      void waits.write();
+    },
+  };
+}
+
+/** Returns the keys of the conditions that would keep a device's messages from arriving. */
+export function outagesOf({ id, board, heardBy }: DeviceRow, findings: Findings): string[] {
+  const own = [`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"];
+  return [...own.map((one) => findings.own(one)), ...(heardBy === undefined ? [] : [`box ${heardBy}`])];
+}
+
+function learn(habit: Habit, { atMs }: Heard): void {
+  const pauseMs = atMs - (habit.heardMs ?? atMs);
+  habit.heardMs = atMs;
+  if (pauseMs === 0) return;
+  if (habit.pausesMs.push(Math.ceil(pauseMs) * (habit.wasGone ? -1 : 1)) > PAUSES_KEPT)
+    habit.pausesMs.shift();
+  habit.wasGone = false;
+}
+
+function learntPatience(habit: Habit, { hasRhythm, limitMs }: Heard): Patience | undefined {
+  const { pausesMs, stays } = habit;
+  if (!hasRhythm && !stays && pausesMs.length < PATIENCE) return undefined;
+  const absencesMs = pausesMs.filter((ms) => ms < 0).map(Math.abs);
+  return {
+    stays,
+    quietMs: Math.min(Math.max(limitMs, PATIENCE * usualMs(pausesMs.map(Math.abs), habit)), NEVER),
+    goneMs: stays && absencesMs.length < PATIENCE ? 0 : PATIENCE * usualMs(absencesMs, habit),
+  };
+}
+
+/** The longest, but for the one or two outages that a longer record may hold. */
+function usualMs(someMs: number[], { pausesMs }: Habit): number {
+  const sorted = someMs.sort((a, b) => b - a);
+  const outages = Math.min(pausesMs.length >> 3, 2) || Number(isLoneOutage(sorted[0], sorted[1]));
+  return sorted[outages] ?? 0;
+}
+
+function isFar(a: number, b: number): boolean {
+  return Math.max(a, b) > 1.5 * Math.min(a, b) + MINUTE_MS;
+}
+
+function differs(one: Patience, other: Patience): boolean {
+  return one.stays !== other.stays || isFar(one.quietMs, other.quietMs) || isFar(one.goneMs, other.goneMs);
+}
+
+function whySilent(row: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
+  const { battery } = row.values;
+  if (battery?.unit === "%" && battery.value <= 20)
+    return {
+      cause: `The device's battery was at ${quantity(battery.value, "%")}.`,
+      advice: "Replace or charge the battery.",
+    };
+  const weakSignal = weakSignalOf(row);
+  if (weakSignal !== undefined) return weakSignal;
+  if (isGone) return {};
+  return {
+    cause:
+      "The device stopped sending without disconnecting, so it has probably hung or is out of radio range.",
+    advice: "Switch the device off and on.",
+  };
+}

@@ -1,0 +1,56 @@
+/**
+ * A watch looks for one family of faults. It clears a condition only when it sees that all is well, never for
+ * want of knowing: so a restart or a takeover neither ends an alert nor raises it again.
+ */
+
+import type { AlertSettings, AlertsOptions, SiteAlerts } from "../../../model/alerts/settings.ts";
+import type { MachineResources } from "../../../model/service/machine.ts";
+import type { Sources } from "../../control/expressions/sources.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import type { GatewayHost, OpenFeature } from "../../feature-api/feature.ts";
+import type { Alerting } from "../alerting.ts";
+import type { Findings } from "../findings.ts";
+
+export const MINUTE_MS = 60_000;
+
+export interface WatchParts {
+  readonly host: GatewayHost;
+  readonly findings: Findings;
+  readonly alerting: Alerting;
+  readonly sources: Sources;
+  readonly settings: () => AlertSettings;
+  readonly site: SiteAlerts | undefined;
+  readonly machine: () => MachineResources;
+  readonly proxyProblems?: AlertsOptions["proxyProblems"];
+}
+
+export interface Watch extends Pick<OpenFeature, "applied" | "copied" | "presence" | "ownershipGained"> {
+  /** Every ten seconds, with the devices that this gateway serves. */
+  look(served: readonly DeviceRow[]): void;
+  close?(): void;
+}
+
+/** What a watch remembers of each device, for as long as this gateway serves it. */
+export class PerDevice<T> {
+  readonly #make: () => T;
+  readonly #known = new Map<string, T>();
+
+  constructor(make: () => T) {
+    this.#make = make;
+  }
+
+  of(device: string): T {
+    let known = this.#known.get(device);
+    if (known === undefined) {
+      known = this.#make();
+      this.#known.set(device, known);
+    }
+    return known;
+  }
+
+  keepOnly(served: readonly DeviceRow[]): void {
+    if (served.length === this.#known.size && served.every(({ id }) => this.#known.has(id))) return;
+    const ids = new Set(served.map(({ id }) => id));
+    for (const id of this.#known.keys()) if (!ids.has(id)) this.#known.delete(id);
+  }
+}

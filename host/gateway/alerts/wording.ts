@@ -1,0 +1,106 @@
+/** An incident in words: what, where, the last values, a likely cause, the next step. */
+
+import { unitText } from "../../../protocols/unit-text.ts";
+import { KINDS, type Kind } from "../../model/alerts/kinds.ts";
+import { rankOf } from "../../model/alerts/match.ts";
+import { type Condition, hasEnded, type KeptAlert } from "../../model/alerts/records.ts";
+import type { AlertLabels, AlertView } from "../../model/service/alerts.ts";
+import type { Incident } from "./grouping.ts";
+
+const DEVICES_MAX = 100;
+const NAMED_MAX = 3;
+const VALUES_MAX = 8;
+const EFFECTS_MAX = 8;
+
+export function describe({
+  members,
+  effects,
+}: Pick<Incident, "members" | "effects">): Omit<AlertView, "id" | "raisedMs"> {
+  const present = members.every(hasEnded) ? members : members.filter((one) => !hasEnded(one));
+  const worst = present.reduce((one, other) => (rankOf(other.severity) > rankOf(one.severity) ? other : one));
+  const [devices, gateways] = [namesOf(members, "device"), namesOf(members, "gateway")];
+  const kind = (KINDS as Readonly<Record<string, Kind>>)[worst.code];
+  const { cause, advice } = { ...kind, ...worst, ...(devices.length > 1 && kind?.together) };
+  const summary = summaryOf(present, worst);
+  // Of one among several it explains little.
+  const suspect = devices.length > 1 ? commonSuspect(members) : worst.suspect;
+  const place = commonPlace(members);
+  const values = members.flatMap((one) => one.values?.slice(0, devices.length > 1 ? 1 : undefined) ?? []);
+  const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
+  const message = devices.length > 1 ? undefined : worst.message;
+  return {
+    ...{ code: worst.code, severity: worst.severity, summary },
+    message: message ?? [`${summary}.`, cause, advice].filter(Boolean).join(" "),
+    ...(worst.rule && { rule: worst.rule }),
+    ...(worst.receiver && { receiver: worst.receiver }),
+    ...(worst.notice && { notice: worst.notice }),
+    ...(cause && { cause }),
+    ...(advice && { advice }),
+    ...(suspect && { suspect }),
+    ...(devices.length > 0 && { devices: devices.slice(0, DEVICES_MAX), deviceCount: devices.length }),
+    ...(place && { place }),
+    ...(gateways.length > 0 && { gateways }),
+    ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
+    ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
+  };
+}
+
+/** Returns when the first of these breaches began, and when the last ended if all have. */
+export function spanOf(members: readonly Condition[]): Pick<KeptAlert, "beganMs" | "endedMs"> {
+  const breaches = members.flatMap(({ breach }) => breach ?? []);
+  if (breaches.length === 0) return {};
+  const beganMs = breaches.reduce((ms, { sinceMs }) => Math.min(ms, sinceMs), Number.POSITIVE_INFINITY);
+  if (!members.every(hasEnded)) return { beganMs };
+  return { beganMs, endedMs: breaches.reduce((ms, { endedMs = 0 }) => Math.max(ms, endedMs), 0) };
+}
+
+/** Returns what all of these conditions have in common. */
+export function labelsOf(members: readonly Condition[]): AlertLabels {
+  const [[device, second], place] = [namesOf(members, "device"), commonPlace(members)];
+  const tags = members[0]?.tags?.filter((tag) => members.every((one) => one.tags?.includes(tag))) ?? [];
+  return {
+    ...(device && !second && { device }),
+    ...(place && { place }),
+    ...(tags.length > 0 && { tags: tags.sort() }),
+  };
+}
+
+function summaryOf(members: readonly Condition[], { summary, ofMany, code, tags, site }: Condition): string {
+  if (site !== undefined) return summary;
+  const devices = namesOf(members, "device");
+  if (devices.length < 2)
+    return members.length > 1 && devices.length > 0 ? `${summary}, and ${members.length - 1} more` : summary;
+  const place = commonPlace(members);
+  const tag = tags?.find((one) => members.every((member) => member.tags?.includes(one)));
+  const where = place ? ` at ${place}` : tag ? ` of tag:${tag}` : "";
+  const more = devices.length > NAMED_MAX ? ` and ${devices.length - NAMED_MAX} more` : "";
+  return `${devices.length} devices${where} ${ofMany ?? `have ${code}`}: ${devices.slice(0, NAMED_MAX).join(", ")}${more}`;
+}
+
+function namesOf(members: readonly Condition[], field: "device" | "gateway"): readonly string[] {
+  return [...new Set(members.flatMap((one) => one[field] ?? []))].sort();
+}
+
+function commonPlace(members: readonly Condition[]): string | undefined {
+  return members.every(({ place }) => place === members[0]?.place) ? members[0]?.place : undefined;
+}
+
+function commonSuspect(members: readonly Condition[]): string | undefined {
+  const suspects = members.flatMap(({ suspect }) => suspect ?? []);
+  return suspects.length >= Math.min(members.length, NAMED_MAX) ? suspects[0] : undefined;
+}
+
+export function quantity(value: number, unit: string): string {
+  const shown = unitText(unit);
+  return `${Math.abs(value) >= 1000 ? Math.round(value) : Number(value.toPrecision(4))} ${shown}`.trim();
+}
+
+export function duration(ms: number): string {
+  if (ms < 120_000) return `${Math.round(ms / 1000)} s`;
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`;
+  return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`;
+}
+
+export function size(bytes: number): string {
+  return bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+}

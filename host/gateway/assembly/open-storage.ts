@@ -1,0 +1,43 @@
+/**
+ * Opens what a gateway keeps on its disk: the log, from which all else can be built anew, and the bound of
+ * its stamps.
+ */
+import { openSegmentLog, type SegmentLog } from "../../store/segment-log.ts";
+import { type DurableStamps, openStamps, wallStampClock } from "../data/ingest/stamps.ts";
+import { appliedEnd } from "../data/state/checkpoint.ts";
+import type { GatewayOptions } from "./options.ts";
+
+export interface Storage {
+  readonly log: SegmentLog;
+  readonly stamps: DurableStamps;
+}
+
+/** `introduce` says what a segment of the log needs to know before a record of a device. */
+export async function openStorage(
+  options: GatewayOptions,
+  introduce: (device: string, base: number) => Uint8Array | undefined,
+): Promise<Storage> {
+  const { clock, meter, logger, disk, random, state } = options;
+  const log = await openSegmentLog({
+    ...{ folder: "log", ...options.log, disk, clock, random, meter, logger },
+    ...{ onDamage: "skip", syncedEnd: appliedEnd(state), introduce },
+  });
+  let loggedMs = Number.NEGATIVE_INFINITY;
+  try {
+    const stamps = await openStamps({
+      disk,
+      clock,
+      clockFrom: options.stampClock ?? ((floor) => wallStampClock(clock, floor)),
+      onError: (error) => {
+        // On a full disk it fails again for each record.
+        if (clock.monotonicMs() - loggedMs < 60_000) return;
+        loggedMs = clock.monotonicMs();
+        logger.error("the logical clock's upper limit could not be saved", { error: String(error) });
+      },
+    });
+    return { log, stamps };
+  } catch (error) {
+    await log.close().catch(() => undefined);
+    throw error;
+  }
+}

@@ -1,0 +1,228 @@
+/**
+ * Computed values and automations, as a feature of the gateway. Both read devices through the rule engine's
+ * sources, and raise their alerts through its findings. docs/internals/automations.md explains the design.
+ */
+
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { hasSelector } from "../../../model/alerts/match.ts";
+import {
+  type Automation,
+  type AutomationService,
+  type AutomationSettings,
+  INSTANCES_MAX,
+  type RunView,
+  type Step,
+} from "../../../model/service/automations.ts";
+import type { WatchParts } from "../../alerts/watches/watch.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
+import { entriesOf } from "../../data/state/device-row.ts";
+import type { Serving } from "../../feature-api/declaration.ts";
+import type { StartParts } from "../../feature-api/start-parts.ts";
+import { compile } from "../expressions/expression.ts";
+import { findSeries } from "../expressions/source.ts";
+import type { Sources } from "../expressions/sources.ts";
+import type { Reconciler } from "../outputs/reconciler.ts";
+import { BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
+import { ComputedValues } from "./computed/computed-values.ts";
+import { Conditions } from "./conditions/conditions.ts";
+import { Coordinator } from "./coordinator.ts";
+import { previewTrigger } from "./preview.ts";
+import { act, ticketFor } from "./runs/device-actions.ts";
+import { RUNS_KEPT, readRuns } from "./runs/records.ts";
+import { viewOf } from "./runs/run.ts";
+import { PROBLEM } from "./runs/runner.ts";
+import { isTimedValue } from "./runs/timed-steps.ts";
+import { spelledOut } from "./short-forms.ts";
+import { triggersOf } from "./triggers/settings.ts";
+import { bareNameAdviceOf, usesOf } from "./uses.ts";
+import { Declarations } from "./variables/declarations.ts";
+import { stepText, triggersText } from "./wording.ts";
+
+const NAME = "automations";
+
+/** `settings` must return another object after each change. */
+export function openAutomations({
+  settings,
+  store,
+}: Pick<StartParts<AutomationSettings>, "settings" | "store">): Serving<AutomationService> {
+  return (host) => {
+    const parts = host.serviceOf("alerts") as WatchParts;
+    const [computed, coordinator] = [new ComputedValues(parts), new Coordinator(parts, store)];
+    const reconciler = host.serviceOf("outputs") as Reconciler;
+    const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
+    const declarations = new Declarations(parts);
+    const presence = (device: string): void => coordinator.term?.triggers.presence(device);
+    const blindSpots = new BlindSpots(parts, "automation");
+    let [known, knownMs]: [AutomationSettings | undefined, number] = [undefined, host.clock.monotonicMs()];
+    let isClosed = false;
+    const followSettings = (): void => {
+      if (known !== settings() && !isClosed) {
+        known = settings();
+        const automations = automationsOf(known);
+        coordinator.configure(automations, knownMs);
+        declarations.plan(known.variables ?? []);
+        computed.hasSiteVariables = known.variables?.some((one) => !hasSelector(one)) ?? false;
+        computed.plan(known.computed ?? []);
+        conditions.plan({ ...known, automations });
+      }
+      knownMs = host.clock.monotonicMs();
+    };
+    const follow = (applied: readonly Applied[]): void => {
+      followSettings();
+      if (!isClosed) declarations.applied(applied);
+      conditions.look();
+      coordinator.term?.triggers.applied(applied);
+      computed.update();
+    };
+    coordinator.configure(automationsOf(settings()), knownMs);
+    reconciler.isLeftOver = (row, state, value) => isTimedValue(coordinator.automations, row, state, value);
+    // A message that the disk has just refused may be the one that must switch something off.
+    const stopListening = host.monitor.onAlert(({ id }) => {
+      if (id === "disk-full") queueMicrotask(() => isClosed || conditions.lookAtAll());
+    });
+    return {
+      name: NAME,
+      declaredAs: NAME,
+      service: serviceOf(parts, coordinator, followSettings),
+      applied: follow,
+      copied: (applied) => {
+        for (const { type, row } of applied) if (type === "reported") conditions.live.forget(row.id);
+        follow(applied);
+      },
+      shadow: (device, { role, entries }) => {
+        if (role === 1 && !host.isProxied(device)) conditions.heard(device, () => entriesOf(entries));
+      },
+      observed: (device, { states }) => conditions.heard(device, () => states),
+      presence,
+      presenceElsewhere: presence,
+      ownershipGained: () => {
+        followSettings();
+        coordinator.lead();
+        computed.plan();
+        declarations.plan();
+        conditions.lookAtAll();
+      },
+      tick: () => {
+        followSettings();
+        coordinator.tick();
+        computed.tick();
+        declarations.tick();
+        conditions.tick();
+        if (coordinator.term?.triggers.isResting || (!coordinator.term && coordinator.automations.length > 0))
+          return;
+        blindSpots.look(
+          () => coordinator.automations.map((one) => [one.name, problemOf(one, parts.sources, coordinator)]),
+          () => watchedBy(coordinator),
+        );
+      },
+      close: () => {
+        isClosed = true;
+        stopListening();
+        computed.close();
+        conditions.close();
+        return coordinator.close();
+      },
+    };
+  };
+}
+
+function automationsOf({ automations = [], variables }: AutomationSettings): readonly Automation[] {
+  return automations.map((one) => spelledOut(one, variables));
+}
+
+function serviceOf(
+  { host, sources }: WatchParts,
+  coordinator: Coordinator,
+  followSettings: () => void,
+): AutomationService {
+  const mustExist = (name: string): void => {
+    followSettings();
+    if (!coordinator.automations.some((one) => one.name === name))
+      throw new TardigradeError("NOT_FOUND", `There is no automation ${name}.`);
+  };
+  return {
+    list: async () => {
+      followSettings();
+      const [paused, { term }] = [await coordinator.paused(), coordinator];
+      const byName = Map.groupBy(term?.runners.values() ?? [], ({ name }) => name);
+      return coordinator.automations.map((automation) => {
+        const { name, device = "the device", steps } = automation;
+        const records = byName.get(name)?.map(({ record }) => record) ?? [];
+        const alert = records.map(({ alerts }) => alerts[PROBLEM]).find((one) => one?.isOver === false);
+        return {
+          name,
+          trigger: triggersText(automation),
+          steps: steps.map((step) => stepText(step, device)),
+          isPaused: paused.has(name),
+          isArmed: term?.triggers.isResting === false && !paused.has(name),
+          running: records.filter(({ run }) => run).length,
+          problem: alert ? `${alert.summary}. ${alert.cause}` : problemOf(automation, sources, coordinator),
+        };
+      });
+    },
+    runs: async (name) => {
+      mustExist(name);
+      const ended = (await readRuns(await coordinator.store(), name)).map(
+        ([, text]): RunView => JSON.parse(text),
+      );
+      const running = [...(coordinator.term?.runners.values() ?? [])]
+        .flatMap(({ record: { run }, device }) => (run?.limits.name === name ? viewOf(run, device) : []))
+        .filter(({ outcome }) => outcome === "running");
+      return [...running.slice(0, RUNS_KEPT), ...ended];
+    },
+    pause: async (name, isPaused) => {
+      mustExist(name);
+      await coordinator.pause(name, isPaused);
+    },
+    preview: (trigger, options) =>
+      sources.host.longReads.run(previewTrigger(trigger, sources.forPreview()), options),
+    ticket: (device) => ticketFor(host, device),
+    act: (action, by) => act(host.serviceOf("outputs") as Reconciler, action, by),
+  };
+}
+
+function* watchedBy({ term }: Coordinator): Generator<Watched> {
+  for (const runner of term?.runners.values() ?? []) {
+    for (const formula of term?.triggers.formulasOf(runner) ?? [])
+      yield { name: runner.name, owner: COORDINATOR, device: runner.device, formula };
+  }
+}
+
+/** Returns a sentence about the first thing that an automation names and the site lacks. */
+function problemOf(automation: Automation, sources: Sources, { term }: Coordinator): string | undefined {
+  const { name, steps, triggers = [] } = automation;
+  const { host } = sources;
+  if (term?.beyondLimit.has(name))
+    return `A site can have at most ${INSTANCES_MAX} automations, counted for each device.`;
+  if (
+    host.ownership.isShared &&
+    !host.copies &&
+    triggersOf(automation).some((one) => one.when ?? one.event ?? one.change ?? one.goes)
+  )
+    return "The nodes keep no replicas, so none sees all devices. Turn cluster.copies on.";
+  const own = sources.devicesOf(automation);
+  if (own.length === 0) return "No device has its tag or place.";
+  const named: readonly Pick<Step, "device" | "command">[] = [{}, ...triggers, ...steps];
+  for (const { device = own[0], command } of named) {
+    const [row] = device ? sources.rowsOf({ device }) : [];
+    if (device && !row) return `There is no device ${device}.`;
+    if (command && command !== "restart-app" && !row?.stopped && !row?.commands.includes(command))
+      return `${device} has no command ${command}.`;
+  }
+  for (const use of usesOf(automation)) {
+    if (!("expression" in use) || use.isImplied) continue;
+    const { device, expression, type, path } = use;
+    const conditions = path[0] === "steps" ? [automation.onlyIf, steps[Number(path[1])]?.if] : [];
+    const guards = conditions.flatMap((text) => (text ? compile(text, "truth") : []));
+    const missing = missingValueOf(
+      sources,
+      device ? { device } : automation,
+      [compile(expression, type)],
+      guards,
+      (input) =>
+        bareNameAdviceOf(automation, use, input, (id) => findSeries(host.row(id), input.key) !== undefined),
+    );
+    if (missing !== undefined) return missing;
+  }
+  return undefined;
+}

@@ -1,0 +1,92 @@
+/**
+ * Tells whether a computed value without a result does not apply, or is unknown. The history stores both
+ * alike, so the formula is evaluated again. That works on every node, and after a restart.
+ */
+import { matches } from "../../../../model/alerts/match.ts";
+import type { Computed } from "../../../../model/service/automations.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import type { Source } from "../../expressions/source.ts";
+import type { ComputedFacts, Sources } from "../../expressions/sources.ts";
+import { keyOfName } from "../../expressions/translation.ts";
+import { outputOf, typeOf, virtualDeviceOf } from "./entry.ts";
+
+export class NullResults implements ComputedFacts {
+  readonly #sources: Sources;
+  #entries = new Map<string, Computed[]>();
+  /** By device and value. A formula is null while it is evaluated, since tags can make it read itself. */
+  readonly #formulas = new Map<string, Formula | null>();
+  /** The answers within one question. Without them, each level of computed values would multiply the work. */
+  #answers: Map<string, boolean> | undefined;
+
+  constructor(sources: Sources) {
+    this.#sources = sources;
+    sources.computed = this;
+  }
+
+  plan(entries: readonly Computed[]): void {
+    for (const formula of this.#formulas.values()) formula?.close();
+    this.#formulas.clear();
+    this.#entries = Map.groupBy(entries, (entry) => keyOfName(outputOf(entry)));
+  }
+
+  has(device: string, key: string): boolean {
+    return this.#entries.get(key)?.some((one) => this.#isOn(one, device)) === true;
+  }
+
+  inputsOf(device: string, key: string): readonly Source[] {
+    const inputs = new Set<Source>();
+    const collect = ({ sources }: Formula): boolean => {
+      for (const source of sources) {
+        inputs.add(source);
+        this.#test("inputs", source.device, source.name, collect);
+      }
+      return true;
+    };
+    this.#test("inputs", device, key, collect);
+    return [...inputs];
+  }
+
+  isNull(device: string, key: string, timeMs: number): boolean {
+    return this.#test("null", device, key, (formula) => formula.resultAt(timeMs) === null);
+  }
+
+  isResting(device: string, key: string, timeMs: number): boolean {
+    return this.#test("resting", device, key, (formula) => {
+      const result = formula.resultAt(timeMs);
+      if (result !== undefined) return result === null;
+      const waits =
+        formula.isFilling(timeMs) ||
+        formula.sources.some((one) => this.isResting(one.device, one.name, timeMs));
+      return waits && formula.missingAt(timeMs).length === 0;
+    });
+  }
+
+  #test(question: string, device: string, key: string, holds: (formula: Formula) => boolean): boolean {
+    const entry = this.#entries.get(key)?.find((one) => this.#isOn(one, device));
+    if (entry === undefined) return false;
+    const id = `${device} ${key}`;
+    const known = this.#formulas.get(id);
+    if (known === null) return false;
+    const options = { device, maxAgeSeconds: entry.maxAgeSeconds };
+    const formula = known ?? new Formula(this.#sources, compile(entry.formula, typeOf(entry)), options);
+    this.#formulas.set(id, null);
+    const outer = this.#answers;
+    const answers = outer ?? new Map<string, boolean>();
+    this.#answers = answers;
+    try {
+      const answer = answers.get(`${question} ${id}`) ?? holds(formula);
+      answers.set(`${question} ${id}`, answer);
+      return answer;
+    } finally {
+      this.#answers = outer;
+      this.#formulas.set(id, formula);
+    }
+  }
+
+  #isOn(entry: Computed, device: string): boolean {
+    const { tags = [], place = "" } = this.#sources.host.row(device) ?? {};
+    const virtual = virtualDeviceOf(entry);
+    return virtual === undefined ? matches(entry, { device, tags, place }) : virtual === device;
+  }
+}

@@ -1,0 +1,155 @@
+/** Stores the results of one computed metric, and the settings that they come from. */
+
+import type { Computed, Formulas } from "../../../../model/service/automations.ts";
+import { type Entry, entryBefore, readEntries, spanOf } from "../../../../store/history/entries.ts";
+import { isIn } from "../../../../store/history/replaced.ts";
+import { type Span, seriesKey } from "../../../../store/history/streams.ts";
+import type { DeviceRow } from "../../../data/state/device-row.ts";
+import { PAST_SETTINGS_MAX } from "../../../data/state/past-settings.ts";
+import { appendEdit, versionFor } from "../../../feature-api/append-edit.ts";
+import type { GatewayHost } from "../../../feature-api/feature.ts";
+import type { Point, ReadingWriter } from "./reading-writer.ts";
+
+/** Results have 12 digits. An integral that goes on from a stored one can differ in the last. */
+const ROUNDING = 2e-11;
+
+export interface Correction {
+  readonly range: Span;
+  readonly points: readonly Point[];
+  readonly isNews: boolean;
+}
+
+export class ResultStore {
+  /** The offset of its last record. */
+  offset = -1;
+  readonly #host: GatewayHost;
+  readonly #writer: ReadingWriter;
+  readonly #row: DeviceRow;
+  readonly #metric: string;
+  readonly #unit: () => string;
+  /** The results that may still be on their way through the log. */
+  #pending: { readonly offset: number; readonly points: readonly Point[] }[] = [];
+
+  constructor(
+    parts: { readonly host: GatewayHost; readonly writer: ReadingWriter },
+    row: DeviceRow,
+    metric: string,
+    unit: () => string,
+  ) {
+    this.#host = parts.host;
+    this.#writer = parts.writer;
+    this.#row = row;
+    this.#metric = metric;
+    this.#unit = unit;
+  }
+
+  /** Notes that the entry applies from now on, unless it does already. Returns the settings of all times. */
+  recordSettings(entry: Computed): Formulas["periods"] {
+    const { clock, time, appender } = this.#host;
+    const metric = this.#metric;
+    const nowMs = Math.floor(clock.wallMs());
+    const { revision = 0, periods = [] } = this.#row.formulas?.find((one) => one.metric === metric) ?? {};
+    // The clock may have been set back since a period began.
+    const known = periods.map((one) => ({ ...one, sinceMs: Math.min(one.sinceMs, nowMs) }));
+    if (textOf(known.at(-1)?.entry) === textOf(entry)) return known;
+    const all = [...known, { sinceMs: known.length === 0 ? 0 : nowMs, entry }].slice(-PAST_SETTINGS_MAX);
+    const formulas = { metric, revision: revision + 1, periods: all };
+    if (time.isSet)
+      this.offset = appender.append({ type: "edit", edit: { formulas } }, { device: this.#row.id });
+    return all;
+  }
+
+  /** Returns `fromMs`, or the time of the metric's very first result if that is later. */
+  storedSince(fromMs: number, toMs: number): number {
+    const { state } = this.#host;
+    const series = seriesKey(this.#row.id, this.#metric);
+    return entryBefore(state, series, fromMs)
+      ? fromMs
+      : (readEntries(state, series, { fromMs, toMs })[0]?.[0] ?? toMs);
+  }
+
+  add(points: readonly Point[]): void {
+    if (points.length === 0) return;
+    this.offset = this.#writer.write(this.#row.id, [{ name: this.#metric, unit: this.#unit() }], points);
+    this.#pending = [...this.#unapplied, { offset: this.offset, points }];
+  }
+
+  /**
+   * Makes the points the only results in the range, and writes only what that takes. Returns false if stored
+   * results are wrong, and an older node keeps the site from replacing them.
+   */
+  correct({ range, points: computed, isNews }: Correction, stepMs: number): boolean {
+    const { state, clock, history, appender } = this.#host;
+    const series = seriesKey(this.#row.id, this.#metric);
+    const stored = [
+      ...readEntries(state, series, range, clock.wallMs() - history.retentionMs.raw),
+      ...this.#unapplied.flatMap((one) =>
+        one.points.filter(({ timeMs }) => isIn(range, timeMs)).map(entryOf),
+      ),
+    ].sort(([a], [b]) => a - b);
+    const points = atStoredTimes(computed, stored, stepMs);
+    const lacked = new Map(points.map((point) => [point.timeMs, point]));
+    const wrong = stored.filter((entry) => !(isSame(entry, lacked.get(entry[0])) && lacked.delete(entry[0])));
+    if (wrong.length > 0 && !appender.format.isNewest()) return false;
+    if (wrong.length === 0 && isNews) this.add([...lacked.values()]);
+    else if (wrong.length + lacked.size > 0) {
+      const changed = [...wrong, ...Array.from(lacked.values(), entryOf)].sort(([a], [b]) => a - b);
+      // A summary has the time of its last reading, and reaches further back.
+      const span = wrong.some(([, , summary]) => summary) ? range : spanOf(changed);
+      this.offset = appendEdit(this.#host, this.#row.id, {
+        ...span,
+        metric: this.#metric,
+        unit: this.#unit(),
+        version: versionFor(this.#host, series, span),
+        entries: points.filter(({ timeMs }) => isIn(span, timeMs)).map(entryOf),
+        replaces: true,
+        isNews,
+      });
+    }
+    return true;
+  }
+
+  /** Adds the values whose times have no result, and leaves wrong results as they are. */
+  fillGaps({ range, points }: Correction): void {
+    const stored = readEntries(this.#host.state, seriesKey(this.#row.id, this.#metric), range);
+    const pending = this.#unapplied.flatMap((one) => one.points.map(entryOf));
+    const taken = new Set(
+      [...stored, ...pending].flatMap(([timeMs, value]) => (value === null ? [] : timeMs)),
+    );
+    this.add(points.filter(({ timeMs, value }) => !taken.has(timeMs) && !Number.isNaN(value)));
+  }
+
+  get #unapplied(): { readonly offset: number; readonly points: readonly Point[] }[] {
+    return this.#pending.filter(({ offset }) => offset > this.#host.projection.applied);
+  }
+}
+
+function entryOf({ timeMs, value }: Point): Entry {
+  return [timeMs, Number.isFinite(value) ? value : null];
+}
+
+/** A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. */
+function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): readonly Point[] {
+  const byTime = new Map(points.map((point) => [point.timeMs, point]));
+  for (const entry of stored) {
+    const [timeMs] = entry;
+    if (byTime.has(timeMs)) continue;
+    const near = [Math.floor, Math.ceil].map((round) => byTime.get(stepMs * round(timeMs / stepMs)));
+    const same = near.find((point) => isSame(entry, point));
+    if (same === undefined) continue;
+    byTime.delete(same.timeMs);
+    byTime.set(timeMs, { ...same, timeMs });
+  }
+  return [...byTime.values()].sort((a, b) => a.timeMs - b.timeMs);
+}
+
+function isSame([, value, summary]: Entry, point: Point | undefined): boolean {
+  if (point === undefined || summary !== undefined) return false;
+  return value === null
+    ? !Number.isFinite(point.value)
+    : Math.abs(value - point.value) <= ROUNDING * Math.abs(value);
+}
+
+function textOf(entry: Computed | undefined): string {
+  return JSON.stringify(Object.entries(entry ?? {}).sort());
+}

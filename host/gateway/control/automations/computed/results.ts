@@ -1,0 +1,126 @@
+/** Says when a computed metric has a result, and what that is. The present and the past both use it. */
+
+import { type Computed, DEFAULTS, INTEGRAL_MS } from "../../../../model/service/automations.ts";
+import type { GatewayHost } from "../../../feature-api/feature.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
+import type { Source } from "../../expressions/source.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import { resultUnitOf, typeOf } from "./entry.ts";
+import type { Point } from "./reading-writer.ts";
+
+const MINUTE_MS = 60_000;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** How far a calculation has come. */
+export interface Cursor {
+  timeMs: number;
+  /** The last result had a value. */
+  isKnown: boolean;
+  /** An integral's value. */
+  total: number;
+  /** What an integral is adding up, if the cursor stands between two results. */
+  rate?: number | undefined;
+}
+
+export function formulaOf(sources: Sources, entry: Computed, options: FormulaOptions): Formula {
+  return new Formula(sources, compile(entry.formula, typeOf(entry)), {
+    ...options,
+    maxAgeSeconds: entry.maxAgeSeconds,
+    unit: resultUnitOf(entry),
+  });
+}
+
+/** It is valid while the formula keeps its sources. */
+export class Results {
+  readonly hasSeveralDevices: boolean;
+  /** The results lie on multiples of this time. */
+  readonly stepMs: number;
+  readonly #host: GatewayHost;
+  readonly #entry: Computed;
+  readonly #formula: Formula;
+
+  constructor(host: GatewayHost, entry: Computed, formula: Formula) {
+    const { sources } = formula;
+    this.#host = host;
+    this.#entry = entry;
+    this.#formula = formula;
+    this.hasSeveralDevices = sources.some(({ device }) => device !== sources[0]?.device);
+    const seconds = entry.everySeconds ?? (this.hasSeveralDevices ? DEFAULTS.everySeconds : 0);
+    this.stepMs = Math.max(formula.stepMs, 1000 * seconds);
+  }
+
+  /** A result that only states decide is repeated each minute, because a reading that stops is unknown. */
+  times(afterMs: number, untilMs: number): readonly number[] {
+    const times = this.#formula.times(afterMs, untilMs, this.stepMs);
+    if (!this.#formula.sources.every(({ isState }) => isState)) return times;
+    const everyMs = this.stepMs * Math.ceil(MINUTE_MS / this.stepMs);
+    for (let timeMs = afterMs - (afterMs % everyMs) + everyMs; timeMs <= untilMs; timeMs += everyMs)
+      times.push(timeMs);
+    return [...new Set(times)].sort((a, b) => a - b);
+  }
+
+  /** Returns the sources, among several devices, that should have sent another reading by that time. */
+  overdueAt(timeMs: number): readonly Source[] {
+    return this.hasSeveralDevices
+      ? this.#formula.sources.filter((one) => dueMsOf(one, timeMs) <= timeMs)
+      : [];
+  }
+
+  /** Moves the cursor to the next of the times, and returns the result if it is worth storing. */
+  next(cursor: Cursor, timeMs: number): Point | undefined {
+    const isIntegral = this.#entry.integrateOver !== undefined;
+    this.moveTo(cursor, timeMs);
+    const value = isIntegral ? this.#totalAt(cursor) : this.#valueAt(timeMs, this.#awayAt(timeMs));
+    const saysNothing = Number.isNaN(value) && (isIntegral || !cursor.isKnown);
+    cursor.isKnown = !Number.isNaN(value);
+    cursor.rate = undefined;
+    return saysNothing ? undefined : { timeMs, value: Number(value.toPrecision(12)) };
+  }
+
+  /** In an integral, each value holds until the next. Time in which the value is unknown adds nothing. */
+  moveTo(cursor: Cursor, untilMs: number): void {
+    const { integrateOver } = this.#entry;
+    if (integrateOver !== undefined) {
+      let rate = cursor.rate ?? this.#valueAt(cursor.timeMs);
+      const addUntil = (timeMs: number): void => {
+        cursor.total += (rate * (timeMs - cursor.timeMs)) / INTEGRAL_MS[integrateOver] || 0;
+        cursor.timeMs = timeMs;
+      };
+      for (const timeMs of this.#formula.times(cursor.timeMs, untilMs)) {
+        addUntil(timeMs);
+        rate = this.#valueAt(timeMs);
+      }
+      addUntil(untilMs);
+      cursor.rate = rate;
+    }
+    cursor.timeMs = untilMs;
+  }
+
+  #totalAt({ timeMs, total }: Cursor): number {
+    return Number.isNaN(this.#valueAt(timeMs)) && Number.isNaN(this.#valueAt(timeMs - 1))
+      ? Number.NaN
+      : total;
+  }
+
+  #awayAt(timeMs: number): ReadonlySet<Source> {
+    return new Set(this.overdueAt(timeMs).filter((source) => !isOnline(this.#host, source)));
+  }
+
+  #valueAt(timeMs: number, away?: ReadonlySet<Source>): number {
+    const { scale = 1, offset = 0 } = this.#entry;
+    return (
+      Number(this.#formula.at(timeMs, away?.size ? (source) => away.has(source) : undefined)) * scale + offset
+    );
+  }
+}
+
+export function isOnline({ queries }: GatewayHost, { device }: Source): boolean {
+  return queries.device(device)?.state === "online";
+}
+
+/** Returns when a source should have sent its next reading, if it has sent none after that time. */
+export function dueMsOf(source: Source, timeMs: number): number {
+  const at = source.indexAt(timeMs);
+  return at === source.samples.length - 1 && !source.goesOn ? source.dueAfter(at) : NEVER;
+}

@@ -1,0 +1,253 @@
+/**
+ * The conditions that decide outputs directly. Each node evaluates them for the devices that it can send to,
+ * so they need neither the coordinator nor its store.
+ */
+
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import type { Dispose } from "../../../../io/seams.ts";
+import { decide, withdraw } from "../../../../model/arbiter/arbiter.ts";
+import type { Decision, Output } from "../../../../model/arbiter/decisions.ts";
+import { reportError } from "../../../../model/ports.ts";
+import {
+  type Automation,
+  type AutomationSettings,
+  INSTANCES_MAX,
+} from "../../../../model/service/automations.ts";
+import type { WatchParts } from "../../../alerts/watches/watch.ts";
+import { isVariable } from "../../../data/state/variables.ts";
+import { compile } from "../../expressions/expression.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
+import type { Reconciler } from "../../outputs/reconciler.ts";
+import { BlindSpots, missingValueOf } from "../blind-spots.ts";
+import { triggersOf } from "../triggers/settings.ts";
+import { CutOff, mayCutOff } from "./cut-off.ts";
+import { type ConditionParts, type Held, Holder, type Watcher } from "./holder.ts";
+import { LiveStates } from "./live-states.ts";
+
+const TICK_MS = 10_000;
+
+export class Conditions implements ConditionParts {
+  readonly sources: Sources;
+  readonly reconciler: Reconciler;
+  readonly live: LiveStates;
+  readonly #isPaused: (name: string) => boolean;
+  readonly #blindSpots: Readonly<Record<Held["rank"], BlindSpots>>;
+  #settings: AutomationSettings<Automation> = {};
+  #generation = -1;
+  /** By the device and the settings, so that an edit of one entry leaves the others alone. */
+  #watchers = new Map<string, Watcher>();
+  /** Why an entry does not apply to all its devices, by its kind and name. */
+  readonly #unplanned = new Map<string, string>();
+  /** The watchers that read each device. */
+  #readers = new Map<string, Set<Watcher>>();
+  readonly #due = new Set<Watcher>();
+  readonly #alarms = new Map<Watcher, Dispose>();
+
+  constructor(parts: WatchParts, reconciler: Reconciler, isPaused: (name: string) => boolean) {
+    this.sources = parts.sources;
+    this.reconciler = reconciler;
+    this.live = new LiveStates(parts.host);
+    this.#isPaused = isPaused;
+    this.#blindSpots = {
+      interlock: new BlindSpots(parts, "interlock"),
+      condition: new BlindSpots(parts, "condition"),
+    };
+  }
+
+  /** A formula with very many sources is evaluated in steps of time. */
+  onChange(watcher: Watcher): void {
+    const stepMs = watcher.formulas[0]?.stepMs ?? 1;
+    if (stepMs === 1) this.#due.add(watcher);
+    else if (!this.#alarms.has(watcher)) this.#lookLater(watcher, stepMs);
+  }
+
+  plan(settings: AutomationSettings<Automation> = this.#settings): void {
+    const before = this.#watchers;
+    const add = (
+      kind: string,
+      entry: Held["entry"] | Automation,
+      open: (device: string) => Watcher,
+    ): void => {
+      const text = JSON.stringify(entry);
+      for (const device of this.sources.devicesOf(entry)) {
+        const key = `${kind} ${device} ${text}`;
+        if (this.#watchers.size >= INSTANCES_MAX)
+          this.#unplanned.set(
+            `${kind} ${entry.name}`,
+            `A site can have at most ${INSTANCES_MAX} conditions, counted for each device.`,
+          );
+        else this.#watchers.set(key, before.get(key) ?? open(device));
+      }
+    };
+    this.#settings = settings;
+    this.#generation = this.sources.generation;
+    this.#watchers = new Map();
+    this.#unplanned.clear();
+    for (const held of this.#entries())
+      add(held.rank, held.entry, (device) => new Holder(held, device, this));
+    for (const automation of settings.automations ?? [])
+      for (const [at, start] of triggersOf(automation).entries())
+        if (start.when !== undefined && mayCutOff(this.sources.host, automation, settings.variables))
+          add(
+            `trigger ${at}`,
+            automation,
+            (device) =>
+              new CutOff(
+                automation,
+                start,
+                device,
+                this,
+                () =>
+                  this.#isPaused(automation.name) ||
+                  [device, start.device ?? device].some((id) => this.sources.host.row(id)?.isOutOfService),
+              ),
+          );
+    for (const [key, watcher] of before) if (!this.#watchers.has(key)) this.#close(watcher);
+    this.#dropRivals();
+    this.#readers = new Map();
+    for (const watcher of this.#watchers.values())
+      for (const { device } of watcher.formulas.flatMap(({ sources }) => sources))
+        this.#readers.set(device, (this.#readers.get(device) ?? new Set<Watcher>()).add(watcher));
+    this.live.follow([...this.#readers.keys()]);
+    this.lookAtAll();
+  }
+
+  heard(device: string, states: () => Readonly<Record<string, Value>>): void {
+    if (!this.live.take(device, states)) return;
+    for (const watcher of this.#readers.get(device) ?? []) this.onChange(watcher);
+    this.look();
+  }
+
+  look(): void {
+    for (const watcher of this.#due) {
+      this.#due.delete(watcher);
+      try {
+        this.#lookLater(watcher, watcher.look());
+      } catch (error) {
+        reportError(this.sources.host.monitor, "outputs", error);
+      }
+    }
+  }
+
+  lookAtAll(): void {
+    for (const watcher of this.#watchers.values()) this.#due.add(watcher);
+    this.look();
+    this.#releaseOrphans();
+  }
+
+  tick(): void {
+    if (this.#generation === this.sources.generation) this.lookAtAll();
+    else this.plan();
+    for (const [rank, blindSpots] of Object.entries(this.#blindSpots))
+      blindSpots.look(
+        () =>
+          this.#entries().flatMap((held) =>
+            held.rank === rank ? [[held.entry.name, this.#problemOf(held)] as const] : [],
+          ),
+        () =>
+          this.#holders()
+            .filter(({ held, device }) => held.rank === rank && this.sources.host.ownership.serves(device))
+            .flatMap(({ held, device, formulas }) =>
+              formulas.map((formula) => ({ name: held.entry.name, owner: device, device, formula })),
+            ),
+      );
+  }
+
+  close(): void {
+    for (const watcher of this.#watchers.values()) this.#close(watcher);
+    this.#watchers.clear();
+    this.#readers.clear();
+  }
+
+  #entries(): readonly Held[] {
+    const { interlocks = [], outputs = [] } = this.#settings;
+    return [
+      ...interlocks.map((entry) => ({ rank: "interlock", entry }) as const),
+      ...outputs.map((entry) => ({ rank: "condition", entry }) as const),
+    ];
+  }
+
+  #holders(): readonly Holder[] {
+    return [...this.#watchers.values()].filter((one) => one instanceof Holder);
+  }
+
+  /** Tags can give an output two conditions. It follows the first, and an alert names the other. */
+  #dropRivals(): void {
+    const first = new Map<string, Holder>();
+    for (const [key, holder] of this.#watchers) {
+      if (!(holder instanceof Holder)) continue;
+      const rival = first.get(placeOf(holder));
+      first.set(placeOf(holder), rival ?? holder);
+      if (rival === undefined) continue;
+      this.#unplanned.set(holder.by, `${holder.state} of ${holder.device} already follows the ${rival.by}.`);
+      this.#watchers.delete(key);
+      this.#close(holder);
+    }
+  }
+
+  /** Ends the decisions of entries that were removed, or that no longer apply to a device. */
+  #releaseOrphans(): void {
+    const { ownership, copies } = this.sources.host;
+    const wanted = new Set(this.#holders().map(placeOf));
+    for (const device of copies?.isCatchingUp ? [] : this.reconciler.devices.values())
+      for (const [state, { decisions }] of Object.entries(device.outputs))
+        for (const one of decisions) {
+          if (one.outcome !== undefined || (one.rank !== "interlock" && one.rank !== "condition")) continue;
+          if (wanted.has(placeOf({ device: device.id, state, id: one.id })) || !ownership.serves(device.id))
+            continue;
+          device.change(state, (output, nowMs) => released(output, one, nowMs));
+          device.passSoon();
+        }
+  }
+
+  #problemOf({ entry, rank }: Held): string | undefined {
+    const { host } = this.sources;
+    const rows = this.sources.rowsOf(entry);
+    if (rows.length === 0) return "No device has its id, tag or place.";
+    if (rows.some((row) => isVariable(row.reported, nameInDeviceTerms(row, entry.state))))
+      return `${entry.state} is a variable, which only people and steps can set.`;
+    const unfit = rows.find((row) => {
+      const state = nameInDeviceTerms(row, entry.state);
+      return reportedIn(row, state) === undefined || host.readOnly(row.id).includes(state);
+    });
+    if (unfit !== undefined) return `${unfit.id} has no state ${entry.state} that can be set.`;
+    const expressions = [entry.while, entry.until].flatMap((text) => (text ? compile(text, "truth") : []));
+    return this.#unplanned.get(`${rank} ${entry.name}`) ?? missingValueOf(this.sources, entry, expressions);
+  }
+
+  #lookLater(watcher: Watcher, inMs: number | undefined): void {
+    this.#alarms.get(watcher)?.();
+    this.#alarms.delete(watcher);
+    if (inMs === undefined || inMs > TICK_MS) return;
+    const ring = (): void => {
+      this.#due.add(watcher);
+      this.look();
+    };
+    this.#alarms.set(
+      watcher,
+      this.sources.host.clock.alarm(Math.max(Math.ceil(inMs), 1), ring, { background: true }),
+    );
+  }
+
+  #close(watcher: Watcher): void {
+    for (const formula of watcher.formulas) formula.close();
+    this.#due.delete(watcher);
+    this.#lookLater(watcher, undefined);
+  }
+}
+
+function placeOf({ device, state, id }: Pick<Holder, "device" | "state" | "id">): string {
+  return `${device} ${state} ${id}`;
+}
+
+/** An output that no longer follows a condition must not fall back to a decision from months ago. */
+function released(output: Output, { id, by, otherwise: value }: Decision, nowMs: number): Output {
+  const without = withdraw(output, id, nowMs);
+  if (value === undefined) return without;
+  return decide(
+    without,
+    { id: by, by: `the removal of ${by}`, value, rank: "ordinary", source: "automation", atMs: nowMs },
+    nowMs,
+  );
+}

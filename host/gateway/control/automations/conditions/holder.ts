@@ -1,0 +1,177 @@
+/**
+ * One followed condition or interlock for one device. Its only memory is its decision, which all nodes have.
+ */
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { decide, decisionIn, isOff, put, withdraw } from "../../../../model/arbiter/arbiter.ts";
+import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
+import type { Follower, Interlock } from "../../../../model/service/automations.ts";
+import { passedMs } from "../../../../model/wall-clock.ts";
+import { compile } from "../../expressions/expression.ts";
+import { Formula } from "../../expressions/formula.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
+import { nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
+import { withBaseline } from "../../outputs/people.ts";
+import type { Reconciler } from "../../outputs/reconciler.ts";
+import { followed, isEngaged, type Level, levelOf, UNKNOWN_MS } from "./levels.ts";
+import type { LiveStates } from "./live-states.ts";
+
+export interface ConditionParts {
+  readonly sources: Sources;
+  readonly reconciler: Reconciler;
+  readonly live: LiveStates;
+  /** One of its inputs has a new sample. */
+  onChange(watcher: Watcher): void;
+}
+
+export interface Watcher {
+  readonly formulas: readonly Formula[];
+  /** Decides what is due. Returns in how many milliseconds it must look again, if its inputs stay. */
+  look(): number | undefined;
+}
+
+export type Held =
+  | { readonly rank: "interlock"; readonly entry: Interlock }
+  | { readonly rank: "condition"; readonly entry: Follower };
+
+export class Holder implements Watcher {
+  readonly held: Held;
+  readonly device: string;
+  readonly by: string;
+  /** The id of its decision. That of a followed condition outlasts a change of its name. */
+  readonly id: string;
+  readonly formulas: readonly [Formula, ...Formula[]];
+  readonly #parts: ConditionParts;
+  /** These times are by passedMs(). */
+  #unknownSinceMs: number | undefined;
+  #changed: { readonly order: number; readonly atMs: number } | undefined;
+
+  constructor(held: Held, device: string, parts: ConditionParts) {
+    const { rank, entry } = held;
+    const open = (text: string): Formula =>
+      new Formula(parts.sources, compile(text, "truth"), {
+        device,
+        maxAgeSeconds: entry.maxAgeSeconds,
+        readsIdle: rank === "interlock",
+        onChange: () => parts.onChange(this),
+      });
+    this.held = held;
+    this.device = device;
+    this.by = `${rank} ${entry.name}`;
+    this.id = rank === "interlock" ? this.by : SLOTS.condition;
+    this.formulas = entry.until === undefined ? [open(entry.while)] : [open(entry.while), open(entry.until)];
+    this.#parts = parts;
+  }
+
+  get state(): string {
+    const row = this.#parts.sources.host.row(this.device);
+    return row === undefined ? this.held.entry.state : nameInDeviceTerms(row, this.held.entry.state);
+  }
+
+  look(): number | undefined {
+    const { reconciler } = this.#parts;
+    const { host } = reconciler;
+    const role = reconciler.roleFor(this.device);
+    if (role === "none" || host.row(this.device) === undefined) {
+      this.#unknownSinceMs = undefined;
+      return undefined;
+    }
+    const device = reconciler.open(this.device);
+    const level = device.row.isOutOfService && this.held.rank === "condition" ? "off" : this.#level();
+    // A node that sees only a part of the site acts only on what it knows, and only towards safety.
+    const seesAll = role === "owner" && !host.copies?.isCatchingUp;
+    if (!seesAll && level !== "on" && level !== "off") return undefined;
+    const { held } = this;
+    if (held.rank === "interlock") {
+      if (seesAll || level === "on") this.#interlock(device, held.entry, level);
+    } else if (level !== "unsure") return this.#follow(device, held.entry, level, seesAll);
+    return level === "unsure" ? (this.#unknownSinceMs ?? 0) + UNKNOWN_MS - passedMs(host.clock) : undefined;
+  }
+
+  #level(): Level {
+    const { live, sources } = this.#parts;
+    const [begins, ends] = this.formulas;
+    const isBegun = live.evaluate(begins);
+    const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : live.evaluate(ends);
+    const level = levelOf(isBegun, isEnded, this.held.rank === "interlock");
+    const nowMs = passedMs(sources.host.clock);
+    this.#unknownSinceMs = level === "unknown" ? (this.#unknownSinceMs ?? nowMs) : undefined;
+    return this.#unknownSinceMs !== undefined && nowMs - this.#unknownSinceMs < UNKNOWN_MS ? "unsure" : level;
+  }
+
+  #interlock(device: DeviceReconciler, entry: Interlock, level: Level): void {
+    const { state, id, by } = this;
+    const value = this.#inDeviceTerms(device, entry.value ?? false);
+    this.#change(device, (output, nowMs) => {
+      const own = this.#ownIn(output);
+      // An interlock that was renamed while it was engaged stays engaged.
+      const isRenamed = output.decisions.some(
+        (one) => one.rank === "interlock" && one.outcome === undefined && one.condition === entry.while,
+      );
+      if (!isEngaged(entry, level, own !== undefined || isRenamed)) return withdraw(output, id, nowMs);
+      if (own?.value === value) return output;
+      return decide(
+        withBaseline(output, device.reported(state), nowMs),
+        { id, by, value, rank: "interlock", source: "automation", atMs: nowMs, condition: entry.while },
+        nowMs,
+      );
+    });
+  }
+
+  #follow(
+    device: DeviceReconciler,
+    entry: Follower,
+    level: Exclude<Level, "unsure">,
+    seesAll: boolean,
+  ): number | undefined {
+    const { book } = this.#parts.reconciler;
+    const { state, id, by } = this;
+    const on = this.#inDeviceTerms(device, entry.value ?? true);
+    const otherwise = this.#inDeviceTerms(device, entry.otherwise ?? !on);
+    const ifUnknown = this.#inDeviceTerms(device, entry.ifUnknown ?? otherwise);
+    const own = this.#ownIn(book.get(device.id, state));
+    const { value, waitMs } = followed({ ...entry, value: on, otherwise, ifUnknown }, level, {
+      value: own?.value,
+      forMs: own ? this.#ageOf(own) : 0,
+    });
+    if (!seesAll && !isOff(value)) return waitMs;
+    this.#change(device, (output, nowMs) => {
+      if (own?.value !== value)
+        return decide(
+          output,
+          { id, by, value, otherwise, rank: "condition", source: "automation", atMs: nowMs },
+          nowMs,
+        );
+      return own.by === by && own.otherwise === otherwise
+        ? output
+        : put(output, { ...own, by, otherwise }, nowMs);
+    });
+    return waitMs;
+  }
+
+  #change(device: DeviceReconciler, edit: (output: Output, nowMs: number) => Output): void {
+    const { state } = this;
+    const before = this.#parts.reconciler.book.get(device.id, state);
+    const output = device.change(state, edit);
+    const own = this.#ownIn(output);
+    if (own !== undefined) this.#ageOf(own);
+    if (device.witness(state, own) || output !== before) device.passSoon();
+  }
+
+  /** The wall clock is asked only once for each decision, so that setting it changes no minimum time. */
+  #ageOf({ order, atMs }: Decision): number {
+    const { clock } = this.#parts.sources.host;
+    if (this.#changed?.order !== order)
+      this.#changed = { order, atMs: passedMs(clock) - Math.max(clock.wallMs() - atMs, 0) };
+    return passedMs(clock) - this.#changed.atMs;
+  }
+
+  #ownIn(output: Output): Decision | undefined {
+    const own = decisionIn(output, this.id);
+    return own?.outcome === undefined ? own : undefined;
+  }
+
+  #inDeviceTerms({ row }: DeviceReconciler, value: Value): Value {
+    return valueInDeviceTerms(this.#parts.sources.host, row, this.state, value);
+  }
+}

@@ -1,0 +1,229 @@
+/** Runs a site's automations while this node is its coordinator. A single gateway always is. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { FolderStore } from "../../../cluster/records/folder-store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
+import type { Dispose } from "../../../io/seams.ts";
+import { codeOf } from "../../../model/ports.ts";
+import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
+import type { WatchParts } from "../../alerts/watches/watch.ts";
+import { SiteRecord } from "../../feature-api/site-record.ts";
+import { moveRecords, Records } from "./runs/records.ts";
+import { Term } from "./term.ts";
+import { REST_MS } from "./triggers/triggers.ts";
+
+const STORE_ALERT = "automations-store";
+const STORE_PATIENCE_MS = 30_000;
+const COPY_EVERY_MS = 60_000;
+
+export class Coordinator {
+  automations: readonly Automation[] = [];
+  readonly #parts: WatchParts;
+  readonly #shared: Store | undefined;
+  /** The names of the paused automations. Unlike the runs, they are part of a backup. */
+  readonly #pauses: SiteRecord;
+  readonly #stopBroker: Dispose;
+  #folder: Promise<FolderStore> | undefined;
+  #paused: ReadonlySet<string> = new Set();
+  #term: Term | undefined;
+  #beginning: Promise<void> | undefined;
+  #stopRest: Dispose | undefined;
+  #failure: Records["failure"];
+  /** This node has found that the site has neither automations nor runs. */
+  #isUnused = false;
+  /** The next term follows a start or a failover, and not an error or the site's first automation. */
+  #isStart = true;
+  #isBrokerUp = true;
+  #isClosed = false;
+  #generation = -1;
+  /** These are monotonic. */
+  #changedMs: number;
+  #tickedMs: number;
+  #copyDueMs = 0;
+
+  constructor(parts: WatchParts, shared: Store | undefined) {
+    const { host } = parts;
+    this.#parts = parts;
+    this.#shared = shared;
+    this.#pauses = new SiteRecord("paused-automations", host, shared);
+    this.#changedMs = host.clock.monotonicMs();
+    this.#tickedMs = this.#changedMs;
+    this.#stopBroker = host.broker.onState((isUp) => {
+      if (isUp && !this.#isBrokerUp) this.term?.triggers.rest();
+      this.#isBrokerUp = isUp;
+    });
+  }
+
+  get term(): Term | undefined {
+    if (this.#term?.records.isOver) {
+      this.#term.close();
+      this.#term = undefined;
+    }
+    return this.#term;
+  }
+
+  /** `changedMs` is the monotonic time at which the settings were last seen unchanged. */
+  configure(automations: readonly Automation[], changedMs: number): void {
+    this.automations = automations;
+    this.#plan(changedMs);
+    this.lead();
+    // The store of a new site must have the pauses before another node becomes the coordinator.
+    this.#copyPauses();
+  }
+
+  /** Begins a term if this node should have one. */
+  lead(): void {
+    const { ownership, clock, time } = this.#parts.host;
+    this.#isStart ||= !ownership.isSpokesman;
+    this.#isUnused &&= ownership.isSpokesman && this.automations.length === 0;
+    if (
+      this.#isUnused ||
+      this.term ||
+      this.#stopRest ||
+      this.#beginning ||
+      this.#isClosed ||
+      !ownership.isSpokesman
+    )
+      return;
+    const takeStep = time.follow();
+    const begin = (): void => {
+      this.#stopRest = undefined;
+      if (takeStep().stepMs !== 0 || !ownership.isCaughtUp) return this.lead();
+      this.#beginning = this.#begin().then(
+        () => this.#begun(undefined),
+        (error: Error) =>
+          this.#begun({ sinceMs: clock.monotonicMs(), ...this.#failure, message: error.message }),
+      );
+    };
+    this.#stopRest = clock.alarm(REST_MS, begin, { background: true });
+  }
+
+  tick(): void {
+    const {
+      host: { clock, monitor, ownership },
+      sources,
+    } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    this.lead();
+    if (this.term && this.#generation !== sources.generation) this.#plan(this.#tickedMs);
+    this.#tickedMs = nowMs;
+    this.term?.tick();
+    const failure =
+      this.term?.records.failure ??
+      (ownership.isSpokesman && this.automations.length > 0 ? this.#failure : undefined);
+    if (failure === undefined || nowMs - failure.sinceMs < STORE_PATIENCE_MS) monitor.clear(STORE_ALERT);
+    else
+      monitor.raise(STORE_ALERT, {
+        code: "TIMED_OUT",
+        message: `No automation can run, because runs cannot be stored. ${failure.message}`,
+      });
+    if (this.automations.length === 0 || nowMs < this.#copyDueMs) return;
+    this.#copyDueMs = nowMs + COPY_EVERY_MS;
+    this.#copyPauses();
+  }
+
+  #copyPauses(): void {
+    if (this.automations.length === 0 || (this.#shared === undefined && this.term)) return;
+    const keep = (text: string | undefined): void => {
+      if (!this.term) this.#paused = namesIn(text);
+    };
+    // A failing disk or store has an alert of its own.
+    this.#pauses.read().then(keep, () => undefined);
+  }
+
+  /** On another node than the coordinator, the answer can be a minute old. */
+  wasPaused(name: string): boolean {
+    return this.#paused.has(name);
+  }
+
+  async paused(): Promise<ReadonlySet<string>> {
+    return this.term ? this.#paused : namesIn(await this.#pauses.read());
+  }
+
+  async pause(name: string, isPaused: boolean): Promise<void> {
+    if (!this.#parts.host.ownership.isSpokesman)
+      throw new TardigradeError(
+        "DEVICE_ELSEWHERE",
+        "No node runs the automations at the moment; try again soon.",
+      );
+    let stored = "[]";
+    await this.#pauses.change((text) => {
+      const before = namesIn(text);
+      stored = JSON.stringify(
+        this.automations.map((one) => one.name).filter((one) => (one === name ? isPaused : before.has(one))),
+      );
+      return stored;
+    });
+    await this.#beginning;
+    this.#paused = namesIn(stored);
+    this.#plan(this.#parts.host.clock.monotonicMs());
+  }
+
+  async store(): Promise<Store> {
+    return this.#shared ?? this.#openFolder();
+  }
+
+  async #openFolder(): Promise<Store> {
+    if (this.#isClosed) throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
+    const { disk, clock, random } = this.#parts.host;
+    this.#folder ??= FolderStore.open({ disk, clock, random, folder: RUNS_FOLDER }).catch((error: Error) => {
+      this.#folder = undefined;
+      if (codeOf(error) !== "LOG_CORRUPT") throw error;
+      const message = `The folder ${RUNS_FOLDER} in the data folder is damaged. Put the devices into a safe state, and delete it.`;
+      throw new TardigradeError("LOG_CORRUPT", message, { cause: error });
+    });
+    return this.#folder;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#stopBroker();
+    this.#stopRest?.();
+    this.#term?.close();
+    await this.#pauses.close();
+    await (await this.#folder?.catch(() => undefined))?.close();
+  }
+
+  async #begin(): Promise<void> {
+    const { host } = this.#parts;
+    const hasFolder = (await host.disk.list(RUNS_FOLDER)).length > 0;
+    const hasStore = this.automations.length > 0 || this.#shared !== undefined || hasFolder;
+    if (hasFolder && this.#shared !== undefined) await moveRecords(() => this.#openFolder(), this.#shared);
+    const records = hasStore ? new Records(await this.store(), host) : undefined;
+    const stored = await records?.load();
+    this.#isUnused = !stored?.size && this.automations.length === 0;
+    if (this.#isUnused) this.#isStart = false;
+    if (records === undefined || stored === undefined || this.#isUnused) return;
+    this.#paused = namesIn(await this.#pauses.readShared());
+    if (this.#isClosed || records.isOver) return;
+    this.#term = new Term(
+      { ...this.#parts, records, audit: host.audit, isBrokerUp: () => this.#isBrokerUp },
+      stored,
+    );
+    this.#plan(Math.max(this.#changedMs, host.clock.monotonicMs() - COPY_EVERY_MS), this.#isStart);
+    this.#isStart = false;
+  }
+
+  #begun(failure: Records["failure"]): void {
+    this.#failure = failure;
+    this.#beginning = undefined;
+  }
+
+  #plan(changedMs: number, isStart = false): void {
+    const {
+      host: { clock },
+      sources,
+    } = this.#parts;
+    this.#changedMs = changedMs;
+    this.#generation = sources.generation;
+    this.term?.plan({
+      automations: this.automations,
+      paused: this.#paused,
+      isStart,
+      changedMs: Math.floor(clock.wallMs() - (clock.monotonicMs() - changedMs)),
+    });
+  }
+}
+
+function namesIn(text: string | undefined): ReadonlySet<string> {
+  return new Set(JSON.parse(text ?? "[]"));
+}

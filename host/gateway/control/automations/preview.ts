@@ -1,0 +1,177 @@
+/** Finds when a trigger would have fired in the last seven days. It runs no step. */
+
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { mapInSteps, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { ENOUGH_MS } from "../../../model/long-reads.ts";
+import type { Sample } from "../../../model/sample.ts";
+import type { Start, WrittenTriggers } from "../../../model/service/automations.ts";
+import type { Firing, RulePreview } from "../../../model/service/rule-preview.ts";
+import type { Worded } from "../../../model/value-words.ts";
+import { shownInputs } from "../../alerts/rules/checks.ts";
+import { DEVICES_MAX, LISTED_MAX, SPAN_MS } from "../../alerts/rules/preview.ts";
+import { compile } from "../expressions/expression.ts";
+import { Formula, type FormulaOptions } from "../expressions/formula.ts";
+import type { Sources } from "../expressions/sources.ts";
+import { readStoredSamples } from "../expressions/stored-samples.ts";
+import type { ValueType } from "../expressions/translation.ts";
+import type { Signal } from "../tracks/signals.ts";
+import { ConditionTrack } from "../tracks/tracks.ts";
+import { checkTriggers } from "./automation-checks.ts";
+import { DAY_SECONDS } from "./config.ts";
+import { presentSeconds, withSingleTriggers } from "./short-forms.ts";
+import { type Change, pendingChange, withValue } from "./triggers/change-memory.ts";
+import { isWanted } from "./triggers/event.ts";
+import { timesAfter } from "./triggers/schedule-times.ts";
+import { readTime, scopeOf, triggersOf } from "./triggers/settings.ts";
+import type { Memory } from "./triggers/trigger.ts";
+import { triggerText } from "./wording.ts";
+
+/** One trigger for one device, in a span of time. */
+interface Past {
+  readonly start: Start;
+  readonly sources: Sources;
+  readonly watched: FormulaOptions;
+  readonly samples: readonly Sample[];
+  readonly words: Worded;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+type Found = Change | { readonly dueMs: number; readonly value?: Value | undefined };
+
+const TRUTH: Signal = { judge: ({ value }) => (value ? { excess: 0 } : "good") };
+
+export function* previewTrigger(written: WrittenTriggers, sources: Sources): Steps<RulePreview> {
+  const settings = withSingleTriggers(written);
+  checkTriggers(written, (path, problem) => {
+    if (problem) throw new TardigradeError("REQUEST_INVALID", `${["body", ...path].join("/")} ${problem}`);
+  });
+  if (triggersOf(settings).some(({ goes }) => goes))
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "The gateway has no history of when devices were offline, so goes has no preview.",
+    );
+  if (triggersOf(settings).some(({ gateway }) => gateway))
+    throw new TardigradeError("REQUEST_INVALID", "A trigger on the gateway's start has no preview.");
+  const [{ clock }, all] = [sources.host, sources.devicesOf(settings)];
+  const enoughMs = clock.monotonicMs() + ENOUGH_MS;
+  let checked = 0;
+  const firings: Firing[] = [];
+  let [count, fromMs] = [0, Math.floor(clock.wallMs()) - SPAN_MS];
+  for (const device of all.toSorted().slice(0, DEVICES_MAX)) {
+    for (const start of triggersOf(settings)) {
+      const options = { device, maxAgeSeconds: settings.maxAgeSeconds };
+      const watched = { ...options, device: start.device ?? device };
+      const { when, change } = start;
+      const open = (text: string | undefined, type: ValueType, given: FormulaOptions): Formula | undefined =>
+        text === undefined ? undefined : new Formula(sources, compile(text, type), given);
+      const scope = scopeOf(start, watched.device);
+      const trigger = { ...scope.trigger };
+      using formula = open(when ?? change, when ? "truth" : "any", watched);
+      using guard = open(settings.onlyIf, "truth", { ...options, ...scope, trigger });
+      sources.dropUnused();
+      // A formula with very many sources covers less time.
+      if (guard) fromMs = (yield* guard.samples(fromMs, clock.wallMs())).samples[0]?.timeMs ?? fromMs;
+      const samples = formula ? (yield* formula.samples(fromMs, clock.wallMs())).samples : [];
+      fromMs = samples[0]?.timeMs ?? fromMs;
+      const past = {
+        start,
+        sources,
+        watched,
+        samples,
+        fromMs,
+        toMs: clock.wallMs(),
+        words: formula?.words(0) ?? {},
+      };
+      const find = when ? findRises : change ? findChanges : start.event ? findEvents : findTimes;
+      const started: Found[] = [];
+      for (const one of yield* find(past)) {
+        Object.assign(trigger, one);
+        if (guard === undefined || guard.at(one.dueMs) === true) started.push(one);
+        yield;
+      }
+      count += started.length;
+      for (const { dueMs: sinceMs, ...details } of started.slice(-LISTED_MAX)) {
+        Object.assign(trigger, details);
+        firings.push({
+          device,
+          sinceMs,
+          summary:
+            shownInputs({ ...formula?.inputsAt(sinceMs), ...guard?.inputsAt(sinceMs) }) || triggerText(start),
+        });
+      }
+    }
+    checked += 1;
+    if (clock.monotonicMs() >= enoughMs) break;
+    yield;
+  }
+  return {
+    devices: all.length,
+    checked,
+    fromMs,
+    count,
+    newest: firings.sort((a, b) => b.sinceMs - a.sinceMs).slice(0, LISTED_MAX),
+  };
+}
+
+function forMsOf({ start, sources, watched }: Past): number {
+  return 1000 * (presentSeconds(start.forSeconds, sources, watched) ?? DAY_SECONDS);
+}
+
+function* findRises(past: Past): Steps<Found[]> {
+  const track = new ConditionTrack(TRUTH, { forMs: forMsOf(past), calmMs: 0 });
+  const closed = yield* mapInSteps(past.samples, (sample) => track.add(sample));
+  return [...closed, track.at(past.toMs)]
+    .filter((one) => one !== undefined)
+    .map(({ firedMs }) => ({ dueMs: firedMs }));
+}
+
+function* findChanges(past: Past): Steps<Found[]> {
+  const found: Found[] = [];
+  const forMs = forMsOf(past);
+  let memory: Memory = { armedMs: 0, markMs: 0 };
+  for (const [at, { timeMs, value }] of past.samples.concat({ timeMs: past.toMs }).entries()) {
+    if (at % STEP_ITEMS === 0) yield;
+    const change = pendingChange(memory);
+    if (change !== undefined && change.dueMs <= timeMs) {
+      memory = { ...memory, pending: undefined };
+      found.push(change);
+    }
+    if (value !== undefined && value !== memory.value)
+      memory = withValue(memory, { timeMs, value }, past.start, past.words, () => forMs);
+  }
+  return found;
+}
+
+function* findEvents({ start, sources: { host }, watched, fromMs, toMs }: Past): Steps<Found[]> {
+  const found: Found[] = [];
+  const row = host.row(watched.device);
+  const given = start.event?.toLowerCase() ?? "";
+  if (row === undefined) return found;
+  for (const name of new Set([given, given.replaceAll("_", "-"), given.replaceAll("-", "_")]))
+    for (const { timeMs, value } of (yield* readStoredSamples(
+      host,
+      { row, subject: "event", name },
+      { fromMs, toMs },
+    )).samples)
+      if (isWanted(start, { name, value })) found.push({ dueMs: timeMs, value });
+  return found;
+}
+
+/** A time from a variable counts with its present value. */
+function* findTimes({ start, sources, watched, fromMs, toMs }: Past): Steps<Found[]> {
+  const found: Found[] = [];
+  const { timeZone, location } = sources.host;
+  const values = new Map<string, Value | undefined>();
+  for (const text of start.at?.flatMap((one) => readTime(one).expression ?? []) ?? []) {
+    using formula = new Formula(sources, compile(text, "any"), watched);
+    values.set(text, formula.live());
+  }
+  for (const dueMs of timesAfter(start, timeZone, fromMs, { location, values })) {
+    if (dueMs > toMs) break;
+    found.push({ dueMs });
+    yield;
+  }
+  return found;
+}

@@ -1,0 +1,436 @@
+/**
+ * Takes a run through its steps. A step is recorded as begun before it has any effect, so the node that
+ * continues a run knows what it may repeat.
+ *
+ *   pending ─► begun ─► done
+ *      │         ├────► failed
+ *      ▼         └────► withdrawing ─► failed     a board must not get a state after it was given up
+ *   skipped
+ */
+
+import { codeOf } from "../../../../model/ports.ts";
+import {
+  type ActionResult,
+  DEFAULTS,
+  type RunView,
+  type Step,
+} from "../../../../model/service/automations.ts";
+import { isSetTime, passedMs } from "../../../../model/wall-clock.ts";
+import { duration } from "../../../alerts/wording.ts";
+import type { TakeStep } from "../../../data/time/gateway-time.ts";
+import type { Formula } from "../../expressions/formula.ts";
+import { stepText, unknownText } from "../wording.ts";
+import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
+import { isAboutNotes } from "./note-steps.ts";
+import { isAboutRunners } from "./other-runners.ts";
+import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
+import { ALWAYS_MS, NOTE_CHARS_MAX, type RunParts, StepActions } from "./step-actions.ts";
+import { endsOf, isWait, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
+import { setsOnlyVariables } from "./variable-steps.ts";
+
+/**
+ * A step that has been tried for this long raises an alert, and no longer holds up the steps with `always`.
+ */
+const STUCK_MS = 30_000;
+/** A step with `onFailure: continue` is not tried again once it has been due for this long. */
+const CONTINUE_MS = 3000;
+const RETRY_MS = { least: 1000, most: 30_000 };
+const LOOK_MS = 10_000;
+/** A step that waits for other runners looks at them this often. */
+const RUNNERS_MS = 50;
+/** Another attempt would end in the same way. */
+const FINAL = /^(REQUEST_INVALID|SHADOW_INVALID|IDEMPOTENCY_KEY_REUSED|PAYLOAD_OVERSIZE)$/;
+
+export function viewOf(run: RunRecord, device: string): RunView {
+  const { limits, number, startedMs, cause, values, reason } = run;
+  const steps = run.steps.map(({ step, state, endedMs, note }) => ({
+    summary: stepText(step, device),
+    state,
+    endedMs,
+    note,
+  }));
+  const outcome = run.steps.some(isOpen) ? "running" : (run.outcome ?? "done");
+  return { automation: limits.name, device, number, startedMs, cause, values, outcome, reason, steps };
+}
+
+function isOpen({ endedMs }: StepRecord): boolean {
+  return endedMs === undefined;
+}
+
+function isLeftOut({ verdict = true, isOwed }: StepRecord): boolean {
+  return verdict !== true && !isOwed;
+}
+
+export class Run {
+  readonly record: RunRecord;
+  readonly #parts: RunParts;
+  readonly #actions: StepActions;
+  #originMs: number;
+  /** It is present if this node has read the run from the store. */
+  readonly #takeStep: TakeStep | undefined;
+  /** The node has started without the time, so the run may have been interrupted for days. */
+  readonly #isAgeUnknown: boolean;
+  /** This node's failed attempts at each step, in the run's own time. */
+  readonly #tries = new Map<StepRecord, { readonly firstMs: number; nextMs: number; isStuck: boolean }>();
+  #awaited: Formula | undefined;
+  /** Since when this node has seen the awaited condition true, in the run's own time. */
+  #trueSinceMs: number | undefined;
+
+  constructor(record: RunRecord, parts: RunParts, isResumed: boolean) {
+    const { clock, time } = parts.sources.host;
+    this.record = record;
+    this.#parts = parts;
+    this.#actions = new StepActions(record, parts, () => this.ageMs);
+    // The wall clock is asked only for the time since the last node stored the run.
+    this.#originMs = passedMs(clock) - record.ageMs - Math.max(clock.wallMs() - record.savedMs, 0);
+    this.#takeStep = isResumed && time.isSet ? time.follow() : undefined;
+    this.#isAgeUnknown = !time.isSet && isSetTime(record.savedMs);
+  }
+
+  get ageMs(): number {
+    return Math.round(passedMs(this.#parts.sources.host.clock) - this.#originMs);
+  }
+
+  /** No step is under way, so a new run can take this one's place. */
+  get isReplaceable(): boolean {
+    return this.record.steps.every(({ state }) => state !== "begun" && state !== "withdrawing");
+  }
+
+  get isWaiting(): boolean {
+    return isWait(this.record.steps.find(isOpen)?.step ?? {});
+  }
+
+  /** Returns whether a step with `always` is still to come in a branch that this run has taken. */
+  owes(at: number): boolean {
+    const one = this.record.steps[at];
+    return one?.step.always === true && isOpen(one) && (one.verdict === true || one.isOwed === true);
+  }
+
+  /** Gives up all steps but those with `always`. */
+  #stop(outcome: "done" | "failed" | "cancelled", reason: string): void {
+    if ((this.record.outcome ?? "done") !== "done") return;
+    this.record.outcome = outcome;
+    this.record.reason = reason;
+    this.#parts.changed();
+  }
+
+  /** A cancelled run may leave something on, so a step that is lost from `from` on raises an alert. */
+  cancel(reason: string, from = 0): void {
+    const { outcome, hasActed, steps } = this.record;
+    const lost = steps
+      .slice(from)
+      .filter(isOpen)
+      .find((one) => !one.step.always && !isWait(one.step) && !isLeftOut(one));
+    if (lost && hasActed && outcome === undefined) this.#report(lost, "was skipped", reason);
+    this.#stop("cancelled", reason);
+  }
+
+  /** Does what is due. Returns how long nothing more will be, or undefined when the run has ended. */
+  async advance(): Promise<number | undefined> {
+    if (this.#isAgeUnknown) this.#endLastWait();
+    // A machine that has started with its last saved time learns only now how long it was off.
+    this.#originMs -= this.#takeStep?.().gainedMs ?? 0;
+    let pauseMs: number | undefined;
+    let isOvertaking = false;
+    /** A device of this list is being tried again, and only the list's other devices may go ahead. */
+    let list: number | undefined;
+    for (const one of this.record.steps.filter(isOpen)) {
+      if (list !== undefined && one.step.list !== list) break;
+      const isUnsafe = (): boolean => !isLeftOut(one) && !this.#isSafe(one.step);
+      if (isOvertaking && isUnsafe()) break;
+      const { onlySafeBecause } = this.record;
+      if (onlySafeBecause !== undefined && isUnsafe()) this.cancel(onlySafeBecause);
+      one.dueMs ??= this.ageMs;
+      const ownMs = await this.#advance(one, this.ageMs - one.dueMs);
+      if (!isOpen(one)) return 0;
+      pauseMs = Math.min(pauseMs ?? ownMs, ownMs);
+      // A valve that does not answer must not keep the pump running.
+      const tries = this.#tries.get(one);
+      if (this.record.outcome !== undefined && tries?.isStuck) continue;
+      if (tries === undefined) break;
+      if (switchesOff(this.#actions.steps, one.step)) isOvertaking = true;
+      else if (one.step.list === undefined) break;
+      else list = one.step.list;
+    }
+    return pauseMs;
+  }
+
+  /** Returns whether a step may run before an earlier "off" is confirmed. */
+  #isSafe(step: Step): boolean {
+    const { sources, device } = this.#parts;
+    return (
+      switchesOff(this.#actions.steps, step) ||
+      (step.notify ?? step.publish) !== undefined ||
+      isAboutRunners(step) ||
+      isAboutNotes(step) ||
+      setsOnlyVariables(sources.host, step, device)
+    );
+  }
+
+  /** If only steps with `always` are left, it is safer to take them too early than far too late. */
+  #endLastWait(): void {
+    const [wait, ...rest] = this.record.steps.filter((one) => isOpen(one) && !isLeftOut(one));
+    if (
+      wait === undefined ||
+      !isWait(wait.step) ||
+      this.record.outcome !== undefined ||
+      !this.record.hasActed
+    )
+      return;
+    if (rest.length === 0 || !rest.every(({ step }) => step.always)) return;
+    const note = "The gateway has started without the time, so it cannot tell how long it was off.";
+    this.#stop("failed", this.#report(wait, "was cut short", note));
+  }
+
+  close(): void {
+    this.#awaited?.close();
+    this.#awaited = undefined;
+    this.#trueSinceMs = undefined;
+  }
+
+  async #advance(one: StepRecord, dueForMs: number): Promise<number> {
+    const [{ step, state }, { outcome, hasActed, limits }, tries] = [one, this.record, this.#tries.get(one)];
+    const isKept = (step.always === true && hasActed) || (outcome === "done" && this.#switchesBackOff(one));
+    const isLate = dueForMs > 1000 * (limits.lateSeconds ?? DEFAULTS.lateSeconds);
+    if (outcome !== undefined && !isKept && state !== "withdrawing") return this.#giveUp(one);
+    if (isConditional(step) && one.verdict === undefined) await this.#decide(one);
+    if (isLeftOut(one)) return this.#leaveOut(one);
+    if (isWait(step)) return this.#advanceWait(one, dueForMs);
+    // The steps after one with `onFailure: continue` must not follow a withdrawal that has taken hours.
+    if (state === "withdrawing" && isLate && outcome === undefined)
+      this.#stop("failed", this.#report(one, "has failed", "It could not be withdrawn in time."));
+    if (step.always || state === "withdrawing") {
+      if (tries && this.ageMs - tries.firstMs > ALWAYS_MS) return this.#fail(one, one.note ?? "");
+      if (isLate && !tries && step.always)
+        this.#report(one, "is late", `It is ${duration(dueForMs)} late, and runs now.`);
+    } else if (isLate) {
+      const lateness =
+        state === "begun"
+          ? "Its node stopped, so it may or may not have run."
+          : `It would have been ${duration(dueForMs)} late.`;
+      this.#stop(
+        "failed",
+        this.#report(one, state === "begun" ? "has failed" : "was skipped", one.note ?? lateness),
+      );
+      return this.#giveUp(one);
+    }
+    if (isAboutRunners(step)) return this.#advanceAsking(one);
+    if (tries !== undefined && this.ageMs < tries.nextMs) return tries.nextMs - this.ageMs;
+    try {
+      const { overruled, interruptedBy } = (await this.#actions.perform(one)) ?? {};
+      if (overruled !== undefined) return this.#overruled(one, overruled);
+      if (state !== "withdrawing")
+        one.note = interruptedBy && `During the wait, ${interruptedBy} has set another value.`;
+      if (step.always && tries?.isStuck) this.#reportRecovery(one, dueForMs);
+      return this.#end(one, state === "withdrawing" ? "failed" : "done");
+    } catch (error) {
+      if (error === REPLACED) throw error;
+      return this.#retryLater(one, error as Error);
+    }
+  }
+
+  #advanceAsking(one: StepRecord): number {
+    const { outcome } = this.record;
+    // A run that has stopped itself must not wait for its own end.
+    return this.#actions.askRunners(one) || this.record.outcome !== outcome
+      ? this.#end(one, "done")
+      : RUNNERS_MS;
+  }
+
+  /** In "off, wait until it is safe, on", the last step must not follow a timeout. */
+  #switchesBackOff(one: StepRecord): boolean {
+    const { steps } = this.record;
+    const run = this.#actions.steps;
+    return (
+      switchesOff(run, one.step) &&
+      startsOf(run, steps.indexOf(one)).some((at) => steps[at]?.state === "done")
+    );
+  }
+
+  /** Decides the branch of a step, and keeps the ends of the timed decisions in step with that. */
+  async #decide(one: StepRecord): Promise<void> {
+    const { steps, hasActed, outcome } = this.record;
+    const at = steps.indexOf(one);
+    const before = this.#actions.steps;
+    const startsFor = (end: StepRecord): readonly StepRecord[] =>
+      startsOf(before, steps.indexOf(end)).map((start) => steps[start] as StepRecord);
+    let inputs: RunView["values"] = {};
+    const chain = decideBranches(steps, at, (text) => {
+      using formula = this.#actions.formulaOf(text, "truth");
+      const value = formula.live();
+      if (value === undefined) inputs = formula.inputsAt(formula.presentMs());
+      return value;
+    });
+    this.#parts.changed();
+    const taken = steps.filter(({ verdict }) => verdict === true);
+    for (const end of steps.slice(at)) {
+      const starts = startsFor(end).filter((start) => taken.includes(start));
+      // This run has other values for the states that the run before it would have set.
+      const states = starts.flatMap(({ step }) => Object.keys(step.set ?? {}));
+      if (end.step.set && Object.keys(end.step.set).every((state) => states.includes(state)))
+        delete end.isOwed;
+      // "If dry, on; wait; if dry, off" must end although the soil is wet by then.
+      if ((end.step.always ? taken : starts).some((start) => hasSameCondition(steps, start, end)))
+        end.isOwed = true;
+    }
+    if (outcome === undefined) await this.#addEnds(before, at);
+    for (const end of chain.filter(isLeftOut)) {
+      const starts = startsFor(end).filter(({ state }) => state === "done");
+      if (end.verdict === "unknown" && (starts.length > 0 || (end.step.always && hasActed)))
+        end.isOwed = true;
+      else if (outcome === undefined)
+        for (const start of starts)
+          await this.#actions
+            .prolong(start, at)
+            .catch((error: Error) =>
+              this.#report(end, "may apply although its condition is false", error.message),
+            );
+    }
+    const unknown = chain.find(({ verdict }) => verdict === "unknown");
+    if (unknown)
+      this.#report(unknown, unknown.isOwed ? "runs to be safe" : "was skipped", unknownText("if", inputs));
+  }
+
+  /** In "on; if night, wait; if night, off", the first step gets its end only when the branch is taken. */
+  async #addEnds(before: Steps, from: number): Promise<void> {
+    const after = this.#actions.steps;
+    for (const [at, one] of this.record.steps.entries())
+      if (one.state === "done" && endsOf(after, at, from).length > endsOf(before, at, from).length)
+        // If this is lost, the run still takes its last step, or raises the alert.
+        await this.#actions.prolong(one, from).catch(() => undefined);
+  }
+
+  #leaveOut(one: StepRecord): number {
+    const next = this.record.steps[this.record.steps.indexOf(one) + 1];
+    // A step is no less late because the one before it was left out.
+    if (next !== undefined) next.dueMs ??= one.dueMs ?? this.ageMs;
+    one.note ??= "Its branch was not taken.";
+    return this.#end(one, "skipped");
+  }
+
+  #advanceWait(one: StepRecord, dueForMs: number): number {
+    let leftMs: number;
+    try {
+      leftMs = this.#actions.secondsOf(one) * 1000 - dueForMs;
+    } catch (error) {
+      return this.#fail(one, (error as Error).message);
+    }
+    this.#actions.retime(one, dueForMs);
+    const { waitUntil } = one.step;
+    return waitUntil === undefined ? this.#wait(one, leftMs) : this.#waitUntil(one, waitUntil, leftMs);
+  }
+
+  #wait(one: StepRecord, leftMs: number): number {
+    if (leftMs > 0) return leftMs;
+    const next = this.record.steps[this.record.steps.indexOf(one) + 1];
+    // The next step has been due since the wait's end, however late a node finds that.
+    if (next !== undefined) next.dueMs = this.ageMs + leftMs;
+    return this.#end(one, "done");
+  }
+
+  #waitUntil(one: StepRecord, text: string, leftMs: number): number {
+    this.#awaited ??= this.#actions.formulaOf(text, "truth");
+    const { ageMs } = this;
+    const { forSeconds = 0, onTimeout = "fail" } = one.step;
+    this.#trueSinceMs = this.#awaited.live() === true ? (this.#trueSinceMs ?? ageMs) : undefined;
+    const holdMs = (this.#trueSinceMs ?? Number.POSITIVE_INFINITY) + 1000 * forSeconds - ageMs;
+    if (holdMs <= 0) return this.#wait(one, Math.min(leftMs, 0));
+    if (leftMs > 0)
+      return Math.min(leftMs, holdMs, this.#awaited.stepMs > 1 ? this.#awaited.stepMs : LOOK_MS);
+    one.note = `The condition was not met within ${duration(this.#actions.secondsOf(one) * 1000)}.`;
+    if (onTimeout === "stop") this.#stop("done", one.note);
+    return onTimeout === "fail" ? this.#fail(one, one.note) : this.#wait(one, leftMs);
+  }
+
+  /** The next steps may rely on this one, so they run only if it was to make something safe. */
+  #overruled(one: StepRecord, { by, rank }: NonNullable<ActionResult["overruled"]>): number {
+    const at = this.record.steps.indexOf(one);
+    const isEnd = statesEndedBy(this.#actions.steps, at).length > 0;
+    const isOff = switchesOff(this.#actions.steps, one.step);
+    const note = `It was overruled by ${rank === "override" ? `an override of ${by}` : by}.`;
+    // Whoever has decided later, or has overridden the output, expects the automation to give way.
+    const isExpected = rank === "ordinary" || isEnd || (rank === "override" && !isOff);
+    one.note = note;
+    const reason = isExpected ? note : this.#report(one, "was overruled", note);
+    if (isOff && !isEnd && !one.step.always) this.record.onlySafeBecause = reason;
+    if (isOff || isEnd || one.step.always) return this.#end(one, "skipped");
+    if (isExpected) this.cancel(reason, at + 1);
+    else this.#stop("failed", reason);
+    return this.#giveUp(one);
+  }
+
+  #retryLater(one: StepRecord, error: Error): number {
+    const [code, nowMs, note] = [codeOf(error), this.ageMs, error.message.slice(0, NOTE_CHARS_MAX)];
+    // Setting a state again does no harm, and a device's adapter may only not be ready yet.
+    const isFinal =
+      FINAL.test(code) || (one.step.set === undefined && /^COMMAND_(REJECTED|OUTCOME_UNKNOWN)$/.test(code));
+    if (one.step.onFailure === "continue" && !one.step.always) {
+      if (one.state === "withdrawing" && code === "DEVICE_UNKNOWN") return this.#end(one, "failed");
+      if (one.state !== "withdrawing" && (isFinal || nowMs - (one.dueMs ?? 0) >= CONTINUE_MS)) {
+        this.#report(one, "has failed", note);
+        return one.state === "pending" ? this.#end(one, "failed") : this.#giveUp(one);
+      }
+    }
+    if (isFinal || (one.state === "withdrawing" && code === "DEVICE_UNKNOWN")) {
+      if (one.state !== "begun" || one.step.always) return this.#fail(one, note);
+      this.#stop("failed", this.#report(one, "has failed", note));
+      return this.#giveUp(one);
+    }
+    const tries = this.#tries.get(one) ?? { firstMs: nowMs, nextMs: 0, isStuck: false };
+    const pauseMs = Math.min(Math.max(RETRY_MS.least, (nowMs - tries.firstMs) / 100), RETRY_MS.most);
+    this.#tries.set(one, tries);
+    tries.nextMs = nowMs + pauseMs;
+    one.note = note;
+    if (tries.isStuck || nowMs - tries.firstMs < STUCK_MS) return pauseMs;
+    tries.isStuck = true;
+    const reason = this.#report(one, "has not succeeded yet", note);
+    if (one.step.always) this.#stop("failed", reason);
+    return pauseMs;
+  }
+
+  #giveUp(one: StepRecord): number {
+    const isEnd = statesEndedBy(this.#actions.steps, this.record.steps.indexOf(one)).length > 0;
+    if (isEnd && switchesOff(this.#actions.steps, one.step))
+      one.note = "What this run has switched on still goes off at its time.";
+    if (one.state === "pending") return this.#end(one, "skipped");
+    if (one.step.set === undefined) return this.#end(one, "failed");
+    one.state = "withdrawing";
+    this.#parts.changed();
+    return 0;
+  }
+
+  #fail(one: StepRecord, note: string): number {
+    this.#stop("failed", this.#report(one, "has failed", note));
+    return this.#end(one, "failed");
+  }
+
+  /**
+   * The alert stands until the next good run, and must not go on saying that something is still switched on.
+   */
+  #reportRecovery(one: StepRecord, lateMs: number): void {
+    const hasTrouble = (other: StepRecord) =>
+      other !== one &&
+      other.step.always &&
+      (other.state === "failed" || (isOpen(other) && this.#tries.has(other)));
+    if (!this.record.steps.some(hasTrouble))
+      this.#report(one, "has succeeded late", `It was ${duration(lateMs)} late.`);
+  }
+
+  /** Raises the alert, and returns its text. */
+  #report(one: StepRecord, what: string, note: string): string {
+    const step = `${this.record.steps.indexOf(one) + 1} (${stepText(one.step, this.#parts.device)}) ${what}`;
+    one.note = note;
+    this.#parts.problem(`step ${step}`, note);
+    return `Step ${step}.`;
+  }
+
+  #end(one: StepRecord, state: StepRecord["state"]): number {
+    one.state = state;
+    one.endedMs = this.#parts.sources.host.clock.wallMs();
+    one.values = undefined;
+    one.ticket = undefined;
+    this.close();
+    this.#parts.changed();
+    return 0;
+  }
+}

@@ -1,0 +1,140 @@
+/** Finds the steps "set, wait, set back", which the arbiter takes as one decision with an end. */
+
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { isOff } from "../../../../model/arbiter/arbiter.ts";
+import { type Automation, DEFAULTS, type End, type Step } from "../../../../model/service/automations.ts";
+import { isSameValue } from "../../../../model/value-words.ts";
+import type { DeviceRow } from "../../../data/state/device-row.ts";
+import { keyOfName } from "../../expressions/translation.ts";
+import { fixedSeconds } from "../short-forms.ts";
+import { isConditional, isSameBranch } from "./branches.ts";
+
+/** A run that is going well takes each of its last steps within this time, and so keeps their order. */
+const STEP_MS = 2000;
+
+/** It stands for a step whose branch was not taken. */
+export const LEFT_OUT: Step = {};
+
+export interface Steps extends Pick<Automation, "steps" | "lateSeconds"> {
+  /** The device of the steps that name none. */
+  readonly device: string;
+  readonly isLock?: (device: string, state: string) => boolean;
+}
+
+export function isWait({ waitSeconds, waitUntil }: Step): boolean {
+  return waitSeconds !== undefined || waitUntil !== undefined;
+}
+
+export function switchesOff(
+  { device: own, isLock }: Omit<Steps, "steps">,
+  { set, device = own }: Step,
+): boolean {
+  return (
+    set !== undefined &&
+    Object.entries(set).every(([state, value]) => isOff(value) && !isLock?.(device, state))
+  );
+}
+
+/** Returns the ends of the states that the step `at` sets, counted from the start of the step `from`. */
+export function endsOf(run: Steps, at: number, from: number = at + 1): readonly End[] {
+  return Object.keys(run.steps[at]?.set ?? {}).flatMap((state): End | [] => {
+    const end = lastStepOf(run, at, state);
+    if (end === undefined || end.at < from) return [];
+    return {
+      state,
+      value: end.value,
+      isAlways: run.steps[end.at]?.always === true,
+      inMs: longestMs(run, from, end.at),
+    };
+  });
+}
+
+/** Returns the states that the step `at` sets back. */
+export function statesEndedBy(run: Steps, at: number): readonly string[] {
+  return run.steps
+    .slice(0, at)
+    .flatMap(({ set = {} }, earlier) =>
+      Object.keys(set).filter((state) => lastStepOf(run, earlier, state)?.at === at),
+    );
+}
+
+/** Returns the positions of the steps whose states the step `at` sets back. */
+export function startsOf(run: Steps, at: number): readonly number[] {
+  return run.steps
+    .slice(0, at)
+    .flatMap(({ set = {} }, earlier) =>
+      Object.keys(set).some((state) => lastStepOf(run, earlier, state)?.at === at) ? earlier : [],
+    );
+}
+
+/** Returns whether one of the automations gives a device's state this value for a time. */
+export function isTimedValue(
+  automations: readonly Automation[],
+  { id }: DeviceRow,
+  state: string,
+  value: Value,
+): boolean {
+  return automations.some(({ steps, device = id }) =>
+    steps.some((step, at) => {
+      const given = (step.device ?? device) === id ? valueIn(step, state) : undefined;
+      return (
+        given !== undefined &&
+        isSameValue(given, value) &&
+        lastStepOf({ steps, device }, at, state) !== undefined
+      );
+    }),
+  );
+}
+
+function lastStepOf(
+  { steps, device: own, isLock }: Steps,
+  first: number,
+  state: string,
+): { readonly at: number; readonly value: Value } | undefined {
+  const start = steps[first] as Step;
+  const later = steps.flatMap((step, at) => {
+    const value =
+      at > first && (step.device ?? own) === (start.device ?? own) ? valueIn(step, state) : undefined;
+    return value === undefined || isAlternative(steps.slice(first, at), step)
+      ? []
+      : { at, value, always: step.always };
+  });
+  const end = later.find(({ value, always }) => always ?? isOff(value)) ?? later.at(-1);
+  if (end === undefined || end.value === valueIn(start, state) || String(end.value).includes("{{"))
+    return undefined;
+  const isImplied =
+    !isLock?.(start.device ?? own, state) && !followsOtherDevice(steps.slice(first, end.at), own);
+  return (end.always ?? isImplied) ? end : undefined;
+}
+
+/** A step in another branch than the first is an end only if a wait is sure to come between them. */
+function isAlternative([start = {}, ...between]: readonly Step[], step: Step): boolean {
+  const isSure = (one: Step): boolean => !isConditional(one) || isSameBranch(one, start);
+  return !isSure(step) && !between.some((one) => isWait(one) && isSure(one));
+}
+
+/** In "fan on, wait, heater off, wait, fan off", the fan must keep running if the heater does not go off. */
+function followsOtherDevice(between: readonly Step[], own: string): boolean {
+  const device = between[0]?.device ?? own;
+  return between
+    .slice(between.findIndex(isWait), between.findLastIndex(isWait))
+    .some(
+      (step) => step.command !== undefined || (step.set !== undefined && (step.device ?? own) !== device),
+    );
+}
+
+function valueIn({ set = {} }: Step, state: string): Value | undefined {
+  return Object.entries(set).find(([name]) => keyOfName(name) === keyOfName(state))?.[1];
+}
+
+/** A valve must not close by itself while the run is still trying to start the pump. */
+function longestMs(run: Steps, from: number, to: number): number {
+  const { steps, lateSeconds = DEFAULTS.lateSeconds } = run;
+  return steps.slice(from, to).reduce((sumMs, step, at, all) => {
+    if (isWait(step)) return sumMs + 1000 * fixedSeconds(step.waitSeconds ?? step.timeoutSeconds);
+    if (step.notify !== undefined || step === LEFT_OUT) return sumMs;
+    const isLast =
+      (step.always || switchesOff(run, step) || step.publish !== undefined) && !all.slice(at).some(isWait);
+    return sumMs + (isLast ? STEP_MS : 1000 * lateSeconds);
+  }, STEP_MS);
+}

@@ -1,0 +1,93 @@
+/** Keeps the variables that are declared in the rows of this node's devices equal to the settings. */
+
+import { hasSelector, matches } from "../../../../model/alerts/match.ts";
+import { codeOf } from "../../../../model/ports.ts";
+import { DEFAULTS, type Variable } from "../../../../model/service/automations.ts";
+import type { Declaration } from "../../../../model/variable-values.ts";
+import type { WatchParts } from "../../../alerts/watches/watch.ts";
+import type { Applied } from "../../../data/state/apply-message.ts";
+import type { DeviceRow } from "../../../data/state/device-row.ts";
+import { ownEntries } from "../../../data/state/variables.ts";
+import { declaredMetricsOf } from "../../expressions/source.ts";
+import type { Sources } from "../../expressions/sources.ts";
+import { keyOfName } from "../../expressions/translation.ts";
+import { BlindSpots } from "../blind-spots.ts";
+import { declarationOf } from "./config.ts";
+
+export class Declarations {
+  readonly #sources: Sources;
+  readonly #blindSpots: BlindSpots;
+  /** The offset of each device's last declaration, which its row may not have yet. */
+  readonly #offsets = new Map<string, number>();
+  #variables: readonly Variable[] = [];
+  /** It is -1 while some device has to be looked at again. */
+  #generation = -1;
+
+  constructor(parts: WatchParts) {
+    this.#sources = parts.sources;
+    this.#blindSpots = new BlindSpots(parts, "variable");
+  }
+
+  plan(variables = this.#variables): void {
+    this.#variables = variables.map((one) =>
+      hasSelector(one) ? one : { ...one, device: DEFAULTS.virtualDevice },
+    );
+    this.#generation = this.#sources.generation;
+    for (const row of this.#sources.host.projection.rows.values()) this.#declare(row);
+  }
+
+  applied(applied: readonly Applied[]): void {
+    if (this.#variables.length === 0) return;
+    for (const { type, row } of applied) if (type === "hello" || type === "edited") this.#declare(row);
+  }
+
+  tick(): void {
+    if (this.#generation !== this.#sources.generation) this.plan();
+    this.#blindSpots.look(
+      () => this.#variables.map((one) => [one.name, this.#problemOf(one)]),
+      () => [],
+    );
+  }
+
+  #declare(row: DeviceRow): void {
+    const { ownership, projection, appender } = this.#sources.host;
+    const { id: device, tags = [], place = "", variables } = row;
+    if ((variables === undefined && this.#variables.length === 0) || !ownership.serves(device)) return;
+    if ((this.#offsets.get(device) ?? -1) > projection.applied) return;
+    const wanted = new Map<string, Declaration | null>(
+      Object.keys(variables?.declared ?? {}).map((name) => [name, null]),
+    );
+    for (const one of this.#variables)
+      if (matches(one, { device, tags, place }) && !isTaken(row, one))
+        wanted.set(one.name, declarationOf(one));
+    const changed = [...wanted].filter(
+      ([name, one]) => JSON.stringify(one) !== JSON.stringify(variables?.declared[name]?.content),
+    );
+    if (changed.length === 0) return;
+    try {
+      const edit = { variables: { declared: Object.fromEntries(changed) } };
+      this.#offsets.set(device, appender.append({ type: "edit", edit }, { device }));
+    } catch (error) {
+      this.#generation = -1;
+      if (codeOf(error) !== "QUEUE_FULL") throw error;
+    }
+  }
+
+  #problemOf(variable: Variable): string | undefined {
+    const { ownership, copies } = this.#sources.host;
+    if (ownership.isShared && !copies) return "The nodes keep no replicas of it. Turn cluster.copies on.";
+    const rows = this.#sources.rowsOf(variable);
+    if (rows.length === 0) return "No device has its id, tag or place.";
+    const rival = rows.find((row) => isTaken(row, variable));
+    return rival && `${rival.id} has a value ${variable.name} of its own; give the variable another name.`;
+  }
+}
+
+function isTaken(row: DeviceRow, { name }: Variable): boolean {
+  const described = row.model?.states?.map((state) => state.name) ?? [];
+  return [
+    ...declaredMetricsOf(row),
+    ...described,
+    ...Object.keys({ ...row.values, ...ownEntries(row.reported) }),
+  ].some((own) => keyOfName(own) === keyOfName(name));
+}

@@ -1,0 +1,90 @@
+/**
+ * Arguments of commands, held against what a board takes before anything is sent: an answer here can say what
+ * to write instead.
+ */
+import type { Command } from "../../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../../protocols/table.ts";
+import { problemOf } from "../../../model/outside-values.ts";
+import type { CommandRequest } from "../../../model/service/commands.ts";
+import type { DeclaredArgument } from "../../../model/service/devices.ts";
+import { problem } from "./command-outcome.ts";
+
+/** Arguments as they are sent. Throws REQUEST_INVALID saying what to write instead. */
+export function checkedArguments(
+  device: string,
+  request: CommandRequest,
+  declared: readonly DeclaredArgument[] | undefined,
+): Command["args"] {
+  const refuse = (message: string): never => {
+    throw problem("REQUEST_INVALID", device, message);
+  };
+  const args = Object.entries(request.args ?? {}).map(([key, value]) => ({ key, value }));
+  const wrong = problemOf(request.name, true);
+  if (wrong !== undefined) refuse(`The command's name ${wrong}.`);
+  if (args.length > LIMITS.COMMAND_ARGS_MAX)
+    refuse(`A command can have at most ${LIMITS.COMMAND_ARGS_MAX} arguments.`);
+  for (const { key, value } of args) {
+    const invalid = value === null ? "must not be null" : problemOf(key, value);
+    if (invalid !== undefined) refuse(`The argument "${key}" ${invalid}.`);
+  }
+  const misfit = misfitOf(request, declared);
+  if (misfit !== undefined) refuse(misfit);
+  return args as Command["args"];
+}
+
+/**
+ * Why a board would not take the arguments, undefined when it does. `declared` is undefined for a device that
+ * may take texts.
+ */
+export function misfitOf(
+  { name: command, args = {} }: CommandRequest,
+  declared: readonly DeclaredArgument[] | undefined,
+): string | undefined {
+  if (declared === undefined) return undefined;
+  const own = declared.filter((argument) => argument.command === command);
+  for (const [name, value] of Object.entries(args)) {
+    const argument = own.find((candidate) => candidate.name === name);
+    if (own.length > 0 && argument === undefined)
+      return `${command} has no argument "${name}"; it takes ${own.map(described).join(", ")}.`;
+    const misfit = argument?.text ? textMisfit(argument, value) : numberMisfit(name, argument, value);
+    if (misfit !== undefined) return misfit;
+  }
+  return undefined;
+}
+
+function textMisfit({ name, high }: DeclaredArgument, value: unknown): string | undefined {
+  if (typeof value !== "string") return `${name} must be a string.${textHint(name, value)}`;
+  const bytes = new TextEncoder().encode(value).length;
+  return bytes > high ? `${name} can have at most ${high} bytes, not ${bytes}.` : undefined;
+}
+
+function numberMisfit(
+  name: string,
+  argument: DeclaredArgument | undefined,
+  value: unknown,
+): string | undefined {
+  if (typeof value === "string")
+    return `${name} must be a number${rangeOf(argument)}, not "${value}".${numberHint(name, value)}`;
+  if (argument !== undefined && !(Number(value) >= argument.low && Number(value) <= argument.high))
+    return `${name} must be${rangeOf(argument)}, not ${value}.`;
+  return undefined;
+}
+
+const described = ({ name, low, high, text }: DeclaredArgument): string =>
+  `${name} (${text ? "a text" : `${low} to ${high}`})`;
+const rangeOf = (argument: DeclaredArgument | undefined): string =>
+  argument === undefined ? "" : ` ${argument.low} to ${argument.high}`;
+
+/** A shell takes one pair of quotes away. */
+export function textHint(name: string, value: unknown): string {
+  return ` Put it in double quotes, "${value}"; in a shell: '${name}="${value}"'`;
+}
+
+/** `2,5` is how much of Europe writes 2.5; `5s` and `5 s` have a unit. */
+export function numberHint(name: string, value: string): string {
+  const comma = /^\s*([+-]?\d+),(\d+)\s*$/.exec(value);
+  if (comma) return ` Use a decimal point: ${name}=${comma[1]}.${comma[2]}`;
+  const unit = /^\s*([+-]?\d+(?:\.\d+)?)\s*[a-zA-Z%°]+\s*$/.exec(value);
+  if (unit) return ` Leave out the unit: ${name}=${unit[1]}`;
+  return /^(on|yes|off|no)$/i.test(value.trim()) ? ` Write ${name}=${/^(on|yes)$/i.test(value.trim())}` : "";
+}

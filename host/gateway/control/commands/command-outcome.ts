@@ -1,0 +1,74 @@
+/** How a command ended, as its caller is told. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Command, CommandResult } from "../../../../protocols/messages.generated.ts";
+import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
+import type { CommandView } from "../../../model/service/commands.ts";
+
+/** What a key's request is compared by: the same arguments in any order. */
+export function argsText({ args }: Command): string {
+  return JSON.stringify(
+    args.toSorted((a, b) => (a.key < b.key ? -1 : 1)).map(({ key, value }) => [key, value]),
+  );
+}
+
+/** The device's answer, to whoever asks under its key. */
+export async function answered(view: CommandView, reason?: string): Promise<CommandView> {
+  if (view.state === "failed") throw rejection(view, reason);
+  return view;
+}
+
+export function rejection(
+  { device, id, name, code = "COMMAND_FAILED", percent }: CommandView,
+  reason?: string,
+): TardigradeError {
+  const what = percent === undefined ? `refused ${name}` : `failed at ${percent} % of ${name}`;
+  const message = `${device} ${what}: ${reason ?? ERRORS[code].help}`;
+  return problem("COMMAND_REJECTED", device, message, { deviceCode: code, id });
+}
+
+export function endedView(
+  view: CommandView,
+  { result }: CommandResult,
+  code: ErrorCode | undefined,
+  endedMs: number,
+): CommandView {
+  return {
+    ...view,
+    ...(code === undefined ? { state: "acked" } : { state: "failed", code }),
+    ...(code === undefined && view.percent !== undefined && { percent: 100 }),
+    endedMs,
+    ...(result === undefined ? {} : { result }),
+  };
+}
+
+interface Unanswered {
+  readonly device: string;
+  readonly command: Command;
+  readonly key: string | undefined;
+  readonly wasSent: boolean;
+  readonly percent?: number;
+}
+
+export function timeoutText(
+  { device, command, key, wasSent, percent }: Unanswered,
+  timeoutMs: number,
+): string {
+  const { name } = command;
+  if (!wasSent)
+    return `${device} was offline for ${timeoutMs} ms, so the command ${name} was not delivered and has been cancelled.`;
+  if (percent === undefined) return `${device} did not answer ${name} within ${timeoutMs} ms.`;
+  const remedy =
+    key === undefined
+      ? "Give it a longer timeout next time."
+      : `To wait for it again, repeat it with the key ${key}.`;
+  return `${device} had done ${percent} % of ${name} after ${timeoutMs} ms, and was not stopped. ${remedy}`;
+}
+
+export function problem(
+  code: ErrorCode,
+  device: string,
+  message: string,
+  context: Readonly<Record<string, string | number>> = {},
+): TardigradeError {
+  return new TardigradeError(code, message, { context: { component: "commands", device, ...context } });
+}

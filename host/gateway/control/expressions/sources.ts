@@ -1,0 +1,182 @@
+/** The sources that this node's expressions read. It passes each stored sample to its source. */
+
+import { matches } from "../../../model/alerts/match.ts";
+import type { DeviceMatch } from "../../../model/service/alerts.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { isInside } from "../../data/state/places.ts";
+import type { TakeStep } from "../../data/time/gateway-time.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { reportLagOf } from "./report-lag.ts";
+import { Source, type SourceReader } from "./source.ts";
+import { type Input, keyOfName } from "./translation.ts";
+
+/** The app of the devices that have only computed values. */
+export const VIRTUAL_APP = "computed-values";
+const TRIM_EVERY_MS = 60_000;
+
+export interface ComputedFacts {
+  /** Returns whether the device has such a computed value, even if that has had no result yet. */
+  has(device: string, key: string): boolean;
+  /** Returns what a computed value reads, also through other computed values. */
+  inputsOf(device: string, key: string): readonly Source[];
+  /** Returns whether it is a computed value that does not apply at that time. */
+  isNull(device: string, key: string, timeMs: number): boolean;
+  /** Returns whether it is a computed value that does not apply, or only waits for its window to fill. */
+  isResting(device: string, key: string, timeMs: number): boolean;
+}
+
+export class Sources {
+  readonly host: GatewayHost;
+  /** It changes when a device may have joined or left a tag or a place. */
+  generation = 0;
+  /** The computed values set this. */
+  computed: ComputedFacts | undefined;
+  /** Sources for one page of the past end at this time. Set it before they are read. */
+  endMs = Number.POSITIVE_INFINITY;
+  readonly #byDevice = new Map<string, Source[]>();
+  #byTag: Map<string, DeviceRow[]> | undefined;
+  #deviceCount = 0;
+  readonly #takeStep: TakeStep;
+  #trimmedMs = 0;
+  #keepsUnused = false;
+
+  constructor(host: GatewayHost) {
+    this.host = host;
+    this.#takeStep = host.time.follow();
+  }
+
+  /**
+   * Returns sources for one look at the past. New samples do not disturb them, and what they load is no
+   * burden on the live rules. They outlive their formulas until dropUnused(), so the next device shares them.
+   */
+  forPreview(): Sources {
+    const sources = new Sources(this.host);
+    sources.computed = this.computed;
+    sources.#keepsUnused = true;
+    return sources;
+  }
+
+  dropUnused(): void {
+    for (const [device, all] of this.#byDevice)
+      this.#byDevice.set(
+        device,
+        all.filter(({ readers }) => readers.size > 0),
+      );
+  }
+
+  open(device: string, key: string, reader: SourceReader): Source {
+    const all = this.#byDevice.get(device) ?? [];
+    const source = all.find((one) => one.key === key) ?? new Source(this.host, device, key, () => this.endMs);
+    if (!all.includes(source)) this.#byDevice.set(device, [...all, source]);
+    source.readers.add(reader);
+    return source;
+  }
+
+  release(source: Source, reader: SourceReader): void {
+    if (!source.readers.delete(reader) || source.readers.size > 0 || this.#keepsUnused) return;
+    const others = this.#byDevice.get(source.device)?.filter((one) => one !== source) ?? [];
+    if (others.length > 0) this.#byDevice.set(source.device, others);
+    else this.#byDevice.delete(source.device);
+  }
+
+  rowsOf(match: DeviceMatch): readonly DeviceRow[] {
+    const { rows } = this.host.projection;
+    const candidates = match.device
+      ? [rows.get(match.device) ?? []].flat()
+      : match.tag
+        ? this.#tagged(match.tag)
+        : [...rows.values()];
+    return candidates.filter(
+      ({ id: device, tags = [], place = "", isRemoved }) =>
+        !isRemoved && matches(match, { device, tags, place }),
+    );
+  }
+
+  /** Returns the members of a tag that an expression of this device reads. */
+  membersOf(tag: string, relation: Input["relation"], device: string): readonly string[] {
+    const own = this.host.row(device);
+    const isRelated = (row: DeviceRow): boolean =>
+      own !== undefined &&
+      !row.isOutOfService &&
+      (relation === "inside" ? isInside(row, own) : isInside(own, row));
+    // A total that was given the tag of its parts must not count itself.
+    return this.rowsOf({ tag })
+      .filter((row) => (relation ? isRelated(row) : row.app !== VIRTUAL_APP))
+      .map(({ id }) => id);
+  }
+
+  /** Returns the devices that a setting applies to. The empty id stands for the site as a whole. */
+  devicesOf(match: DeviceMatch): readonly string[] {
+    return (match.tag ?? match.place) === undefined
+      ? [match.device ?? ""]
+      : this.rowsOf(match).map(({ id }) => id);
+  }
+
+  applied(applied: readonly Applied[]): void {
+    if (this.#byDevice.size > 0) this.followClock();
+    for (const one of applied) {
+      if (one.type === "edited") this.#regroup();
+      const sources = this.#byDevice.size === 0 ? undefined : this.#byDevice.get(one.row.id);
+      if (sources !== undefined) for (const source of sources) this.#pass(one, source);
+    }
+  }
+
+  tick(): void {
+    const { clock, projection } = this.host;
+    const isDue = clock.monotonicMs() - this.#trimmedMs >= TRIM_EVERY_MS;
+    this.followClock();
+    // A node that catches up learns of tags without seeing their edits.
+    if (projection.rows.size !== this.#deviceCount || (isDue && this.host.copies)) this.#regroup();
+    if (!isDue) return;
+    this.#trimmedMs = clock.monotonicMs();
+    const nowMs = clock.wallMs();
+    for (const sources of this.#byDevice.values())
+      for (const source of sources)
+        if (source.series === undefined) source.reset();
+        else source.trim(nowMs);
+  }
+
+  /** Empties the caches if a correction of a clock has moved stored samples. */
+  followClock(): void {
+    if (!this.#takeStep().hasMoved) return;
+    for (const sources of this.#byDevice.values()) for (const source of sources) source.reset();
+  }
+
+  #pass(one: Applied, source: Source): void {
+    if (source.series?.row !== one.row || one.type === "edited" || one.type === "model") source.reset();
+    const name = source.series?.name;
+    if (name === undefined) return;
+    if (one.type === "reported" && source.isState) {
+      const value = one.entries[name];
+      if (value !== source.samples.at(-1)?.value) source.lag = reportLagOf(one, this.host.clock.wallMs());
+      source.add({ timeMs: one.reportedMs, value }, one.offset);
+    }
+    if (one.type === "reported" && one.isBacklog) source.oldReportMs = one.reportedMs;
+    if (one.type === "history" && one.metric === name) {
+      source.reset();
+      for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);
+    }
+    if (one.type !== "readings") return;
+    for (const { metric, timeMs, value } of one.readings) {
+      if (source.isState && keyOfName(metric) === source.key) source.reset();
+      if (metric !== source.series?.name) continue;
+      source.add({ timeMs, value: Number.isFinite(value) ? value : undefined }, one.offset);
+    }
+  }
+
+  #regroup(): void {
+    this.generation += 1;
+    this.#byTag = undefined;
+    this.#deviceCount = this.host.projection.rows.size;
+  }
+
+  #tagged(tag: string): readonly DeviceRow[] {
+    if (this.#byTag === undefined) {
+      this.#byTag = new Map();
+      for (const row of [...this.host.projection.rows.keys()].flatMap((id) => this.host.row(id) ?? []))
+        for (const one of row.tags ?? []) if (!this.#byTag.get(one)?.push(row)) this.#byTag.set(one, [row]);
+    }
+    return this.#byTag.get(tag) ?? [];
+  }
+}

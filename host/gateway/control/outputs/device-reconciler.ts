@@ -1,0 +1,467 @@
+/**
+ * Reconciles the outputs of one device. Each pass ends what is due, compares the winners with what the device
+ * has confirmed, and sends the difference. A pass can be repeated at any time.
+ */
+
+import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { changesIn } from "../../../../protocols/shadow-times.ts";
+import type { Dispose } from "../../../io/seams.ts";
+import {
+  deadlineOf,
+  deliveryName,
+  expire,
+  finish,
+  isDesiredReplaced,
+  isHeld,
+  isOff,
+  markApplied,
+  ordinaryWinnerOf,
+  presentValue,
+  winnerOf,
+} from "../../../model/arbiter/arbiter.ts";
+import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
+import { reportError } from "../../../model/ports.ts";
+import { isEqualAnswer } from "../../../model/value-answers.ts";
+import { passedMs } from "../../../model/wall-clock.ts";
+import type { Observation } from "../../data/adapter-writes.ts";
+import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import type { TakeStep } from "../../data/time/gateway-time.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
+import { BoardChannel } from "./board-channel.ts";
+import type { Book } from "./book.ts";
+import {
+  afterClockStep,
+  afterFirstReport,
+  afterRemoval,
+  type IsWitnessed,
+  needsReport,
+  needsWriter,
+  withoutRevival,
+  withoutUntimable,
+} from "./caution.ts";
+import type { Unsent } from "./channel.ts";
+import { type Change, Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
+import type { DesiredStore } from "./desired-store.ts";
+import { adopt, isAdopted } from "./desired-values.ts";
+import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
+import { lockedStatesOf } from "./refusals.ts";
+
+/** A node stands in while it knows no owner of the device. It then only makes things safe. */
+export type Role = "owner" | "stand-in" | "none";
+
+export interface ReconcilerParts {
+  readonly host: GatewayHost;
+  readonly book: Book;
+  readonly store: DesiredStore;
+  /** By this monotonic time after the start, a gateway has continued its runs. */
+  readonly runsResumedMs: number;
+  roleFor(device: string): Role;
+  /** Returns whether a desired value of an older version may be what an interrupted run has left. */
+  isLeftOver(row: DeviceRow, state: string, value: Value): boolean;
+}
+
+/** A stand-in that gets no reports writes only this often, because the device may have an owner after all. */
+const BLIND_SENDS_MAX = 3;
+/** The age of a change at a board is known to within this. */
+const SLACK_MS = 1000;
+const NEVER = Number.POSITIVE_INFINITY;
+/** The longest time until the next pass. Node's timers overflow after 24 days. */
+const ALARM_MS_MAX = 86_400_000;
+
+/** An automation has switched something off without a run. Its run may follow when runs can start again. */
+export interface OffWithoutRun {
+  readonly atMs: number;
+  /** Until this monotonic time, a step of that automation that switches off repeats the same decision. */
+  untilMs: number;
+}
+
+export class DeviceReconciler {
+  readonly id: string;
+  /** It is monotonic. */
+  readonly openedMs: number;
+  /** Nothing is pending, timed or doubtful, so only an event needs a pass. */
+  isIdle = false;
+  /** They are called after each pass. */
+  readonly listeners = new Set<() => void>();
+  /** The decisions that wait for the disk before they are sent, by nameOf(). */
+  readonly unstored = new Set<string>();
+  /** The key is the writer and the state, with a space between them. */
+  readonly offsWithoutRun = new Map<string, OffWithoutRun>();
+  readonly #parts: ReconcilerParts;
+  readonly #takeStep: TakeStep;
+  readonly #deliveries = new Map<string, Delivery>();
+  /** When each witnessed decision was made, by passedMs(). */
+  readonly #witnessed = new Map<string, number>();
+  /** A node that is catching up cannot tell yet what these reports mean. */
+  readonly #postponed = new Map<string, Report>();
+  #board: BoardChannel;
+  readonly #adapter: AdapterChannel;
+  #alarm: { readonly atMs: number; readonly stop: Dispose } | undefined;
+  #isPassQueued = false;
+  #isClosed = false;
+
+  constructor(id: string, parts: ReconcilerParts) {
+    this.id = id;
+    this.openedMs = parts.host.clock.monotonicMs();
+    this.#parts = parts;
+    this.#takeStep = parts.host.time.follow();
+    this.#board = new BoardChannel(parts.host, parts.store);
+    this.#adapter = new AdapterChannel(parts.host, parts.store, this);
+  }
+
+  get row(): DeviceRow {
+    return this.#parts.host.row(this.id) as DeviceRow;
+  }
+
+  get outputs(): Outputs {
+    return this.#parts.book.all(this.id);
+  }
+
+  get now(): Moment {
+    const { host } = this.#parts;
+    const boot = isBoard(host, this.row)
+      ? (this.#board.unwelcomed ?? host.openSession(this.id) ?? this.row).helloBoot
+      : undefined;
+    return { wallMs: Math.floor(host.clock.wallMs()), monotonicMs: host.clock.monotonicMs(), boot };
+  }
+
+  deliveryOf(state: string): Delivery {
+    const { host } = this.#parts;
+    const { row } = this;
+    const delivery =
+      this.#deliveries.get(state) ??
+      new Delivery(
+        { isPrompt: isBoard(host, row) || alwaysAnswers(row), isLock: isLock(host, this.id, state) },
+        host.clock.monotonicMs(),
+      );
+    delivery.reported ??= delivery.isWatched ? undefined : reportedIn(row, state);
+    this.#deliveries.set(state, delivery);
+    return delivery;
+  }
+
+  reported(state: string): Value | undefined {
+    const delivery = this.#deliveries.get(state);
+    return delivery?.isWatched ? delivery.reported : reportedIn(this.row, state);
+  }
+
+  /** Changes an output, after it has been brought up to the present time. */
+  change(state: string, edit: (output: Output, nowMs: number) => Output): Output {
+    this.#followClock();
+    return this.#parts.book.change(this.id, state, (output, nowMs) =>
+      edit(this.#aged(state, output, nowMs), nowMs),
+    );
+  }
+
+  /** Notes that this node has seen the decision made or stated again. Returns whether that is new. */
+  witness(state: string, decision: Decision | undefined): boolean {
+    if (decision === undefined || this.#witnessed.has(nameOf(state, decision))) return false;
+    const { clock } = this.#parts.host;
+    this.#witnessed.set(nameOf(state, decision), passedMs(clock) - Math.abs(clock.wallMs() - decision.atMs));
+    return true;
+  }
+
+  /** Reports may be missed from now on. */
+  lostSight(): void {
+    const nowMs = this.#parts.host.clock.monotonicMs();
+    for (const delivery of this.#deliveries.values()) delivery.lostSight(nowMs);
+  }
+
+  handedOver(): void {
+    this.#deliveries.clear();
+    this.#postponed.clear();
+    this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
+  }
+
+  /** `refused` is the hello of a board that gets no session, because the log is full. */
+  greeted(refused?: Hello): void {
+    const { now } = this;
+    this.#adapter.greeted();
+    if (now.boot !== undefined) {
+      this.lostSight();
+      this.#board.greeted(now, refused);
+    }
+    this.returned();
+  }
+
+  returned(): void {
+    for (const delivery of this.#deliveries.values()) delivery.returned();
+    this.passSoon();
+  }
+
+  takeBoardReport(shadow: Shadow): void {
+    const { host } = this.#parts;
+    const { now, row } = this;
+    const session = this.#board.unwelcomed ?? host.openSession(this.id);
+    if (session === undefined) return;
+    const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
+    const changes = changesIn(shadow);
+    this.#board.reported(shadow, now);
+    for (const [state, { seen }] of Object.entries(this.outputs)) {
+      const uptimeMs = changes?.get(state);
+      const isAnswer = this.#board.isAnswer(shadow, state);
+      if ((seen?.boot !== now.boot && !isAnswer) || (shadow.version === 0 && uptimeMs === undefined))
+        this.change(state, (output) => this.deliveryOf(state).restarted(output, now));
+      this.#take(state, {
+        value: shadow.entries.find(({ key }) => key === state)?.value,
+        isAnswer,
+        change: uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs),
+        // Under a version that this node lacks, another value is one that another node has sent.
+        mayBeMeasured:
+          mayBeMeasured(host, row, state) &&
+          (isAnswer || shadow.version <= this.#parts.store.current(row).version),
+      });
+    }
+    this.passSoon();
+  }
+
+  /** The wall clock may have been set since the change, so only ages can show what came after it. */
+  #changeAt(state: string, uptimeMs: number, startMs: number): Change {
+    const { host, book } = this.#parts;
+    const atMs = Math.floor(startMs + uptimeMs);
+    const changedMs = passedMs(host.clock) - (host.clock.wallMs() - atMs);
+    const isLater = (one: Decision): boolean =>
+      (one.rank === "ordinary" || one.rank === "override") &&
+      (this.#witnessed.get(nameOf(state, one)) ?? changedMs) > changedMs + SLACK_MS;
+    return { uptimeMs, atMs, later: book.get(this.id, state).decisions.findLast(isLater) };
+  }
+
+  takeObservation({ states, uptimeMs, pollNow }: Observation): void {
+    const before = this.outputs;
+    const isPolled = pollNow !== undefined;
+    this.#adapter.pollNow = pollNow;
+    for (const state of Object.keys(before)) {
+      if (uptimeMs !== undefined)
+        this.change(state, (output) => this.deliveryOf(state).started(output, uptimeMs, this.now));
+      if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
+    }
+    if (!this.isIdle || this.outputs !== before) this.passSoon();
+  }
+
+  /** Takes a change that only a retained message, or another node, has told of. */
+  takeStoredReport(): void {
+    for (const [state, output] of Object.entries(this.outputs)) {
+      const value = reportedIn(this.row, state);
+      if (
+        this.deliveryOf(state).isWatched ||
+        !isAnswered(output, undefined) ||
+        value === output.seen?.value ||
+        typeof value !== typeof output.seen?.value
+      )
+        continue;
+      this.#take(state, { value, isAnswer: false });
+      this.passSoon();
+    }
+  }
+
+  /** A report or a hello is still being handled by the link that a pass would send to. */
+  passSoon(): void {
+    if (this.#isPassQueued) return;
+    this.#isPassQueued = true;
+    queueMicrotask(() => {
+      this.#isPassQueued = false;
+      this.pass();
+    });
+  }
+
+  pass(): void {
+    if (this.#isClosed) return;
+    try {
+      this.#arm(this.#reconcile());
+      this.#parts.book.writeSoon(this.id);
+    } catch (error) {
+      reportError(this.#parts.host.monitor, "outputs", error);
+    }
+    for (const listener of this.listeners) listener();
+  }
+
+  /** Adopts the desired values that have no decision. Returns false if the stored ones are not final yet. */
+  adoptDesired(): boolean {
+    const { host, store, book } = this.#parts;
+    const { row } = this;
+    if (!host.ownership.serves(this.id) || host.copies?.isCatchingUp) return false;
+    const isAmbiguous = isVersionAmbiguous(row);
+    if (store.merge(row)) {
+      // Two nodes have used one version, so a different answer may be the answer to the other node.
+      for (const [state, output] of isAmbiguous ? Object.entries(this.outputs) : [])
+        if (output.seen?.value !== presentValue(winnerOf(output)))
+          this.change(state, (before) => this.deliveryOf(state).unconfirmed(before, this.now));
+      return false;
+    }
+    const entries = new Map(Object.entries(store.current(row).entries));
+    for (const state of new Set([...entries.keys(), ...Object.keys(this.outputs)])) {
+      const stored = entries.get(state);
+      if (isAdopted(book.get(this.id, state), stored)) continue;
+      const isUncertain = stored !== undefined && this.#parts.isLeftOver(row, state, stored);
+      this.change(state, (output, nowMs) => adopt(host, row, { state, stored, isUncertain }, output, nowMs));
+    }
+    return true;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#alarm?.stop();
+  }
+
+  /** Returns the monotonic time of the next pass. */
+  #reconcile(): number {
+    const { host } = this.#parts;
+    const { row, now } = this;
+    const role = row.isRemoved ? "none" : this.#parts.roleFor(this.id);
+    this.#followClock();
+    this.#forgetPast();
+    if (row.isRemoved && host.ownership.serves(this.id))
+      for (const state of Object.keys(this.outputs)) this.change(state, afterRemoval);
+    if (role === "none") {
+      this.isIdle = true;
+      return NEVER;
+    }
+    const isFinal = this.adoptDesired();
+    if (!host.copies?.isCatchingUp) for (const [state, report] of this.#postponed) this.#take(state, report);
+    const all = Object.keys(this.outputs).flatMap((state) => this.#unsentOf(state, role, now));
+    // Changes that are being stored together go out together, with one version.
+    const unsent =
+      this.unstored.size > 0 && host.appender.accepts && !all.some(({ value }) => isOff(value)) ? [] : all;
+    if (isFinal) this.#removeReplaced(now);
+    const isComplete = isFinal && this.unstored.size === 0;
+    const sendMs =
+      now.boot === undefined
+        ? this.#adapter.send(unsent, isComplete, now)
+        : this.#board.send(row, unsent, isComplete, now);
+    const outputs = Object.values(this.outputs);
+    const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
+    const isCalm = [...this.#deliveries.values()].every(
+      (one) => one.differsSinceMs === undefined && !one.mayUndo(now),
+    );
+    const isAhead = row.reported.version > row.desired.version && host.copies?.hearsAll === false;
+    this.isIdle =
+      isFinal && isCalm && !isAhead && deadlineMs === NEVER && !outputs.some(({ doubt }) => doubt?.reason);
+    return Math.min(sendMs, deadlineMs > now.wallMs ? now.monotonicMs + deadlineMs - now.wallMs : NEVER);
+  }
+
+  #unsentOf(state: string, role: Role, now: Moment): readonly Unsent[] {
+    const { host } = this.#parts;
+    const delivery = this.deliveryOf(state);
+    const isWitnessed: IsWitnessed = (decision) => this.#witnessed.has(nameOf(state, decision));
+    const isCatchingUp = host.copies?.isCatchingUp === true;
+    const output = this.change(state, (before, nowMs) => {
+      if (isAnswered(before, now.boot)) return before.seen?.isDifferent ? before : markApplied(before, nowMs);
+      const mayJudge = delivery.isWatched && role === "owner" && !isCatchingUp;
+      return mayJudge ? withoutRevival(before, delivery.reported, isWitnessed, nowMs) : before;
+    });
+    delivery.aim(output);
+    this.#adapter.pollIfOverruled(state, output);
+    const winner = winnerOf(output);
+    // A value may have been decided before its state became read-only.
+    const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
+    const isRight =
+      presentValue(winner) === undefined ||
+      isLocked ||
+      (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
+    delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
+    const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);
+    return [winner ?? [], (winner?.rank ?? "ordinary") === "ordinary" ? actions : []]
+      .flat()
+      .flatMap((decision) => {
+        const value = presentValue(decision);
+        if (value === undefined || isLocked) return [];
+        // It has replaced the last decision already, so it cannot wait for as long as the disk is full.
+        if (this.unstored.has(nameOf(state, decision)) && host.log.state !== "full") return [];
+        if (needsWriter(decision, isWitnessed) || (isCatchingUp && !isWitnessed(decision))) return [];
+        const hasIt = delivery.isWatched && role === "owner" && isEqualAnswer(value, delivery.reported);
+        if ((needsReport(decision, isWitnessed) && !hasIt) || deadlineOf(decision) <= now.wallMs) return [];
+        const isSafe =
+          delivery.isSafe(value) || decision.rank === "interlock" || decision.outcome === "ended";
+        if (role === "stand-in" && (!isSafe || (delivery.sends >= BLIND_SENDS_MAX && !delivery.isWatched)))
+          return [];
+        // Without a session, older firmware does not report its own changes, and a write would wipe them out.
+        if (this.#board.unwelcomed && !delivery.isWatched && !isSafe && !isHeld(decision)) return [];
+        const dueMs = decision === winner ? delivery.dueMs(output, decision, now) : 0;
+        return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs };
+      });
+  }
+
+  #take(state: string, report: Report): void {
+    const { host } = this.#parts;
+    const delivery = this.deliveryOf(state);
+    this.#postponed.delete(state);
+    if (host.copies?.isCatchingUp && delivery.sends === 0)
+      return void this.#postponed.set(state, { ...report, isAnswer: false });
+    const { accepts } = host.meanings.ofState(this.row, state);
+    this.change(state, (output, nowMs) =>
+      afterFirstReport(output, delivery.take(output, { ...report, accepts }, this.now), report.value, nowMs),
+    );
+  }
+
+  /** A node of an older version would send a replaced desired value again. */
+  #removeReplaced(now: Moment): void {
+    const { store, book } = this.#parts;
+    const replaced = Object.keys(store.current(this.row).entries).filter((state) => {
+      const output = book.get(this.id, state);
+      // An uncertain change may turn out to be another node's desired value.
+      return (
+        isDesiredReplaced(output) &&
+        !ordinaryWinnerOf(output)?.isUncertain &&
+        !this.deliveryOf(state).mayUndo(now)
+      );
+    });
+    if (replaced.length > 0 && book.write(this.id) !== undefined) store.remove(this.row, replaced);
+  }
+
+  /**
+   * A node ends only the decisions that it has seen made while it is catching up, because it passes through
+   * old ones, and just after its start, so that the runs can take their overdue steps in order. An override
+   * belongs to no run, and must be over before the first report is read.
+   */
+  #aged(state: string, output: Output, nowMs: number): Output {
+    const { copies, clock } = this.#parts.host;
+    if (!copies?.isCatchingUp && clock.monotonicMs() >= this.#parts.runsResumedMs)
+      return expire(withoutUntimable(output, nowMs), nowMs);
+    const isWitnessed: IsWitnessed = (decision) => this.#witnessed.has(nameOf(state, decision));
+    const due = output.decisions.find(
+      (one) =>
+        deadlineOf(one) <= nowMs && (isWitnessed(one) || (one.rank === "override" && !copies?.isCatchingUp)),
+    );
+    if (due === undefined) return output;
+    const next = finish(output, due, deadlineOf(due), nowMs);
+    if (isWitnessed(due) && presentValue(winnerOf(next)) !== true) this.witness(state, winnerOf(next));
+    return this.#aged(state, next, nowMs);
+  }
+
+  #followClock(): void {
+    const step = this.#takeStep();
+    if (step.stepMs === 0 || this.#parts.roleFor(this.id) === "none") return;
+    for (const state of Object.keys(this.outputs))
+      this.#parts.book.change(this.id, state, (output, nowMs) =>
+        afterClockStep(output, step, (one) => this.#witnessed.has(nameOf(state, one)), nowMs),
+      );
+  }
+
+  #forgetPast(): void {
+    const { outputs } = this;
+    const present = Object.entries(outputs).flatMap(([state, { decisions }]) =>
+      decisions.map((one) => nameOf(state, one)),
+    );
+    for (const name of this.#witnessed.keys()) if (!present.includes(name)) this.#witnessed.delete(name);
+    for (const state of this.#deliveries.keys())
+      if (!Object.hasOwn(outputs, state)) this.#deliveries.delete(state);
+  }
+
+  #arm(atMs: number): void {
+    const { clock } = this.#parts.host;
+    if (atMs >= (this.#alarm?.atMs ?? NEVER)) return;
+    this.#alarm?.stop();
+    const ring = (): void => {
+      this.#alarm = undefined;
+      this.pass();
+    };
+    const delayMs = Math.min(Math.max(Math.ceil(atMs - clock.monotonicMs()), 1), ALARM_MS_MAX);
+    this.#alarm = { atMs, stop: clock.alarm(delayMs, ring, { background: true }) };
+  }
+}
+
+/** Names a decision among all of its device. */
+export function nameOf(state: string, decision: Decision): string {
+  return `${state} ${deliveryName(decision)}`;
+}

@@ -1,0 +1,64 @@
+/** Translates names and values as people write them into those that a device reports. */
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { isToggle } from "../../../model/value-answers.ts";
+import { isSameValue } from "../../../model/value-words.ts";
+import { isAdapterBoot } from "../../data/ingest/adapter-boots.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { keyOfName } from "../expressions/translation.ts";
+
+export function isBoard(host: GatewayHost, row: DeviceRow): boolean {
+  return row.model === undefined && !host.isProxied(row.id) && !isAdapterBoot(row.helloBoot);
+}
+
+export function reportedIn({ reported: { entries } }: DeviceRow, state: string): Value | undefined {
+  return Object.hasOwn(entries, state) ? entries[state] : undefined;
+}
+
+/** An app may report anything under the name of a setting that it has not declared as a state. */
+export function isUndeclared(host: GatewayHost, row: DeviceRow, state: string): boolean {
+  return isBoard(host, row) && !row.reported.states?.some(({ name }) => name === state);
+}
+
+/** An app may use shadowNumber() for a target, and report the measured position under the same name. */
+export function mayBeMeasured(host: GatewayHost, row: DeviceRow, state: string): boolean {
+  return typeof reportedIn(row, state) === "number" && isUndeclared(host, row, state);
+}
+
+/** A lock that is off is open, so "off" is not its safe value. */
+export function isLock(host: GatewayHost, device: string, state: string): boolean {
+  const row = host.row(device);
+  const { class: kind, sentAs } = (row && host.meanings.ofState(row, nameInDeviceTerms(row, state))) ?? {};
+  return /(?<![bc])lock/i.test(`${state} ${kind} ${sentAs}`);
+}
+
+export function nameInDeviceTerms({ reported: { entries } }: DeviceRow, given: string): string {
+  if (Object.hasOwn(entries, given)) return given;
+  return Object.keys(entries).find((one) => keyOfName(one) === keyOfName(given)) ?? given;
+}
+
+/** Turns words such as "off" into booleans. A toggle becomes the other value, which can be repeated. */
+export function valueInDeviceTerms(
+  { meanings }: GatewayHost,
+  row: DeviceRow,
+  state: string,
+  value: Value,
+): Value {
+  const reported = reportedIn(row, state);
+  if (typeof reported !== "boolean" || typeof value === "boolean") return value;
+  if (isToggle(value)) return !reported;
+  return [true, false].find((truth) => isSameValue(truth, value, meanings.ofState(row, state))) ?? value;
+}
+
+export function inDeviceTerms(
+  host: GatewayHost,
+  row: DeviceRow,
+  values: Readonly<Record<string, Value>>,
+): Readonly<Record<string, Value>> {
+  return Object.fromEntries(
+    Object.entries(values).map(([given, value]) => {
+      const state = nameInDeviceTerms(row, given);
+      return [state, valueInDeviceTerms(host, row, state, value)];
+    }),
+  );
+}

@@ -1,0 +1,105 @@
+/** Raises an alert for each output that is not as somebody has decided. */
+
+import { presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
+import { type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
+import { wordOfValue } from "../../../model/value-words.ts";
+import { type Finding, nameOf } from "../../alerts/findings.ts";
+import type { WatchParts } from "../../alerts/watches/watch.ts";
+import { isAnswered } from "./delivery.ts";
+import type { DeviceReconciler } from "./device-reconciler.ts";
+import { isUndeclared } from "./device-terms.ts";
+import type { Reconciler } from "./reconciler.ts";
+import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
+
+const PREFIX = "output ";
+const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
+const DOUBT_MS = 86_400_000;
+
+/** A problem that is not due yet still keeps open the alert that another node has raised for it. */
+type Problem = Finding & { readonly isDue: boolean };
+
+export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, alerting }: WatchParts): void {
+  if (!alerting.site.records.isLoaded || host.copies?.isCatchingUp) return;
+  const standing = new Set<string>();
+  for (const device of reconciler.devices.values()) {
+    if (!host.ownership.serves(device.id) || device.row.isRemoved) continue;
+    for (const [state, output] of Object.entries(device.outputs)) {
+      if (
+        device.isIdle &&
+        output.decisions.every(({ rank, source }) => rank !== "interlock" && source !== "fleet")
+      )
+        continue;
+      for (const { isDue, ...finding } of problemsOf(reconciler, device, state, output)) {
+        const id = `${PREFIX}${finding.code} ${device.id} ${state}`;
+        standing.add(id);
+        if (isDue) findings.ofSite(id, { ...finding, device: device.id, group: `${PREFIX}${finding.code}` });
+      }
+    }
+  }
+  for (const [id, { device = "" }] of findings.conditions.all())
+    if (id.startsWith(PREFIX) && !standing.has(id) && host.ownership.serves(device)) findings.clear(id);
+}
+
+function* problemsOf(
+  { host }: Reconciler,
+  device: DeviceReconciler,
+  state: string,
+  output: Output,
+): Generator<Problem> {
+  const winner = winnerOf(output);
+  const value = presentValue(winner);
+  if (winner === undefined || value === undefined) return;
+  const { row, now } = device;
+  const delivery = device.deliveryOf(state);
+  const subject = `The output "${state}" of ${nameOf(row)}`;
+  const word = wordOfValue(value, host.meanings.ofState(row, state));
+  // A shadow may hold keys that are meant for other programs, and a step has its own alert.
+  const isForeign = winner.rank === "ordinary" && device.reported(state) === undefined;
+  // An app may reset a plain setting by design, as it does with one that starts something.
+  const isAppsOwn =
+    winner.id === SLOTS.desired &&
+    !winner.isEnforced &&
+    isAnswered(output, now.boot) &&
+    isUndeclared(host, row, state);
+  if (delivery.differsSinceMs !== undefined && !isForeign && !isAppsOwn) {
+    // While a node is missing, the device may still be connected to it, and nothing else would show that.
+    const isUrgent = typeof value === "boolean" && (delivery.isAwake || host.copies?.hearsAll === false);
+    const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
+    const cause =
+      host.presence(row.id) === "offline" ? `${row.id} is offline.` : differenceOf(device, state, output);
+    yield {
+      code: "OUTPUT_DIFFERS",
+      summary: `${subject} should be ${word}`,
+      ofMany: "have an output that is not as decided",
+      cause: `${cause} It was decided by ${winner.by}.`,
+      isDue:
+        now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
+    };
+  }
+  const loser = overruledOf(output);
+  if (loser !== undefined)
+    yield {
+      code: "OUTPUT_OVERRULED",
+      summary: `${subject} is held ${word} by ${winner.by}`,
+      ofMany: "have an output on which a decision is overruled",
+      cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
+      isDue: true,
+    };
+  if (output.doubt === undefined) return;
+  const { reason, atMs, revision } = output.doubt;
+  const uncertain = {
+    code: "OUTPUT_UNCERTAIN",
+    summary: `${subject} is ${word}, which may not be what was last decided`,
+    ofMany: "have an output that may not be as last decided",
+  } as const;
+  if (reason === undefined) {
+    // A new decision has ended the doubt, but the output is as before until the device answers.
+    if (delivery.differsSinceMs !== undefined && (output.seen?.revision ?? 0) < revision)
+      yield { ...uncertain, isDue: false };
+    return;
+  }
+  // The day also has to pass by the monotonic clock, because the wall clock may just have been set.
+  if (Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs) > DOUBT_MS)
+    device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
+  yield { ...uncertain, cause: DOUBTS[reason], isDue: !delivery.mayUndo(now) };
+}

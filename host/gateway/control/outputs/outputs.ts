@@ -1,0 +1,70 @@
+/** Outputs as a feature of the gateway. docs/internals/outputs.md explains the design. */
+import type { Dispose } from "../../../io/seams.ts";
+import type { OutputService } from "../../../model/service/outputs.ts";
+import type { WatchParts } from "../../alerts/watches/watch.ts";
+import type { Feature } from "../../feature-api/feature.ts";
+import { raiseOutputAlerts } from "./output-alerts.ts";
+import { override, release } from "./people.ts";
+import { Reconciler } from "./reconciler.ts";
+import { viewsOf } from "./views.ts";
+
+/** The doubts of this time are raised together, without waiting for the next tick. */
+const DOUBTS_MS = 1000;
+
+export const outputs: Feature<keyof OutputService> = async (host) => {
+  const reconciler = new Reconciler(host);
+  let stopAlarm: Dispose | undefined;
+  const raiseDoubts = (): void => {
+    stopAlarm = undefined;
+    const alerts = host.serviceOf("alerts") as WatchParts | undefined;
+    if (alerts === undefined) return;
+    raiseOutputAlerts(reconciler, alerts);
+    alerts.alerting.step();
+  };
+  reconciler.book.onDoubt = () => {
+    stopAlarm ??= host.clock.alarm(DOUBTS_MS, raiseDoubts, { background: true });
+  };
+  const views: OutputService["outputs"] = (device) => viewsOf(reconciler.open(device));
+  await reconciler.noticeRestore();
+  return {
+    name: "outputs",
+    service: reconciler,
+    applied: (applied) => reconciler.applied(applied, true),
+    copied: (applied) => reconciler.applied(applied, false),
+    shadow: (device, shadow) => {
+      if (shadow.role === 1 && !host.isProxied(device)) reconciler.driven(device)?.takeBoardReport(shadow);
+    },
+    observed: (device, observation) => reconciler.driven(device)?.takeObservation(observation),
+    greeted: (device) => reconciler.find(device)?.greeted(),
+    unwelcomed: (device, hello) => reconciler.driven(device)?.greeted(hello),
+    presence: (device, state) => {
+      if (state === "online") reconciler.find(device)?.returned();
+      else reconciler.find(device)?.lostSight();
+    },
+    handedOver: (device) => reconciler.find(device)?.handedOver(),
+    brokerUp: () => {
+      for (const device of reconciler.devices.values()) device.lostSight();
+      reconciler.passAll();
+    },
+    ownershipGained: () => reconciler.passAll(),
+    tick: () => {
+      reconciler.tick();
+      raiseOutputAlerts(reconciler, host.serviceOf("alerts") as WatchParts);
+    },
+    answers: {
+      outputs: views,
+      overrideOutputs: async (device, values, options) => {
+        await override(reconciler, device, values, options);
+        return views(device);
+      },
+      releaseOutputs: async (device, states) => {
+        await release(reconciler, device, states);
+        return views(device);
+      },
+    },
+    close: () => {
+      stopAlarm?.();
+      return reconciler.close();
+    },
+  };
+};

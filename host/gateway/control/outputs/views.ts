@@ -1,0 +1,95 @@
+/** Answers "why is this on?", and says what is wrong with an output. */
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import {
+  decisionIn,
+  isDesiredReplaced,
+  isRunning,
+  nextOf,
+  presentValue,
+  winnerOf,
+} from "../../../model/arbiter/arbiter.ts";
+import { type Decision, type Doubt, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
+import type { DecisionView, OutputView } from "../../../model/service/outputs.ts";
+import { isAnswered } from "./delivery.ts";
+import type { DeviceReconciler } from "./device-reconciler.ts";
+
+export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
+  unwatched:
+    "It changed while the gateway could not see the device. That was either a person or a restart, so the new value stands.",
+  "cut-short":
+    "A timed decision was ended early, because the gateway has restarted and cannot tell for how long it was off.",
+  "not-restored":
+    "It was not switched on again, because the gateway cannot tell whether it was meant to stay on.",
+  restored: "The gateway was restored from a backup, and the decisions since that backup are lost.",
+};
+
+export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
+  const { now } = device;
+  return Object.entries(device.outputs).flatMap(([state, output]): OutputView | [] => {
+    const winner = winnerOf(output);
+    const value = presentValue(winner);
+    if (winner === undefined || value === undefined) return [];
+    const reported = device.reported(state);
+    const next = nextOf(output, now.wallMs);
+    const status = !isAnswered(output, now.boot)
+      ? "pending"
+      : output.seen?.isDifferent
+        ? "different"
+        : "confirmed";
+    const hasFailed = status === "different" || device.deliveryOf(state).failure !== undefined;
+    const problem = hasFailed
+      ? differenceOf(device, state, output)
+      : output.doubt?.reason && DOUBTS[output.doubt.reason];
+    const losers = output.decisions.filter(
+      (one) => one.outcome === undefined && one.atMs > 0 && (one.value ?? value) !== value,
+    );
+    return {
+      state,
+      decision: viewOf(winner),
+      ...(next && { next: { value: next.value, atMs: next.atMs } }),
+      ...(reported !== undefined && { reported }),
+      status,
+      overruled: losers.map(viewOf),
+      ...(problem && { problem }),
+    };
+  });
+}
+
+/** Says why the device does not have the winner's value. */
+export function differenceOf(device: DeviceReconciler, state: string, output: Output): string {
+  const { id, now } = device;
+  const delivery = device.deliveryOf(state);
+  const reported = device.reported(state);
+  const wanted = presentValue(winnerOf(output));
+  if (delivery.failure !== undefined) return delivery.failure;
+  if (delivery.isContested(now)) return `${id} keeps changing ${state} by itself.`;
+  if (!isAnswered(output, now.boot))
+    return `${id} has not confirmed the change.${reported === undefined ? "" : ` It last reported ${state} as ${reported}.`}`;
+  return reported === undefined
+    ? `${id} has no state ${state}.`
+    : `${id} was sent ${wanted} for ${state}, and has answered with ${reported}.`;
+}
+
+/** Returns the decision that an interlock keeps from applying, or head office's if the site overrules it. */
+export function overruledOf(output: Output): Decision | undefined {
+  const winner = winnerOf(output);
+  const desired = decisionIn(output, SLOTS.desired);
+  return [
+    winnerOf({ decisions: output.decisions.filter(({ rank }) => rank !== "interlock") }),
+    desired?.source === "fleet" && !isDesiredReplaced(output) ? desired : undefined,
+  ].find((one) => presentValue(one) !== undefined && presentValue(one) !== presentValue(winner));
+}
+
+function viewOf(decision: Decision): DecisionView {
+  const { by, source, rank, atMs, untilMs, isEnforced } = decision;
+  return {
+    value: presentValue(decision) as Value,
+    by,
+    source,
+    rank,
+    // Nobody knows since when a device has had the value that it was first found with.
+    atMs: atMs || decision.revision,
+    ...(isRunning(decision) && untilMs !== undefined && { untilMs }),
+    ...(isEnforced && { isEnforced }),
+  };
+}

@@ -1,0 +1,27 @@
+/** What passes between the reconciler and the adapter of a third-party device. */
+import type { Value } from "../../../protocols/messages.generated.ts";
+
+export interface Observation {
+  readonly states: Readonly<Record<string, Value>>;
+  /** How long ago the device started, if the message says so. */
+  readonly uptimeMs?: number | undefined;
+  /** Asks a polled device again. A change at such a device may be as old as the answer before. */
+  readonly pollNow?: () => void;
+}
+
+/** One attempt at setting a state. Only the reconciler (features/outputs) repeats it. */
+export interface Write {
+  readonly state: string;
+  readonly value: Value;
+  /** What the device's own timer should do, if it has one. A write without this cancels that timer. */
+  readonly next?: { readonly value: Value; readonly inMs: number } | undefined;
+  /** An earlier write, perhaps by another node, may have left a timer running. */
+  readonly mayHaveTimer: boolean;
+  /** It is a desired value. A broker may keep it for a sleeping device, and it must not press a button. */
+  readonly isDesired: boolean;
+  /** Returns false once a newer decision has replaced it. An adapter that had to wait asks again. */
+  isWanted(): boolean;
+}
+
+/** "timed" means that the device's timer was set too, and "unreported" that no report will ever follow. */
+export type WriteOutcome = "sent" | "timed" | "unreported";

@@ -1,0 +1,351 @@
+/**
+ * Everything that is derived from the log: device rows, latest values, shadows, counts and history. Records
+ * change it in memory. A checkpoint saves it together with the offset of the last record, so a crash leaves
+ * the saved state at one place in the log, and the next start goes on from there.
+ *
+ * A record at or below the applied offset is skipped: applying is idempotent by offset, not by content.
+ */
+
+import type { Clock } from "../../../io/seams.ts";
+import type { AlertView } from "../../../model/service/service.ts";
+import { CheckpointedState } from "../../../store/checkpointed-state.ts";
+import type { History } from "../../../store/history/history.ts";
+import type { DeviceReadings, RecentReadings } from "../../../store/history/recent.ts";
+import type { LogRecord } from "../../../store/segment-reader.ts";
+import type { StateStore, StateTransaction } from "../../../store/state-store.ts";
+import { COMPUTED_LIFE } from "../ingest/life.ts";
+import { decodeRecord, isCarried, type RecordBody } from "../ingest/record.ts";
+import { OTHER_CLOCK } from "../ingest/record-context.ts";
+import { applyHistoryEdit, isOvertaken } from "./apply-history.ts";
+import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
+import { applyRecord } from "./apply-record.ts";
+import { moveOrigins } from "./boot-clocks.ts";
+import { ALERTS_KEY, APPLIED_KEY, decodeJson, encodeJson, foreignState } from "./checkpoint.ts";
+import { keepPast } from "./device-past.ts";
+import { type DeviceRow, entriesOf, newRow } from "./device-row.ts";
+import { moveEstimated } from "./estimated-times.ts";
+import { Forwarded, standsAt } from "./forwarded.ts";
+import { Histograms } from "./histograms.ts";
+import { Holes } from "./holes.ts";
+import { Interpreter } from "./interpreter.ts";
+import { introduce, takeNotes } from "./introductions.ts";
+import { applyCommandKey } from "./kept-commands.ts";
+import { dropInheritedNumbers } from "./lives.ts";
+import { indexLogs } from "./log-index.ts";
+import { noteMembership } from "./past-settings.ts";
+import { type RunClocks, SiteClocks } from "./run-clocks.ts";
+import { SavedRows } from "./saved-rows.ts";
+import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
+import { recordStates } from "./state-recording.ts";
+import { ownEntries } from "./variables.ts";
+
+const ALERTS_KEPT = 100;
+
+export interface DerivedStateOptions {
+  readonly store: StateStore;
+  readonly history: History;
+  readonly recent: RecentReadings;
+  readonly clock: Clock;
+  /** What only the records before its start need is deleted. Without it, nothing is. */
+  readonly log?: { readonly start: number };
+  readonly duplicatesOf: (device: string) => number;
+}
+
+/** What a batch of records did. */
+export interface Outcome {
+  readonly applied: readonly Applied[];
+  /** The same for the records that other nodes of the site have written. */
+  readonly copied: readonly Applied[];
+}
+
+export type Amendment = (
+  transaction: StateTransaction,
+  rowOf: (device: string) => DeviceRow,
+  recent: RecentReadings,
+) => void;
+
+interface SiteEffects extends Effects {
+  /** The clocks of the node that wrote the record. */
+  readonly clocks: RunClocks;
+  readonly isCopy: boolean;
+  readonly run: number;
+  readonly source: string | undefined;
+}
+
+export class DerivedState {
+  /** The store, with what has not been saved to it yet. */
+  readonly state: CheckpointedState;
+  readonly recent: RecentReadings;
+  readonly interpreter: Interpreter;
+  readonly rows = new Map<string, DeviceRow>();
+  readonly histograms = new Histograms();
+  readonly clocks = new SiteClocks();
+  readonly runs = new SiteRuns();
+  readonly forwarded = new Forwarded();
+  readonly holes = new Holes();
+  alerts: AlertView[] = [];
+  /** Offset of the last record applied; -1 before the first. */
+  applied = -1;
+  unsavedRecords = 0;
+  unsavedHellos = 0;
+  /** From now on, checkpoints save rows in the form that version 0.2.0 reads. */
+  savesInFull = false;
+  readonly #options: DerivedStateOptions;
+  readonly #savedRows = new SavedRows();
+  readonly #unsavedRows = new Set<DeviceRow>();
+  readonly #touchedMs = new Map<DeviceRow, number>();
+  /** Each device's count of duplicates when this process started. */
+  readonly #duplicatesBefore = new Map<string, number>();
+
+  constructor(options: DerivedStateOptions) {
+    this.#options = options;
+    this.recent = options.recent;
+    this.state = new CheckpointedState(options.store, {
+      get: (key) => this.recent.get(key),
+      save: (transaction) => this.#save(transaction),
+    });
+    this.interpreter = new Interpreter(this.state, () => options.log?.start ?? 0);
+  }
+
+  /** Reads the last checkpoint. Throws STATE_CORRUPT. */
+  load(): void {
+    const { state } = this;
+    try {
+      this.applied = Number(decodeJson(state.get(APPLIED_KEY)) ?? -1);
+      this.clocks.load(state);
+      this.interpreter.moves.load();
+      this.alerts = (decodeJson(state.get(ALERTS_KEY)) ?? []) as AlertView[];
+      for (const row of this.#savedRows.load(state).values()) {
+        dropInheritedNumbers(row);
+        this.rows.set(row.id, row);
+        this.#duplicatesBefore.set(row.id, row.counts.duplicates);
+      }
+      this.histograms.load(state);
+      this.runs.load(state);
+      this.forwarded.load(state);
+      this.holes.load(state);
+    } catch (cause) {
+      throw foreignState(cause);
+    }
+  }
+
+  duplicates(row: DeviceRow): number {
+    return (this.#duplicatesBefore.get(row.id) ?? 0) + this.#options.duplicatesOf(row.id);
+  }
+
+  /** Returns the monotonic time of the device's last applied record, or the present time if there is none. */
+  touchedMs(row: DeviceRow): number {
+    return this.#touchedMs.get(row) ?? this.#options.clock.monotonicMs();
+  }
+
+  /** Makes a change that no record here explains, and returns the rows that it has changed. */
+  async amend(work: Amendment): Promise<readonly DeviceRow[]> {
+    const touched = new Set<DeviceRow>();
+    await this.state.checkpointIf((transaction) => {
+      work(transaction, (device) => this.#touch(device, touched), this.recent);
+      for (const row of touched) this.#unsavedRows.add(row);
+      return touched.size > 0;
+    });
+    return [...touched];
+  }
+
+  /** Applies records as they were read from the log. */
+  replay(records: readonly LogRecord[]): Outcome {
+    return this.apply(
+      records
+        .filter(({ payload }) => !isCarried(payload))
+        .map(({ payload, offset }) => {
+          const { device, stamp, wallMs, body, origin, context } = decodeRecord(payload);
+          return { device, stamp, wallMs, body, origin, context, offset };
+        }),
+    );
+  }
+
+  apply(batch: readonly Positioned[]): Outcome {
+    const [applied, copied]: [Applied[], Applied[]] = [[], []];
+    const touched = new Set<DeviceRow>();
+    const byClock = new Map<RunClocks, DeviceReadings[]>();
+    const fixedReadings: DeviceReadings[] = [];
+    const byRun = new Map<SiteRun | undefined, SiteEffects>();
+    const effectsOf = (
+      transaction: StateTransaction,
+      { body }: Positioned,
+      run: SiteRun | undefined,
+    ): SiteEffects => {
+      const isCopy = run !== undefined && !run.isOwn;
+      const isFirst = body.type === "run" && body.isAfterHole !== true;
+      const gateway = isCopy ? clockOf(run) : undefined;
+      const clocks = this.clocks.of(transaction, { gateway, run: run?.run, isFirst });
+      const readings = byClock.get(clocks) ?? [];
+      byClock.set(clocks, readings);
+      const effects = {
+        state: transaction,
+        touched,
+        readings,
+        fixedReadings,
+        interpreter: this.interpreter,
+        histograms: this.histograms,
+        applied: isCopy ? copied : applied,
+        clocks,
+        isCopy,
+        run: run?.run ?? 0,
+        source: run && String(run.run),
+      };
+      byRun.set(run, effects);
+      return effects;
+    };
+    const storeReadings = (transaction: StateTransaction): void => {
+      for (const [clocks, readings] of byClock)
+        this.recent.add(transaction, readings.splice(0), clocks.current);
+      this.recent.add(transaction, fixedReadings.splice(0), OTHER_CLOCK);
+    };
+    this.state.derive((transaction) => {
+      for (const record of batch) {
+        if (record.offset <= this.applied) continue;
+        const run = this.runs.apply(record, this.applied);
+        const effects = byRun.get(run) ?? effectsOf(transaction, record, run);
+        // The earlier readings belong to the clock from before this record.
+        if (record.body.type === "clock") storeReadings(transaction);
+        if (record.body.type === "history") storeReadings(transaction);
+        this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
+        indexLogs(transaction, record, effects);
+        this.applied = record.offset;
+      }
+      storeReadings(transaction);
+    });
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const row of touched) {
+      this.#touchedMs.set(row, nowMs);
+      row.counts.duplicates = this.duplicates(row);
+      this.#unsavedRows.add(row);
+    }
+    this.unsavedRecords += batch.length;
+    for (const { body } of batch) if (body.type === "hello") this.unsavedHellos += 1;
+    return { applied, copied };
+  }
+
+  #save(transaction: StateTransaction): void {
+    transaction.put(APPLIED_KEY, encodeJson(this.applied));
+    this.recent.save(transaction, this.#options.clock.wallMs());
+    this.histograms.save(transaction);
+    this.runs.save(transaction);
+    this.forwarded.save(transaction);
+    if (this.savesInFull) this.#savedRows.saveInFull(transaction, this.#unsavedRows);
+    else this.#savedRows.save(transaction, this.#unsavedRows);
+    this.#unsavedRows.clear();
+    this.unsavedRecords = 0;
+    this.unsavedHellos = 0;
+  }
+
+  #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
+    const { body, gateway } = record;
+    if (body.type === "clock") return this.#clock(transaction, record, effects);
+    if (body.type === "run" && body.isAfterHole === true) {
+      this.holes.found(transaction, body.run);
+      this.forwarded.hole(body.run);
+    }
+    if (body.type === "run" || body.type === "joined" || body.type === "line" || body.type === "unknown")
+      return;
+    if (body.type === "forward")
+      return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) =>
+        this.#touch(device, effects.touched),
+      );
+    if (body.type === "alert") {
+      // Each node keeps only its own alerts.
+      if (effects.isCopy) return;
+      this.alerts = [body.alert, ...this.alerts.filter((alert) => !isSame(alert, body.alert))].slice(
+        0,
+        ALERTS_KEPT,
+      );
+      transaction.put(ALERTS_KEY, encodeJson(this.alerts));
+      return;
+    }
+    if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
+    const row = this.#touch(record.device, effects.touched);
+    this.interpreter.learn(transaction, row, record);
+    const clock = record.context?.clock ?? OTHER_CLOCK;
+    if (clock !== OTHER_CLOCK) effects.clocks.name(transaction, clock);
+    if (body.type === "history") {
+      // The other nodes have what this edit erases wrongly.
+      if (effects.isCopy && isOvertaken(row, body.edit, record.wallMs))
+        this.holes.save(transaction, { passed: [] });
+      const timed = { ...record, clock: clock === OTHER_CLOCK ? clock : effects.clocks.current };
+      effects.applied.push(...applyHistoryEdit({ transaction, recent: this.recent, row }, body.edit, timed));
+      return;
+    }
+    if (body.type === "device") {
+      const isKnown = row.helloBoot > 0;
+      if (!isKnown) introduce(row, body.json, effects.isCopy);
+      else if (effects.isCopy) takeNotes(row, body.json);
+      if (effects.isCopy) this.holes.resume(row, effects.run, body.json);
+      if (isKnown) return;
+    }
+    if (
+      isItsWord(row, body) &&
+      record.context?.life !== COMPUTED_LIFE &&
+      !(effects.isCopy && record.wallMs < row.lastSeenMs)
+    ) {
+      // An adapter's report has the time of its readings, which may be long before their arrival.
+      const mayBeEarlier =
+        row.model !== undefined && body.type === "message" && body.message.kind === "shadow";
+      if (!mayBeEarlier || record.wallMs > row.lastSeenMs) row.lastSeenMs = record.wallMs;
+      if (effects.isCopy && gateway !== undefined) row.heardBy = gateway;
+      else delete row.heardBy;
+      if (row.isRemoved) {
+        noteMembership(row, { isRemoved: false }, record.wallMs);
+        effects.applied.push({ type: "edited", offset: record.offset, row });
+      }
+      row.isRemoved = false;
+    }
+    keepPast(transaction, record, this.#options.history.retentionMs.raw);
+    const isFixed = record.context?.clock === OTHER_CLOCK;
+    recordStates(transaction, row, record, isFixed ? effects.fixedReadings : effects.readings);
+    applyRecord(row, record, effects);
+  }
+
+  #clock(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
+    const { body, wallMs, gateway, source } = record;
+    if (body.type !== "clock") return;
+    const { history } = this.#options;
+    const { clocks, isCopy, touched } = effects;
+    const heardBy = isCopy ? gateway : undefined;
+    const rows = [...this.rows.values()].filter((row) => row.heardBy === heardBy);
+    const now = { history, rows, wallMs };
+    const moved =
+      body.stepMs === undefined ? clocks.begin(transaction, now) : clocks.step(transaction, body.stepMs, now);
+    if (moved === undefined) return;
+    this.interpreter.moves.add(transaction, record.offset, { ...moved, wallMs, isOwn: !isCopy });
+    for (const row of this.rows.values())
+      if (moveEstimated(row, moved.clocks, moved.stepMs)) touched.add(row);
+    for (const row of rows) touched.add(row);
+    if (source === undefined || body.stepMs === undefined) return;
+    for (const row of this.rows.values()) if (moveOrigins(row, source, body.stepMs)) touched.add(row);
+  }
+
+  #touch(device: string, touched: Set<DeviceRow>): DeviceRow {
+    let row = this.rows.get(device);
+    if (row === undefined) {
+      row = newRow(device);
+      this.rows.set(device, row);
+    }
+    touched.add(row);
+    return row;
+  }
+}
+
+/**
+ * Returns whether a record shows that the device is alive. For a third-party device, which has a label,
+ * hellos and unchanged reports come from its adapter.
+ */
+function isItsWord(row: DeviceRow, body: RecordBody): boolean {
+  if (body.type === "later" || body.type === "device") return true;
+  if (body.type === "hello") return row.lastSeenMs === 0 || !body.hello.label;
+  if (body.type !== "message") return false;
+  const { message } = body;
+  if (message.kind !== "shadow" || !row.label) return true;
+  return JSON.stringify(entriesOf(message.entries)) !== JSON.stringify(ownEntries(row.reported));
+}
+
+function isSame(a: AlertView, b: AlertView): boolean {
+  return a.id === b.id && a.raisedMs === b.raisedMs;
+}

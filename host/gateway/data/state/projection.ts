@@ -1,0 +1,340 @@
+/**
+ * Keeps the derived state (derived-state.ts) up to date with the log, and decides when to make a checkpoint.
+ * Records arrive in the log's order, after their sync. Checkpoints are rare, because each one writes
+ * something for every active device. The limits below keep a restart quick and the memory small.
+ */
+
+import { isTardigradeError } from "../../../../protocols/error.ts";
+import type { Dispose, Logger, Meter } from "../../../io/seams.ts";
+import { ignoreFullDisk } from "../../../store/disk-space.ts";
+import { readBatches } from "../../../store/history/batches.ts";
+import { mergeAll } from "../../../store/history/merge.ts";
+import type { SegmentLog } from "../../../store/segment-log.ts";
+import type { StateStore } from "../../../store/state-store.ts";
+import type { Entry } from "../ingest/log-appender.ts";
+import type { Applied } from "./apply-message.ts";
+import { type Amendment, DerivedState, type DerivedStateOptions, type Outcome } from "./derived-state.ts";
+import type { DeviceRow } from "./device-row.ts";
+import { Gathering, isWaitedFor } from "./gathering.ts";
+
+/** Records in one transaction. */
+const BATCH_MAX = 2000;
+/** Above so many records waiting, the log takes no more until they are applied. */
+export const BACKLOG_MAX = 20_000;
+const READ_BYTES = 64 * 1024;
+/** Between two attempts to write the state on a full disk. */
+export const FULL_RETRY_MS = 1000;
+/** A checkpoint is made early when this many records or bytes are unsaved. */
+const UNSAVED_RECORDS_MAX = 150_000;
+const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
+/** Beyond this many devices both limits grow, or the writes would grow with the square of the fleet. */
+const LARGE_FLEET = 10_000;
+/**
+ * Hellos take long to apply again after a crash, so many of them also bring the checkpoint forward. It waits
+ * for the rest of their wave, because each checkpoint in between would save all devices so far once more.
+ */
+const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
+/** A checkpoint that is due waits this long for the next sync. */
+const NEXT_SYNC_MS = 1000;
+/** A shutdown merges the recent readings if that takes no more than a second or two. */
+const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
+
+export interface ProjectionOptions extends DerivedStateOptions {
+  readonly log: SegmentLog;
+  readonly checkpointMs: number;
+  readonly meter: Meter;
+  readonly logger: Logger;
+  /** Called with true when the disk has no room for the state, with false when it has again. */
+  readonly onFull: (full: boolean) => void;
+  readonly onApplied: (applied: readonly Applied[]) => void;
+  /** The same of what another gateway of the site has written. */
+  readonly onCopied: (applied: readonly Applied[]) => void;
+  /** Called with true when the projection falls too far behind, with false when it has caught up. */
+  readonly onBehind: (behind: boolean) => void;
+  readonly onFailed: (error: unknown) => void;
+}
+
+export class Projection {
+  readonly #options: ProjectionOptions;
+  readonly #derived: DerivedState;
+  readonly state: StateStore;
+  readonly rows: DerivedState["rows"];
+  readonly histograms: DerivedState["histograms"];
+  readonly runs: DerivedState["runs"];
+  readonly forwarded: DerivedState["forwarded"];
+  readonly interpreter: DerivedState["interpreter"];
+  readonly holes: DerivedState["holes"];
+  readonly #gathering: Gathering;
+  /** The store has the records up to this offset at least. */
+  #saved = -1;
+  #isCheckpointDue = false;
+  #waveEndsMs = Number.POSITIVE_INFINITY;
+  #stopCheckpoint: Dispose | undefined;
+  #isClosing = false;
+  #backlog: Entry[] = [];
+  #running: Promise<void> | undefined;
+  #behind = false;
+  #failed = false;
+  #closed = false;
+  /** Ends the wait for room. */
+  #wake: (() => void) | undefined;
+
+  constructor(options: ProjectionOptions) {
+    this.#gathering = new Gathering(options.clock);
+    this.#options = options;
+    const derived = new DerivedState(options);
+    this.#derived = derived;
+    this.state = derived.state;
+    this.rows = derived.rows;
+    this.histograms = derived.histograms;
+    this.runs = derived.runs;
+    this.forwarded = derived.forwarded;
+    this.interpreter = derived.interpreter;
+    this.holes = derived.holes;
+  }
+
+  get alerts(): DerivedState["alerts"] {
+    return this.#derived.alerts;
+  }
+
+  get applied(): number {
+    return this.#derived.applied;
+  }
+
+  /** Counts the records that have moved stored readings in time. Features written for 0.4.0 may read it. */
+  get clockSteps(): number {
+    return this.interpreter.moves.count;
+  }
+
+  /** The readings of earlier clocks are all in chunks, and their corrections are final. */
+  get firstClock(): number {
+    return Math.min(this.#derived.clocks.first, this.#derived.recent.firstClock(this.state));
+  }
+
+  get namedClocks(): DerivedState["clocks"]["named"] {
+    return this.#derived.clocks.named;
+  }
+
+  get failed(): boolean {
+    return this.#failed;
+  }
+
+  get backlogCount(): number {
+    return this.#backlog.length;
+  }
+
+  /** Reads the last checkpoint and applies the log after it. To be awaited before any device is served. */
+  async restore(): Promise<void> {
+    const { log, logger } = this.#options;
+    this.#derived.load();
+    this.#saved = this.applied;
+    if (this.applied >= 0 && this.applied < log.start) {
+      logger.warn(
+        "the saved state is older than the oldest record in the log, so it may lack the data of deleted records",
+        { applied: this.applied },
+      );
+    }
+    let next = Math.max(this.applied, log.start);
+    let count = 0;
+    while (next < log.syncedEnd) {
+      const { records, next: following } = await log.read(next, READ_BYTES);
+      if (records.length === 0) break;
+      const batch = records.filter((record) => record.offset > this.applied);
+      this.#count(this.#derived.replay(batch));
+      if (this.#needsCheckpoint) await this.#checkpointWhenRoom();
+      count += batch.length;
+      next = following;
+    }
+    if (count > 0) await this.#checkpointWhenRoom();
+    // On a full disk the changes wait in memory, and the log still has their records.
+    await this.state.flush().catch(ignoreFullDisk);
+    if (count > 0)
+      logger.info("the state was brought up to date from the log records after its last checkpoint", {
+        records: count,
+      });
+  }
+
+  /** Follows what the appender hands on. */
+  push(entries: readonly Entry[]): void {
+    if (this.#failed || this.#closed) return;
+    for (const entry of entries) this.#backlog.push(entry);
+    if (this.#backlog.length > BACKLOG_MAX && !this.#behind) {
+      this.#behind = true;
+      this.#options.onBehind(true);
+    }
+    if (this.#backlog.length >= BATCH_MAX || entries.some(isWaitedFor)) this.#gathering.hurry();
+    this.#running ??= this.#pump();
+  }
+
+  /** Resolves when everything pushed so far is applied. */
+  async idle(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+  }
+
+  /** Changes the state by what another gateway's has, and no record here. */
+  async amend(work: Amendment): Promise<void> {
+    const touched = await this.#derived.amend(work);
+    const offset = this.applied;
+    for (const type of ["edited", "desired"] as const)
+      if (touched.length > 0) this.#options.onCopied(touched.map((row) => ({ type, offset, row })));
+  }
+
+  /** Resolves when the state on disk has the applied records up to this offset. */
+  async saveThrough(offset: number): Promise<void> {
+    if (this.#saved < offset) await this.#checkpoint();
+    await this.state.flush();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    this.#gathering.hurry();
+    // What waits for room is in the log, and is applied at the next start.
+    if (this.#wake !== undefined) this.#closed = true;
+    this.#wake?.();
+    await this.idle();
+    this.#stopCheckpoint?.();
+    const maySave = !this.#closed && !this.#failed;
+    this.#closed = true;
+    if (maySave)
+      await this.#saveForOlderVersions().catch((error: unknown) =>
+        this.#options.logger.warn("the last checkpoint failed; the next start rebuilds it from the log", {
+          error: String(error),
+        }),
+      );
+  }
+
+  duplicates(row: DeviceRow): number {
+    return this.#derived.duplicates(row);
+  }
+
+  touchedMs(row: DeviceRow): number {
+    return this.#derived.touchedMs(row);
+  }
+
+  async #saveForOlderVersions(): Promise<void> {
+    this.#derived.savesInFull = true;
+    await this.#checkpoint();
+    const batches = readBatches(this.state);
+    const isQuick =
+      batches.reduce((sum, { bytes }) => sum + bytes, 0) <= CLOSING_MERGE.bytesMax &&
+      batches.every(({ series }) => series <= CLOSING_MERGE.seriesMax);
+    if (isQuick) await mergeAll(this.state);
+  }
+
+  async #pump(): Promise<void> {
+    try {
+      do {
+        const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
+        if (gathered !== undefined) await gathered;
+        await this.#applySome();
+        if (this.#needsCheckpoint && !this.#isClosing) await this.#checkpointAfterAcknowledgements();
+      } while (this.#batchLength() > 0);
+    } catch (error) {
+      if (this.#closed) return;
+      // Rows in memory are ahead of the store now; only a restart, which reads the log again, mends that.
+      this.#failed = true;
+      this.#backlog = [];
+      this.#options.onBehind(true);
+      this.#options.onFailed(error);
+    } finally {
+      this.#running = undefined;
+    }
+  }
+
+  /** What people changed is in the state as soon as it is on the disk: they may ask for it. */
+  get #mayGather(): boolean {
+    return !this.#isClosing && this.#backlog.length < BATCH_MAX && !this.#backlog.some(isWaitedFor);
+  }
+
+  /** A batch does not end inside a payload, or rules would see half of it. */
+  #batchLength(): number {
+    const most = Math.min(this.#backlog.length, BATCH_MAX);
+    let length = most;
+    while (this.#backlog[length - 1]?.isContinued) length -= 1;
+    return length === 0 && most === BATCH_MAX ? most : length;
+  }
+
+  async #applySome(): Promise<void> {
+    const length = this.#batchLength();
+    if (length === 0) return;
+    const { clock, checkpointMs, onBehind, onApplied, onCopied } = this.#options;
+    const batch = this.#backlog.splice(0, length);
+    this.#gathering.done();
+    const outcome = this.#derived.apply(batch);
+    this.#count(outcome);
+    if (this.#derived.unsavedHellos >= HELLO_WAVE.hellos) {
+      this.#waveEndsMs = Math.min(this.#waveEndsMs, clock.monotonicMs() + HELLO_WAVE.waitMs);
+      this.#isCheckpointDue ||= clock.monotonicMs() >= this.#waveEndsMs;
+    }
+    this.#stopCheckpoint ??= clock.alarm(checkpointMs, () => this.#checkpointSoon(), { background: true });
+    if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
+      this.#behind = false;
+      onBehind(false);
+    }
+    // The features may append records, so they are not called from inside the appender.
+    await Promise.resolve();
+    onApplied(outcome.applied);
+    if (outcome.copied.length > 0) onCopied(outcome.copied);
+  }
+
+  #count({ applied }: Outcome): void {
+    const { meter } = this.#options;
+    const count = applied.reduce((sum, one) => sum + (one.type === "readings" ? one.readings.length : 0), 0);
+    if (count > 0) meter.count("tardigrade_readings_total", undefined, count);
+    const dropped = applied.reduce((sum, one) => sum + (one.type === "drop" ? one.count : 0), 0);
+    if (dropped > 0) meter.count("tardigrade_dropped_readings_total", undefined, dropped);
+  }
+
+  get #needsCheckpoint(): boolean {
+    const { unsavedRecords, state, recent } = this.#derived;
+    const factor = Math.max(1, this.rows.size / LARGE_FLEET);
+    if (this.#isCheckpointDue || unsavedRecords >= factor * UNSAVED_RECORDS_MAX) return true;
+    return state.unsavedBytes + recent.unsavedBytes >= factor * UNSAVED_BYTES_MAX;
+  }
+
+  /**
+   * A checkpoint blocks the event loop, so it is best made just after a shared sync has been acknowledged.
+   */
+  #checkpointSoon(): void {
+    this.#isCheckpointDue = true;
+    this.#stopCheckpoint = this.#options.clock.alarm(NEXT_SYNC_MS, () => this.push([]), { background: true });
+  }
+
+  async #checkpointAfterAcknowledgements(): Promise<void> {
+    await new Promise<void>((resolve) => this.#options.clock.alarm(0, resolve));
+    await this.#checkpointWhenRoom();
+    // A store that writes behind should do so now, too. If that fails, a later checkpoint reports it.
+    this.state.flush().catch(() => undefined);
+  }
+
+  async #checkpoint(): Promise<void> {
+    const { applied } = this;
+    this.#stopCheckpoint?.();
+    this.#stopCheckpoint = undefined;
+    this.#isCheckpointDue = false;
+    this.#waveEndsMs = Number.POSITIVE_INFINITY;
+    await this.#derived.state.checkpoint();
+    this.#saved = applied;
+  }
+
+  /** While the store is full, no more records are applied. They wait in the log. */
+  async #checkpointWhenRoom(): Promise<void> {
+    const { clock, onFull } = this.#options;
+    for (let isFull = false; ; ) {
+      try {
+        await this.#checkpoint();
+        if (isFull) onFull(false);
+        return;
+      } catch (error) {
+        if (this.#isClosing || !isTardigradeError(error) || error.code !== "DISK_FULL") throw error;
+        if (!isFull) onFull(true);
+        isFull = true;
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+          clock.alarm(FULL_RETRY_MS, resolve);
+        });
+        this.#wake = undefined;
+      }
+    }
+  }
+}

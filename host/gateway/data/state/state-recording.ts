@@ -1,0 +1,70 @@
+/**
+ * Turns a device's reports, each of which has all of its states, into points for those that have changed.
+ *
+ * The nodes of a site apply each other's runs in any order, and must still store the same points. So a report
+ * is compared only with the one before it in the same run. After a hello it is stored whole, because another
+ * node may have served the device in between. Readers skip the points that repeat a value.
+ *
+ *   gateway/last-reports/DEVICE   JSON: the last report of each recent run
+ */
+
+import type { DeviceReadings } from "../../../store/history/recent.ts";
+import { DAY_MS, seriesOfState } from "../../../store/history/streams.ts";
+import type { StateTransaction } from "../../../store/state-store.ts";
+import type { Positioned } from "./apply-message.ts";
+import { decodeJson, encodeJson } from "./checkpoint.ts";
+import { type DeviceRow, entriesOf } from "./device-row.ts";
+import { ABSENT_CODE, codeOf, keepWords } from "./state-codes.ts";
+import { isVariable } from "./variables.ts";
+
+const PREFIX = "gateway/last-reports/";
+/** The next report of a run that has been forgotten is stored whole. */
+const RUNS_MAX = 4;
+/** A report is stored whole after this time, so that a state which never changes outlives the retention. */
+const WHOLE_EVERY_MS = 30 * DAY_MS;
+
+interface LastReport {
+  readonly source?: string | undefined;
+  readonly wholeMs: number;
+  readonly codes: Readonly<Record<string, number>>;
+}
+
+/** Adds the points of a record to `points`. They have the record's time. */
+export function recordStates(
+  transaction: StateTransaction,
+  row: DeviceRow,
+  { body, source, wallMs }: Positioned,
+  points: DeviceReadings[],
+): void {
+  const report = body.type === "message" && body.message.kind === "shadow" ? body.message : undefined;
+  if (report === undefined && (body.type !== "hello" || source === undefined)) return;
+  if (row.stateWords === undefined && !report?.entries.length) return;
+  const key = PREFIX + row.id;
+  const reports = (decodeJson(transaction.get(key)) ?? []) as LastReport[];
+  const others = reports.filter((one) => one.source !== source);
+  if (report === undefined) {
+    if (others.length < reports.length) transaction.put(key, encodeJson(others));
+    return;
+  }
+  const last = reports.find(
+    (one) => one.source === source && Math.abs(wallMs - one.wholeMs) < WHOLE_EVERY_MS,
+  );
+  row.stateWords ??= {};
+  const codes: Record<string, number> = {};
+  const changed: [state: string, code: number][] = [];
+  for (const [state, value] of Object.entries(entriesOf(report.entries))) {
+    const code = codeOf(value);
+    if (last?.codes[state] !== code) {
+      if (!keepWords(row.stateWords, state, [value])) continue;
+      changed.push([state, code]);
+    }
+    codes[state] = code;
+  }
+  for (const state of Object.keys(last?.codes ?? row.stateWords))
+    if (!Object.hasOwn(codes, state) && !isVariable(row.reported, state)) changed.push([state, ABSENT_CODE]);
+  if (changed.length === 0) return;
+  const next = { source, wholeMs: last?.wholeMs ?? wallMs, codes };
+  transaction.put(key, encodeJson([...others, next].slice(-RUNS_MAX)));
+  const readings = changed.map(([state, value]) => ({ metric: seriesOfState(state), timeMs: wallMs, value }));
+  points.push({ device: row.id, readings });
+}

@@ -1,0 +1,121 @@
+/** What the gateway shows of a device, from its row. */
+
+import { errorCodeOf } from "../../../../protocols/error.ts";
+import type { MetricMeaning } from "../../../model/device-model.ts";
+import type { DeviceState, DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
+import { conflictsOf } from "./desired-replica.ts";
+import { firmwareOf } from "./device-firmware.ts";
+import type { DeviceRow } from "./device-row.ts";
+import { declaredStatesOf, labelled, type Meanings } from "./meanings.ts";
+import { shownDesired } from "./shown-desired.ts";
+
+export function summaryOf(
+  row: DeviceRow,
+  live: { readonly state: DeviceState; readonly duplicates: number; readonly withoutMetrics?: boolean },
+  meanings: Meanings,
+): DeviceSummary {
+  const firmware = firmwareOf(row);
+  return {
+    id: row.id,
+    state: live.state,
+    board: row.board,
+    app: row.app,
+    version: row.version,
+    boot: row.boot,
+    seq: row.seq,
+    lastSeenMs: row.lastSeenMs,
+    metrics: live.withoutMetrics ? [] : metricsOf(row, meanings),
+    ...modelOf(row),
+    ...statesOf(row, meanings),
+    ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
+    commands: row.commands,
+    ...(row.arguments?.length ? { arguments: row.arguments } : {}),
+    ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
+    ...(row.chipId ? { chipId: row.chipId } : {}),
+    ...labelOf(row),
+    ...(row.tags?.length ? { tags: row.tags } : {}),
+    ...(row.place ? { place: row.place } : {}),
+    ...(row.isOutOfService && { isOutOfService: true }),
+    ...(row.resources ? { resources: row.resources } : {}),
+    ...(firmware && { firmware }),
+    pins: row.pins,
+    counts: { ...row.counts, duplicates: live.duplicates },
+  };
+}
+
+/** Returns the name that a user has given, or else the device's own, unless the id spells exactly that. */
+export function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: string } {
+  if (givenLabel) return { label: givenLabel };
+  return label && !id.endsWith(label) ? { label } : {};
+}
+
+function modelOf(row: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "metrics"> {
+  const { metrics: _, switches: _switches, ...rest } = row.model ?? {};
+  const events = row.valueLabels && row.model?.events?.map((event) => labelled(event, row, event.name));
+  return events === undefined ? rest : { ...rest, events };
+}
+
+/** Returns the declared states, and those others that have been given a meaning. */
+function statesOf(row: DeviceRow, meanings: Meanings): Pick<DeviceSummary, "states"> {
+  const declared = new Set(declaredStatesOf(row)?.map(({ name }) => name));
+  const states = [...new Set([...declared, ...Object.keys(row.reported.entries)])]
+    .map((name) => meanings.ofState(row, name))
+    .filter(
+      (state) => declared.has(state.name) || (state.class ?? state.label ?? state.isReadOnly) !== undefined,
+    );
+  return states.length === 0 ? {} : { states };
+}
+
+/** Those of the newest hello in its order, with the newest reading; then what older apps measured. */
+function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
+  const listed = row.boots.find((boot) => boot.boot === row.helloBoot)?.metrics ?? [];
+  const names = new Set(listed.map((metric) => metric.name));
+  const fields = new Map(
+    row.model?.metrics.map(({ name, field }) => [name, field === undefined ? {} : { field }]),
+  );
+  const summary = (name: string, unit: string): MetricSummary => ({
+    name,
+    unit,
+    ...fields.get(name),
+    ...shownMeaning(meanings.ofMetric(row, name, unit), row),
+    ...newest(row, name),
+  });
+  const metrics = listed.map(({ name, unit }) => summary(name, unit));
+  for (const [name, { unit }] of Object.entries(row.values)) {
+    if (!names.has(name)) metrics.push(summary(name, unit));
+  }
+  return metrics;
+}
+
+/** A board's plain measurement is listed without a kind, exactly as in earlier versions. */
+function shownMeaning(meaning: MetricMeaning, { model }: DeviceRow): MetricMeaning {
+  return model === undefined &&
+    meaning.kind === "measurement" &&
+    (meaning.class ?? meaning.label) === undefined
+    ? {}
+    : meaning;
+}
+
+function newest(row: DeviceRow, name: string): { readonly value?: number; readonly timeMs?: number } {
+  const known = row.values[name];
+  return known === undefined ? {} : { value: known.value, timeMs: known.timeMs };
+}
+
+/** The retained JSON of `tardi/<site>/<device>`. */
+export function stateJson(row: DeviceRow, state: DeviceState): string {
+  return JSON.stringify({
+    state,
+    board: row.board,
+    app: row.app,
+    version: row.version,
+    metrics: row.values,
+    ...shownDesired(row),
+    reported: row.reported.entries,
+    ...conflictsOf(row),
+    desiredVersion: row.desired.version,
+    reportedVersion: row.reported.version,
+    boot: row.boot,
+    seq: row.seq,
+    lastSeen: row.lastSeenMs,
+  });
+}

@@ -1,0 +1,36 @@
+/** Alarms by name, one each. */
+import type { Clock, Dispose } from "../../../io/seams.ts";
+
+export class NamedAlarms {
+  readonly #clock: Clock;
+  readonly #waiting = new Map<string, Dispose>();
+  #isClosed = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Changes nothing while one of that name waits. */
+  once(name: string, delayMs: number, call: () => void): void {
+    if (this.#isClosed || this.#waiting.has(name)) return;
+    const stop = this.#clock.alarm(
+      delayMs,
+      () => {
+        this.#waiting.delete(name);
+        call();
+      },
+      { background: true },
+    );
+    this.#waiting.set(name, stop);
+  }
+
+  cancel(name: string): void {
+    this.#waiting.get(name)?.();
+    this.#waiting.delete(name);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const name of [...this.#waiting.keys()]) this.cancel(name);
+  }
+}

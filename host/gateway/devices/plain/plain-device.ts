@@ -1,0 +1,424 @@
+/** One third-party MQTT device: takes what its messages say, and passes it on to its adapter. */
+
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Delivery } from "../../../io/seams.ts";
+import { MODEL_VALUES_MAX, type StateModel } from "../../../model/device-model.ts";
+import { isOld } from "../../data/old-values.ts";
+import { BACKFILL_DAYS, type ProxyHost, type ProxyPort } from "../links/proxy-port.ts";
+import { ClockBehind } from "./clock-behind.ts";
+import { type ControlledDevice, Controller } from "./controls.ts";
+import type { Control, Decoded, DecodedReading, DecodedState, Decoder } from "./decoder.ts";
+import { DeviceValues } from "./device-values.ts";
+import type { KeptMessages } from "./kept-messages.ts";
+import { type Arrival, CLOCK_SLACK_MS, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
+import { labelOf } from "./names.ts";
+import { type CheckedDevice, StoredStates } from "./stored-states.ts";
+import { encoderOf, Switches } from "./switches.ts";
+
+export const TOO_MANY =
+  `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
+  "to keep with a rule under plain.rules.";
+/** A stored time is rounded, so it may be this much before the time that the payload gave. */
+const ROUNDING_MS = 2;
+
+export interface PlainDeviceOptions {
+  readonly id: string;
+  readonly host: ProxyHost;
+  readonly decoder: Decoder;
+  readonly messages: KeptMessages;
+  readonly onReleased: () => void;
+}
+
+/** What is known about the device beside its messages. */
+export interface Identity {
+  readonly address: string | undefined;
+  /** The id of its bridge. */
+  readonly via: string | undefined;
+}
+
+export class PlainDevice implements ControlledDevice, CheckedDevice {
+  readonly id: string;
+  readonly app: string;
+  readonly decoder: Decoder;
+  readonly port: ProxyPort;
+  readonly values: DeviceValues;
+  readonly messages: KeptMessages;
+  readonly controls = new Map<string, Control>();
+  readonly switches: Switches;
+  readonly states: Record<string, Value> = {};
+  name = "";
+  address: string | undefined;
+  via: string | undefined;
+  zoneMs?: number;
+  readonly #host: ProxyHost;
+  /** When each state was true. After a restart, the time of the newest reading stands in for that. */
+  readonly #stateTimes = new Map<string, number>();
+  /** The newest time that a live message had. */
+  #newestMs: number;
+  /** Its value at the start, which is the time of the newest stored reading. */
+  readonly #storedMs: number;
+  #clockBehind: ClockBehind | undefined;
+  /** It is made at the first write, because most devices never get one. */
+  #controller: Controller | undefined;
+  /** It exists only in a site whose nodes store states where they enter. */
+  #stored: StoredStates | undefined;
+  #version = "";
+  #isReported = false;
+  #hasMissedStates = false;
+  #hasOverflowed = false;
+  #hasDoubted = false;
+  /** The last message with states was from a backlog. */
+  #isOld = false;
+  /** When its bridge last heard it, by the bridge's own word. */
+  #bridgeHeardMs: number | undefined;
+
+  /** Throws DEVICE_LIMIT, or CONFIG_INVALID if the id is taken. */
+  constructor({ id, host, decoder, messages, onReleased }: PlainDeviceOptions, { app }: Decoded) {
+    this.id = id;
+    this.app = app;
+    this.decoder = decoder;
+    this.messages = messages;
+    this.#host = host;
+    const silentSeconds = decoder.silentSecondsOf?.(app);
+    this.port = host.device(
+      id,
+      {
+        onWrite: (write) => this.#control().write(write),
+        onCommand: (command, args, withinMs) => this.#control().command(command, args, withinMs),
+        onReportWanted: () => {
+          if (this.#stored === undefined || !host.serves(id)) return;
+          if (this.#stored.isSettled) this.#takeStoredStates([]);
+          this.#stored.repeat();
+        },
+        onReleased: () => {
+          this.#stored?.settle();
+          this.#clockBehind?.end();
+          messages.clear();
+          onReleased();
+        },
+      },
+      { isFree: true, ...(silentSeconds && { silenceMs: 1000 * silentSeconds }) },
+    );
+    const known = host.known(id);
+    this.values = new DeviceValues(known);
+    this.switches = new Switches(known?.model?.switches);
+    const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
+    this.#newestMs = newestMs;
+    this.#storedMs = newestMs;
+    this.#loadStates();
+  }
+
+  /** Notes that another node has stored some of the device's states, so those of this object are outdated. */
+  missedStates(): void {
+    this.#stored?.settle();
+    this.#hasMissedStates = true;
+    this.#isReported = false;
+    this.port.forgetReport?.();
+  }
+
+  modelOf(state: string): StateModel | undefined {
+    return this.values.model.states.find(({ name }) => name === state);
+  }
+
+  /** Notes that the device's description has changed. */
+  redeclared(): void {
+    this.switches.lookAgain();
+    if (this.#host.serves(this.id)) this.#controller?.timers.redeclared();
+  }
+
+  /**
+   * Returns the message with the numbers moved to its states that an earlier description declared as such.
+   */
+  sorted(decoded: Decoded): Decoded {
+    if (!decoded.readings.some((reading) => this.values.isState(reading))) return decoded;
+    const states = decoded.readings
+      .filter((reading) => this.values.isState(reading))
+      .map(
+        ({ metric, field = metric, value }): DecodedState => ({
+          name: metric,
+          field,
+          value,
+          isUndeclared: true,
+        }),
+      );
+    const readings = decoded.readings.filter((reading) => !this.values.isState(reading));
+    return { ...decoded, readings, states: [...decoded.states, ...states] };
+  }
+
+  /** Adds the message's values to the model, and describes the device again if anything has changed. */
+  describe(decoded: Decoded, { address, via = this.via }: Identity): void {
+    const { values } = this;
+    const { board, app, name, version = this.#version, isDiscovered } = decoded;
+    const dropped = decoded.readings
+      .map((reading) => values.dropSetting(reading))
+      .filter((name) => name !== undefined);
+    for (const state of dropped) delete this.states[state];
+    for (const reading of decoded.readings) values.place(reading);
+    if (name !== this.name) this.switches.lookAgain();
+    let hasNewSwitch = false;
+    for (const state of decoded.states) {
+      const model = values.state(state);
+      // A node that only stores this message may have to switch the device before its next one.
+      if (model && state.control !== undefined) this.controls.set(model.name, state.control);
+      if (
+        model &&
+        typeof state.value === "boolean" &&
+        this.switches.take(
+          model.name,
+          state.control ?? encoderOf(this.decoder, { family: app, name, address }, model),
+        )
+      )
+        hasNewSwitch = true;
+    }
+    for (const event of decoded.events ?? []) values.event(event);
+    for (const event of decoded.possibleEvents ?? []) values.event(event);
+    const isSame =
+      name === this.name && version === this.#version && address === this.address && via === this.via;
+    if (!values.takeChanged() && isSame && !hasNewSwitch) return;
+    [this.name, this.#version, this.address, this.via] = [name, version, address, via];
+    values.absorb(this.#host.known(this.id)?.model);
+    const { metrics, states, events } = values.model;
+    this.port.describe({
+      board,
+      app,
+      version,
+      label: labelOf(name),
+      commands: ["set"],
+      metrics,
+      ...(states.length === 0 ? {} : { states }),
+      ...(events.length === 0 ? {} : { events }),
+      ...(this.switches.all.length > 0 && { switches: this.switches.all }),
+      ...(address === undefined ? {} : { address }),
+      ...(via === undefined ? {} : { via }),
+      ...(isDiscovered ? { isDiscovered } : {}),
+    });
+    this.#isReported = false;
+    if (dropped.length > 0 && this.#host.serves(this.id)) this.storeStates();
+  }
+
+  /**
+   * Returns "repeated" if a bridge is sending values that it has sent before. "old" values are new to the
+   * gateway, but the bridge heard them long ago, so they do not show that the device is alive.
+   */
+  freshnessOf({ cached, time, readings, states, events = [] }: Decoded, arrivedMs: number): Freshness {
+    if (cached === undefined) return "fresh";
+    const stored = (): Readonly<Record<string, { value: number; timeMs: number }>> =>
+      this.#host.known(this.id)?.values ?? {};
+    if (cached === "timed" && time !== undefined) {
+      const newestMs = (): number => Math.max(0, ...Object.values(stored()).map(({ timeMs }) => timeMs));
+      const beforeMs = this.#bridgeHeardMs;
+      this.#bridgeHeardMs = time.ms;
+      if (events.length > 0) return "fresh";
+      if (beforeMs !== undefined && time.ms !== beforeMs) return "fresh";
+      if (time.ms <= arrivedMs - BACKFILL_DAYS * 86_400_000) return "repeated";
+      if (beforeMs === undefined && time.ms > newestMs() + ROUNDING_MS)
+        return time.ms < arrivedMs - CLOCK_SLACK_MS ? "old" : "fresh";
+      // The time may be in whole seconds, and a sensor sends its values in several messages.
+    }
+    const last = stored();
+    const isSameReading = (reading: DecodedReading): boolean => {
+      const placed = this.values.place(reading);
+      return placed !== undefined && last[placed.metric.name]?.value === placed.value;
+    };
+    const isSameState = (state: DecodedState): boolean =>
+      this.states[this.values.state(state)?.name ?? ""] === state.value;
+    const isSame = events.length === 0 && readings.every(isSameReading) && states.every(isSameState);
+    return isSame ? "repeated" : "fresh";
+  }
+
+  /** Stores the message's readings and events. It must come before report(), which changes the states. */
+  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs, receipt }: Storing): void {
+    const { id, port, values } = this;
+    const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
+    const timeOf = (own: MessageTime): number | undefined | "old" => {
+      if (own.isTooOld) counts.old += 1;
+      else if (isLate && own.timeMs === undefined) counts.late += 1;
+      return own.isTooOld ? "old" : (own.timeMs ?? defaultMs);
+    };
+    // A value can arrive within the millisecond that it states.
+    const isDeviceTime = ({ timeMs }: MessageTime, statedMs: number | undefined): boolean =>
+      timeMs !== undefined && (timeMs !== arrivedMs || timeMs === statedMs);
+    for (const reading of readings) {
+      const placed = values.place(reading);
+      const own = reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs);
+      const timeMs = timeOf(own);
+      if (placed === undefined) leftOut.push(reading.metric);
+      else if (timeMs !== "old")
+        port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own, reading.timeMs));
+    }
+    for (const event of events) {
+      const name = values.event(event)?.name;
+      const own = event.timeMs === undefined ? time : timeOfReading(event.timeMs, arrivedMs);
+      const timeMs = timeOf(own);
+      if (name === undefined) leftOut.push(event.name);
+      else if (timeMs !== "old") port.event(name, event.value, timeMs, isDeviceTime(own, event.timeMs));
+    }
+    if (time.isDoubtful && !this.#hasDoubted) {
+      this.#hasDoubted = true;
+      this.#host.monitor.report("CLOCK_DRIFT", {
+        component: "plain",
+        device: id,
+        message: `${id}: ${time.note}`,
+      });
+    }
+    if (counts.late > 0) port.cameLate?.(counts.late);
+    if (counts.old > 0)
+      this.#host.discards.add({
+        sender: { device: id },
+        count: counts.old,
+        unit: "reading",
+        reason: TOO_OLD,
+      });
+    if (receipt && counts.old + leftOut.length > 0) receipt.loss = counts.old > 0 ? TOO_OLD : TOO_MANY;
+    this.#leftOut(leftOut);
+  }
+
+  /** Returns the message without the events that it only repeats. */
+  withNewEvents(decoded: Decoded): Decoded {
+    if (!decoded.events?.some(({ countedBy }) => countedBy !== undefined)) return decoded;
+    const events = decoded.events.filter(({ countedBy }) => {
+      const count = decoded.states.find(({ field }) => field === countedBy);
+      return count === undefined || this.states[this.values.state(count)?.name ?? ""] !== count.value;
+    });
+    return { ...decoded, events };
+  }
+
+  /** Returns the time of a live message. That is its arrival if the device's clock has fallen back. */
+  timeOfLive({ states, time, readings }: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+    // Some of its readings are timed by their arrival, so the stored time says nothing about its clock.
+    if (time === undefined && readings.length > 0 && this.#newestMs === this.#storedMs) this.#newestMs = 0;
+    if (time === undefined || stated.isTooOld) return stated;
+    const { timeMs = arrivedMs } = stated;
+    if (timeMs >= Math.min(this.#newestMs - ROUNDING_MS, arrivedMs)) {
+      this.#clockBehind?.end();
+      this.#clockBehind = undefined;
+      this.#newestMs = timeMs;
+      return stated;
+    }
+    const losesState = states.some((state) => {
+      const name = this.values.state(state)?.name ?? "";
+      return timeMs < (this.#stateTimes.get(name) ?? 0) && this.states[name] !== state.value;
+    });
+    this.#clockBehind ??= new ClockBehind(this.id, this.#host.monitor);
+    if (!this.#clockBehind.isPresent(timeMs, arrivedMs, losesState)) return stated;
+    this.#newestMs = arrivedMs;
+    return { note: "The device's clock has fallen back, so the time of arrival counts." };
+  }
+
+  /**
+   * `timeMs` is when the message's states were true. An older message does not replace a newer one's.
+   * `live` is absent unless the message was published just now, and this node attends to the device.
+   * `storeAt` is absent unless the node that the device is connected to stores its states.
+   */
+  report(
+    { states, cached, uptimeMs }: Decoded,
+    timeMs: number,
+    live?: Freshness,
+    storeAt?: Delivery["storeAt"],
+  ): void {
+    let fresh: Record<string, Value> | undefined;
+    let hasRestarted = false;
+    const [taken, leftOut] = [[] as string[], [] as string[]];
+    const nowMs = this.#host.clock.wallMs();
+    if (this.#hasMissedStates) this.#loadStates();
+    for (const state of states) {
+      const name = this.values.state(state)?.name;
+      if (name === undefined) {
+        leftOut.push(state.name);
+        continue;
+      }
+      const ownMs = Math.min(state.timeMs ?? timeMs, timeMs);
+      // A clock that was set back must not freeze the state.
+      const knownMs = this.#stateTimes.get(name) ?? 0;
+      if (ownMs < knownMs && knownMs <= nowMs) continue;
+      this.#stateTimes.set(name, ownMs);
+      const isFresh = live === "fresh" && !isOld(nowMs - ownMs);
+      if (isFresh || (live && cached && this.#controller?.isAnswer(name, state.value))) {
+        fresh ??= {};
+        fresh[name] = state.value;
+      }
+      // A default may be months old. Only a change to it shows a restart.
+      if (state.isDefault && this.states[name] === !state.value) hasRestarted = true;
+      if (this.states[name] !== state.value) this.#isReported = false;
+      this.states[name] = state.value;
+      taken.push(name);
+    }
+    if (this.#stored?.isSettled && states.length > 0) this.#takeStoredStates(taken);
+    if (storeAt !== "elsewhere") this.#leftOut(leftOut);
+    const isNow = live === "fresh" && !isOld(nowMs - timeMs);
+    this.#observe(fresh, isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined);
+    if (states.length === 0) return;
+    const wasOld = this.#isOld;
+    this.#isOld = isOld(nowMs - timeMs);
+    if (this.#isReported && (!wasOld || this.#isOld)) return;
+    if (storeAt !== undefined) this.#stored ??= new StoredStates(this.#host, this);
+    this.#stored?.changed();
+    if (storeAt !== "elsewhere") return this.storeStates();
+    this.port.forgetReport?.(this.#readOnly());
+    this.#isReported = true;
+  }
+
+  storeStates(): void {
+    this.port.report(this.states, this.#readOnly(), this.#isOld);
+    this.#isReported = true;
+  }
+
+  /** Takes what other nodes may have stored meanwhile, except for the states that were just sent. */
+  #takeStoredStates(sent: readonly string[]): void {
+    const known = this.#host.known(this.id);
+    for (const { name } of known?.model?.states ?? []) {
+      const value = known?.reported?.[name];
+      if (value === undefined || typeof value === "function" || value === this.states[name]) continue;
+      if (sent.includes(name)) this.#isReported = false;
+      else this.states[name] = value;
+    }
+  }
+
+  /** A device that has a topic for each state does not repeat them all for a node that begins to serve it. */
+  #loadStates(): void {
+    const known = this.#host.known(this.id);
+    this.#hasMissedStates = false;
+    for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
+      const value = known?.reported?.[name];
+      if (value === undefined || typeof value === "function") continue;
+      this.states[name] = value;
+      if (!this.#stateTimes.has(name)) this.#stateTimes.set(name, this.#storedMs);
+    }
+  }
+
+  #observe(states: Readonly<Record<string, Value>> | undefined, uptimeMs: number | undefined): void {
+    if (states !== undefined) this.#controller?.observed(states);
+    if (states !== undefined || uptimeMs !== undefined)
+      this.port.observed?.({ states: states ?? {}, uptimeMs });
+  }
+
+  #control(): Controller {
+    this.#controller ??= new Controller(this.#host, this);
+    return this.#controller;
+  }
+
+  #readOnly(): string[] {
+    return this.values.model.states.filter(({ isReadOnly }) => isReadOnly).map(({ name }) => name);
+  }
+
+  #leftOut(names: readonly string[]): void {
+    if (names.length === 0) return;
+    const { meter, discards, monitor } = this.#host;
+    const listed = `${names.slice(0, 3).join(", ")}${names.length > 3 ? " and others" : ""}`;
+    const reason = `These values are not stored: ${listed}. ${TOO_MANY}`;
+    meter.count("tardigrade_plain_metrics_left_out_total", undefined, names.length);
+    discards.add({ sender: { device: this.id }, count: names.length, unit: "reading", reason });
+    if (!this.#hasOverflowed)
+      monitor.report("READINGS_DISCARDED", { component: "plain", device: this.id, message: reason });
+    this.#hasOverflowed = true;
+  }
+}
+
+export type Freshness = "fresh" | "old" | "repeated";
+
+export interface Storing extends Arrival {
+  readonly time: MessageTime;
+  readonly receipt?: Delivery["receipt"];
+  /** The time of values that have none. It is undefined for now. */
+  readonly defaultMs: number | undefined;
+}

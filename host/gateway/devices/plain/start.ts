@@ -1,0 +1,21 @@
+/** Loads the decoders that the section `plain` asks for. */
+import type { Static } from "typebox";
+import type { MachineServices } from "../../feature-api/start-parts.ts";
+import type { Plain } from "./config.ts";
+import { decodersOf } from "./families.ts";
+import { PlainSource } from "./plain-source.ts";
+import { type RuleSet, ruleDecoder } from "./rule.ts";
+
+export async function plainSource(
+  { families, topics = {}, rules, controls, plugins }: Static<typeof Plain>,
+  machine: MachineServices,
+): Promise<PlainSource> {
+  const own = rules.length === 0 ? [] : [ruleDecoder({ rules, controls } as RuleSet)];
+  const engine = families.includes("homeassistant") ? await import("../../../io/templates.ts") : undefined;
+  const known = decodersOf(families, { topics, ...(engine && { templates: engine.openTemplates() }) });
+  return new PlainSource([
+    ...own,
+    ...known,
+    ...(plugins.length === 0 ? [] : await machine.loadPlugins(plugins)),
+  ]);
+}

@@ -1,7 +1,0 @@
-/** Changes the settings of a group as one transaction, and looks up what a device was at a time. */
-import { declareFeature } from "../../declaration.ts";
-import { OPERATIONS } from "./operations.ts";
-
-export const apply = declareFeature({
-  operations: OPERATIONS,
-});

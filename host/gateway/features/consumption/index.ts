@@ -1,5 +1,0 @@
-/** Consumption: how much a meter has counted in each hour, day or month of the site's time zone. */
-import { declareFeature } from "../../declaration.ts";
-import { OPERATIONS } from "./operations.ts";
-
-export const consumption = declareFeature({ operations: OPERATIONS });

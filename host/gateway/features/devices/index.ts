@@ -1,9 +1,0 @@
-/** Devices: what the gateway has stored about each, and what users note about them. */
-import { configSection, declareFeature } from "../../declaration.ts";
-import { checkMeanings, Meanings } from "./config.ts";
-import { OPERATIONS } from "./operations.ts";
-
-export const devices = declareFeature({
-  operations: OPERATIONS,
-  sections: { meanings: configSection({ schema: Meanings, check: checkMeanings }) },
-});

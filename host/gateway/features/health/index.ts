@@ -1,7 +1,0 @@
-/** Health: how the gateway, its site and its devices are, and how they have been. */
-import { declareFeature } from "../../declaration.ts";
-import { OPERATIONS } from "./operations.ts";
-
-export const health = declareFeature({
-  operations: OPERATIONS,
-});

@@ -1,7 +1,0 @@
-/** Shadows: the settings that a device should have, and those that it reports. */
-import { declareFeature } from "../../declaration.ts";
-import { OPERATIONS } from "./operations.ts";
-
-export const shadows = declareFeature({
-  operations: OPERATIONS,
-});

@@ -1,0 +1,7 @@
+/** Changes the settings of a group as one transaction, and looks up what a device was at a time. */
+import { declareFeature } from "../../feature-api/declaration.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const apply = declareFeature({
+  operations: OPERATIONS,
+});

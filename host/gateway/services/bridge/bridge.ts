@@ -1,0 +1,285 @@
+/**
+ * The gateway's own topics: `bridge/request/<verb>` answered on `bridge/response/<verb>` with the same
+ * `transaction`, and the retained `bridge/state`, `info`, `devices`, `health`. Whoever can speak MQTT can ask
+ * what HTTP answers.
+ */
+
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { bridgeTopic } from "../../../../protocols/topic.ts";
+import { type Audit, audited } from "../../../access/audit.ts";
+import { NODES_ONLY } from "../../../access/principal.ts";
+import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
+import type { Broker, Clock, Delivery, Dispose } from "../../../io/seams.ts";
+import { reported } from "../../../model/group-report.ts";
+import type { ListedOperation } from "../../../model/operations/operation.ts";
+import { codeOf } from "../../../model/ports.ts";
+import type { GroupRun } from "../../../model/service/groups.ts";
+import type { GatewayService } from "../../../model/service/service.ts";
+import { VERBS } from "../../assembly/operation-table.ts";
+import type { ErrorMonitor } from "../../data/errors/error-monitor.ts";
+import type { OwnershipGate } from "../../data/storing/ownership-gate.ts";
+import type { Dispatcher, Forwarded } from "../../feature-api/dispatcher.ts";
+import type { Feature } from "../../feature-api/feature.ts";
+import { StateTopics } from "../devices/state-topics.ts";
+import { withoutHarmlessFields } from "./ignored-fields.ts";
+import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
+import {
+  auditEntryOf,
+  errorResponse,
+  okResponse,
+  outcomeOf,
+  type Response,
+  VERB_PATTERN,
+} from "./responses.ts";
+
+/** Requests being answered; commands may take long. */
+export const REQUESTS_MAX = 64;
+
+/**
+ * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
+ * once for each.
+ */
+const DEVICE_LIST_MS = 1000;
+
+export function bridge(options: {
+  readonly audit: Pick<Audit, "add"> | undefined;
+  readonly refusesAdminRequests: boolean;
+}): Feature {
+  return async ({ site, clock, broker, monitor, ownership, queries, operations }) => {
+    const open = new Bridge({ ...options, site, clock, broker, monitor, ownership, queries, operations });
+    const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
+    const isDue = heartbeatDue(clock);
+    const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
+    return {
+      name: "bridge",
+      request: (delivery) => open.request(delivery),
+      applied: (applied) => {
+        if (applied.some(({ type }) => type === "hello" || type === "edited")) list.changed("");
+      },
+      presence: () => list.changed(""),
+      presenceElsewhere: () => list.changed(""),
+      brokerUp: () => open.announce(),
+      ownershipGained: () => open.announce(),
+      tick: () => {
+        if (isDue()) open.health();
+      },
+      close: stopWatching,
+      closed: () => {
+        list.close();
+        open.offline();
+      },
+    };
+  };
+}
+
+export class Bridge {
+  readonly #site: string;
+  readonly #clock: Clock;
+  readonly #broker: Broker;
+  readonly #queries: GatewayService;
+  readonly #monitor: ErrorMonitor;
+  readonly #audit: Pick<Audit, "add"> | undefined;
+  readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
+  readonly #operations: Dispatcher;
+  readonly #refusesAdminRequests: boolean;
+  #running = 0;
+
+  constructor(options: {
+    readonly site: string;
+    readonly clock: Clock;
+    readonly broker: Broker;
+    readonly queries: GatewayService;
+    readonly operations: Dispatcher;
+    readonly monitor: ErrorMonitor;
+    readonly refusesAdminRequests: boolean;
+    readonly audit?: Pick<Audit, "add"> | undefined;
+    readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
+  }) {
+    this.#ownership = options.ownership;
+    this.#audit = options.audit;
+    this.#refusesAdminRequests = options.refusesAdminRequests;
+    this.#site = options.site;
+    this.#clock = options.clock;
+    this.#broker = options.broker;
+    this.#queries = options.queries;
+    this.#operations = options.operations;
+    this.#monitor = options.monitor;
+  }
+
+  /** A publish on bridge/request/<verb>. Never throws. */
+  request(delivery: Delivery): void {
+    const { topic, payload } = delivery;
+    if (!this.#isAsked(payload)) return;
+    const verb = topic.slice(bridgeTopic(this.#site, "request/").length);
+    if (!VERB_PATTERN.test(verb)) {
+      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${VERBS.join(", ")}.`;
+      this.#monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
+      return;
+    }
+    // The embedded broker names the sender of every message that does not come from a node.
+    const respond = (response: Response): void =>
+      this.#broker.publish(bridgeTopic(this.#site, `response/${verb}`), JSON.stringify(response), {
+        qos: 1,
+        to: delivery.sender ?? NODES_ONLY,
+      });
+    let transaction: unknown;
+    let ended: (outcome: string) => void = () => undefined;
+    const failed = (error: unknown): void => {
+      ended(codeOf(error));
+      this.#report(error);
+      respond(errorResponse(transaction, error));
+    };
+    try {
+      const request = parse(payload);
+      transaction = request.transaction;
+      if (this.#running >= REQUESTS_MAX) {
+        throw new TardigradeError(
+          "QUEUE_FULL",
+          `The gateway is already handling ${REQUESTS_MAX} requests; try again soon.`,
+        );
+      }
+      // The audit must also have a client's attempt to pose as a node, so it begins before that can throw.
+      let forwarded: Forwarded | undefined;
+      try {
+        forwarded = forwardedBy(request, delivery);
+      } finally {
+        ended = this.#audited(verb, request, delivery, forwarded);
+      }
+      const { request: known, ignored } = withoutHarmlessFields(verb, request);
+      const { operation, input: given } = checkedRequest(verb, known);
+      const warning =
+        ignored.length > 0 ? `These unknown fields were ignored: ${ignored.join(", ")}.` : undefined;
+      const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
+      const succeeded = (output: unknown): void => {
+        ended(outcomeOf(operation, output));
+        respond({ ...okResponse(operation, transaction, output), warning });
+      };
+      const output = this.#run(operation, input, forwarded?.by ?? delivery.sender ?? "anonymous", (data) =>
+        respond({ status: "progress", transaction, data }),
+      );
+      if (!(output instanceof Promise)) return succeeded(output);
+      this.#running += 1;
+      output.then(succeeded, failed).finally(() => {
+        this.#running -= 1;
+      });
+    } catch (error) {
+      failed(error);
+    }
+  }
+
+  #run(operation: ListedOperation, input: Request, by: string, onProgress: (data: unknown) => void): unknown {
+    if (operation.role === "admin" && this.#refusesAdminRequests)
+      throw new TardigradeError(
+        "FORBIDDEN",
+        `The request "${operation.mqtt.verb}" needs the role admin, and an external broker does not say who sent it. ` +
+          "Generate the broker's access list with `tardi device acl`, and then set mqtt.adminRequests to true.",
+      );
+    if (!operation.isForGroup) return this.#operations.runHere(operation, input, { by });
+    return reported(
+      this.#clock,
+      (tell) => this.#operations.runHere(operation, input, { by, tell }) as GroupRun,
+      onProgress,
+    );
+  }
+
+  /** A broker can hold a request through a partition. By then its caller has been told that it failed. */
+  #beforeDeadline({ role, atOwner }: ListedOperation, input: Request, { node, untilMs }: Forwarded): Request {
+    const lateMs = this.#clock.wallMs() - untilMs;
+    if (role === "viewer") return input;
+    if (lateMs < 0) return atOwner?.within?.(input, -lateMs) ?? input;
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `The request from the node "${node}" arrived ${Math.ceil(lateMs / 1000)} s after its deadline, and was not ` +
+        "carried out. If that happens every time, set the clocks of both nodes.",
+    );
+  }
+
+  /** Requests for a device go to the gateway that serves it, others to the one that speaks for the site. */
+  #isAsked(payload: Uint8Array): boolean {
+    if (!this.#ownership.isShared) return true;
+    try {
+      const { device } = parse(payload);
+      if (typeof device === "string") return this.#ownership.serves(device);
+    } catch {
+      // What cannot be read is answered by one.
+    }
+    return this.#ownership.isSpokesman;
+  }
+
+  announce(): void {
+    this.#retain("state", "online");
+    this.#retain("info", JSON.stringify(this.#queries.info()));
+    this.devices();
+    this.health();
+  }
+
+  devices(): void {
+    const devices = this.#queries
+      .devices({ withoutMetrics: true })
+      .map(({ id, state, board, app, version }) => ({ id, state, board, app, version }));
+    this.#retain("devices", JSON.stringify(devices));
+  }
+
+  /**
+   * Every gateway's connection has a last will that says that the site is offline, and one may have just
+   * ended: who speaks for the site says that it is not.
+   */
+  watchState(): Promise<Dispose> {
+    return this.#broker.subscribe(bridgeStateTopic(this.#site), ({ payload }) => {
+      if (new TextDecoder().decode(payload.subarray(0, 16)) !== "online") this.#retain("state", "online");
+    });
+  }
+
+  health(): void {
+    this.#retain("health", JSON.stringify(this.#queries.health()));
+  }
+
+  /** The last gateway of a site says it, whoever spoke for the site. */
+  offline(): void {
+    if (this.#ownership.isLast) this.#publish("state", "offline");
+  }
+
+  #retain(path: string, payload: string): void {
+    if (this.#ownership.isSpokesman) this.#publish(path, payload);
+  }
+
+  #publish(path: string, payload: string): void {
+    this.#broker.publish(bridgeTopic(this.#site, path), payload, { retain: true, qos: 1 });
+  }
+
+  /** Writes it down as soon as it is known how it ended. */
+  #audited(
+    verb: string,
+    request: Request,
+    delivery: Delivery,
+    forwarded: Forwarded | undefined,
+  ): (outcome: string) => void {
+    const { role, isStep } = findOperation(verb, request) ?? {};
+    if (role === "viewer" || isStep) return () => undefined;
+    const caller =
+      forwarded === undefined
+        ? delivery
+        : { sender: forwarded.by, address: `${forwarded.from ?? "unknown"} through ${forwarded.node}` };
+    const end = audited(this.#audit, this.#clock, auditEntryOf(caller, verb, request));
+    return (outcome) => end({ outcome });
+  }
+
+  #report(error: unknown): void {
+    const code = codeOf(error);
+    const message = error instanceof Error ? error.message : String(error);
+    // What the device or the shadow answered is no fault of the bridge and is counted where it happened.
+    if (
+      code.startsWith("REQUEST") ||
+      code === "INTERNAL" ||
+      code === "QUEUE_FULL" ||
+      code === "PAYLOAD_OVERSIZE"
+    ) {
+      this.#monitor.report(code, { component: "bridge", message });
+    }
+  }
+}
+
+/** Where the bridge says whether it is there; the last will of an external broker's client. */
+export function bridgeStateTopic(site: string): string {
+  return bridgeTopic(site, "state");
+}

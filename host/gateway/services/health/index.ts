@@ -1,0 +1,7 @@
+/** Health: how the gateway, its site and its devices are, and how they have been. */
+import { declareFeature } from "../../feature-api/declaration.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const health = declareFeature({
+  operations: OPERATIONS,
+});

@@ -1,0 +1,57 @@
+/** Edits of the history: an admin deletes a range, joins a replaced device's readings, or imports some. */
+import { Type } from "typebox";
+import { operationsOn } from "../../../model/operations/operation.ts";
+import { fields, Word } from "../../../model/operations/schema-parts.ts";
+import {
+  Deletion,
+  Edited,
+  type HistoryEditService,
+  Import,
+  Join,
+  Metrics,
+} from "../../../model/schemas/history-edits.ts";
+import { declareFeature } from "../../feature-api/declaration.ts";
+
+const operation = operationsOn<HistoryEditService>();
+
+export const historyEdits = declareFeature({
+  operations: [
+    operation({
+      summary: "Returns the site's time zone, and the stored metrics of a device, even a removed one",
+      role: "viewer",
+      input: fields({ device: Type.Optional(Type.String({ ...Word, description: "Id of the device" })) }),
+      output: Metrics,
+      mqtt: { verb: "history/metrics" },
+      http: { method: "GET", path: "/api/history/metrics", id: "listStoredMetrics" },
+      handle: ({ device }, { service }) => service.metrics(device),
+    }),
+    operation({
+      summary: "Deletes a range of a metric's history for good",
+      role: "admin",
+      input: Deletion,
+      output: Edited,
+      mqtt: { verb: "history/delete" },
+      http: { method: "POST", path: "/api/devices/:id/history/delete", id: "deleteHistory" },
+      handle: (request, { service }) => service.delete(request),
+    }),
+    operation({
+      summary: "Copies a replaced device's readings to the time before this device's first one",
+      role: "admin",
+      input: Join,
+      output: Edited,
+      mqtt: { verb: "history/join" },
+      http: { method: "POST", path: "/api/devices/:id/history/join", id: "joinHistory" },
+      handle: (request, { service }) => service.join(request),
+    }),
+    operation({
+      summary: "Adds past readings to a metric's history, at the times that it lacks",
+      role: "admin",
+      input: Import,
+      output: Edited,
+      mqtt: { verb: "history/import" },
+      http: { method: "POST", path: "/api/devices/:id/history/import", id: "importHistory" },
+      handle: (request, { service }) => service.import(request),
+    }),
+  ] as const,
+  start: async () => (await import("./history-edits.ts")).openHistoryEdits,
+});

@@ -1,0 +1,58 @@
+/**
+ * The gateway's own log lines go into the segment log, so that they are copied to the other boxes and
+ * searched with what devices said. Standard error has them all; here the debug level is left out, and so is
+ * what comes faster than LINES_MAX a second or while the log takes nothing.
+ */
+import { isDeviceId } from "../../../../protocols/topic.ts";
+import type { Dispose, LogLine } from "../../../io/seams.ts";
+import type { GatewayLine } from "../../../model/service/log-search.ts";
+import type { Feature } from "../../feature-api/feature.ts";
+
+export const LINES_MAX = 10;
+const GATHER_MS = 1000;
+const TEXT_CHARS_MAX = 500;
+/** Of copies/versions.ts: an older box would end at a record that it does not know. */
+const UNKNOWN_RECORDS_SINCE = 2;
+
+/** `box` is this gateway's name in its site. */
+export function ownLog(onLine: (listener: (line: LogLine) => void) => Dispose, box = "gateway"): Feature {
+  return ({ clock, appender, copies }) => {
+    const waiting: GatewayLine[] = [];
+    let stopAlarm: Dispose | undefined;
+    const write = (): void => {
+      stopAlarm?.();
+      stopAlarm = undefined;
+      const lines = waiting.splice(0);
+      if (!appender.accepts || (copies?.siteVersion ?? UNKNOWN_RECORDS_SINCE) < UNKNOWN_RECORDS_SINCE) return;
+      try {
+        for (const line of lines) appender.append({ type: "line", line }, { device: "" });
+      } catch {
+        // To log this would make the next such line.
+      }
+    };
+    // Later, since the appender itself logs while it writes.
+    const stop = onLine((line) => {
+      if (line.level === "debug" || waiting.length >= LINES_MAX) return;
+      waiting.push(lineOf(line, box));
+      stopAlarm ??= clock.alarm(GATHER_MS, write, { background: true });
+    });
+    return {
+      name: "own log",
+      close: () => {
+        stop();
+        write();
+      },
+    };
+  };
+}
+
+function lineOf({ timeMs, level, message, fields }: LogLine, box: string): GatewayLine {
+  const { device, trace, ...rest } = fields;
+  const more = Object.entries(rest).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+  return {
+    ...{ timeMs, name: box, level: level === "warn" ? "warning" : level },
+    device: typeof device === "string" && isDeviceId(device) ? device : "",
+    text: [message, ...more].join(" ").slice(0, TEXT_CHARS_MAX).toWellFormed(),
+    ...(typeof trace === "string" && { trace }),
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * Recovery without people, in one list.
+ *
+ *   kind      done by                         its limit                             default
+ *   app       app-restarts.ts                 three tries a day                     off
+ *   link      links/reopening.ts              back-off up to 10 s                   on
+ *   plugin    links/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
+ *   takeover  host/cluster/ownership          not before the box's lease has ended  always
+ */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { RecoveryChange, RecoveryService, RecoveryView } from "../../../model/service/recovery.ts";
+import type { RecoveryLog } from "../../data/errors/recovery-log.ts";
+import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
+import { AppRestarts, RESTART_TAG } from "./app-restarts.ts";
+
+export function recovery(log: RecoveryLog): Feature<keyof RecoveryService> {
+  return (host) => {
+    const apps = new AppRestarts(host, log);
+    const view = (): RecoveryView => {
+      const allowed = [...host.projection.rows.values()]
+        .filter(({ tags, isRemoved }) => !isRemoved && tags?.includes(RESTART_TAG))
+        .map(({ id }) => ({ kind: "app" as const, target: id, enabled: true }));
+      return {
+        actions: log.actions,
+        switches: [...log.switches("link"), ...log.switches("plugin"), ...allowed],
+      };
+    };
+    return {
+      name: "recovery",
+      applied: (applied) => {
+        for (const one of applied)
+          if (one.type === "error" && one.name === "APP_TRAP") apps.trapped(one.row.id);
+      },
+      ownershipGained: takeovers(host, log),
+      tick: () => {
+        apps.look();
+        void log.save();
+      },
+      answers: { recovery: view, switchRecovery: (change) => setSwitch(host, log, change).then(view) },
+      close: () => log.save(),
+    };
+  };
+}
+
+async function setSwitch({ queries }: GatewayHost, log: RecoveryLog, change: RecoveryChange): Promise<void> {
+  const { kind, target = "", enabled, by } = change;
+  if (kind === "takeover")
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "Takeovers cannot be turned off, because the failed node's devices would have no owner. To undo a " +
+        "takeover, restart that node.",
+    );
+  if (kind === "app" && target === "")
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "Name a device. A restarted app drives its outputs again, so app restarts must be turned on for each device separately.",
+    );
+  if (kind === "app") await queries.note(target, { [enabled ? "addTags" : "removeTags"]: [RESTART_TAG] });
+  else await log.switch(change);
+  const position = enabled ? "on" : "off";
+  const message = `Restarts were switched ${enabled === null ? "to the default" : position}.`;
+  log.note({ kind, target, outcome: "switched", message, by });
+  await log.save();
+}
+
+/** Called when the devices are shared anew. */
+function takeovers({ ownership }: GatewayHost, log: RecoveryLog): () => void {
+  let before = ownership.state()?.gateways ?? [];
+  const note = (target: string, message: string): void =>
+    log.note({ kind: "takeover", target, outcome: "done", message });
+  return () => {
+    const { gateways = [], isSettled = false } = ownership.state() ?? {};
+    if (!isSettled) return;
+    for (const box of before)
+      if (!gateways.includes(box))
+        note(box, `The node is unreachable, so its devices moved to ${gateways.join(", ")}.`);
+    for (const box of before.length === 0 ? [] : gateways)
+      if (
+        !before.includes(box) &&
+        log.actions.some(({ kind, target }) => kind === "takeover" && target === box)
+      )
+        note(box, "The node is back, and owns its share of the devices again.");
+    before = gateways;
+  };
+}

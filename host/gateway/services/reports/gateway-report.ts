@@ -1,0 +1,88 @@
+/** Makes a page of a report from a gateway's history. A removed device keeps its row, and so its names. */
+
+import { type Steps, waitFor } from "../../../core/steps.ts";
+import type { Period } from "../../../model/service/consumption.ts";
+import type { DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
+import {
+  PAGE_MAX,
+  type ReportPage,
+  type ReportQuery,
+  type ReportSeries,
+} from "../../../model/service/reports.ts";
+import { isGroup, tagOf } from "../../../model/tags.ts";
+import { SummaryReader } from "../../../store/history/summaries.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import { summaryOf } from "../../data/state/summary.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { storedConsumption } from "../consumption/stored-consumption.ts";
+import { limitsOf } from "./limits.ts";
+import { type ReportSubject, reportPage, seriesOf } from "./page.ts";
+
+export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<ReportPage> {
+  const { target, after = "" } = query;
+  const tag = target !== undefined && isGroup(target) ? tagOf(target) : undefined;
+  const [firstId = ""] = after.split(" ");
+  const rows = [...host.projection.rows.values()]
+    .filter(
+      ({ id, tags }) => id >= firstId && (tag === undefined ? id === (target ?? id) : tags?.includes(tag)),
+    )
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const subjects: ReportSubject[] = [];
+  let count = 0;
+  for (const row of rows) {
+    // Only the first page says how many series there are.
+    if (after !== "" && count > PAGE_MAX.series) break;
+    yield;
+    const device = summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings);
+    const metrics = device.metrics
+      .filter(({ name }) => `${row.id} ${name}` > after && name === (query.metric ?? name))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+    count += metrics.length;
+    for (const metric of metrics.slice(0, PAGE_MAX.series - subjects.length))
+      subjects.push(subjectOf(host, query, device, metric));
+  }
+  return yield* reportPage({ subjects, count }, query, host.clock);
+}
+
+/**
+ * Returns one row for each metric of the devices. Consumption is counted only by the calendar, so it has
+ * none.
+ */
+export function* periodFigures(
+  host: GatewayHost,
+  rows: readonly DeviceRow[],
+  period: Period,
+): Steps<ReportSeries[]> {
+  const devices = rows.map((row) => summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings));
+  const calendar = { ...period, periods: [period], days: [period], nowMs: host.clock.wallMs() };
+  const series: ReportSeries[] = [];
+  for (const device of devices)
+    for (const metric of device.metrics) {
+      const subject = { ...subjectOf(host, {}, device, metric), consumption: () => waitFor([]) };
+      series.push(yield* seriesOf(subject, {}, calendar));
+    }
+  return series;
+}
+
+function subjectOf(
+  host: GatewayHost,
+  query: ReportQuery,
+  device: DeviceSummary,
+  metric: MetricSummary,
+): ReportSubject {
+  const { site, timeZone, queries, history, state, clock } = host;
+  const series = { device: device.id, metric: metric.name };
+  const row = host.row(device.id);
+  return {
+    key: `${device.id} ${metric.name}`,
+    site,
+    timeZone,
+    device,
+    metric: { ...metric, ...limitsOf(queries.rules().rules, device, metric.name) },
+    endedMs: row?.isRemoved ? (row.values[metric.name]?.timeMs ?? 0) : undefined,
+    read: () => waitFor(new SummaryReader(history, state, { ...series, nowMs: clock.wallMs() }).forwards()),
+    *consumption() {
+      return (yield* storedConsumption(host, { ...query, ...series }, metric)).periods;
+    },
+  };
+}

@@ -1,0 +1,89 @@
+/** How a device did while it was watched, beside as long a time before its wave. */
+
+import type { LogEntry, LogQuery } from "../../../model/service/log-search.ts";
+import type { RolloutPolicy } from "../../../model/service/rollouts.ts";
+import type { Span } from "../../../store/history/streams.ts";
+import type { DeviceRow } from "../../data/state/device-row.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { spansOfFirmware, spansSinceUpdate } from "./firmware-spans.ts";
+import type { Figures, Report, Rollout } from "./records.ts";
+
+const PAGE_ENTRIES = 1000;
+const POINTS_MAX = 10_000;
+/** Longer spans are read by the minute. */
+const RAW_MS_MAX = 900_000;
+const CRASHES = ["APP_TRAP", "APP_ISOLATED", "RESTARTED"];
+
+type Queries = Pick<GatewayHost["queries"], "logs" | "history">;
+
+/**
+ * Measures the firmware that the device would go back to. Call it before the update, because a row keeps
+ * only its last few boots. `reverted` are the times of the device's earlier rollouts that were reverted.
+ */
+export function baseline(
+  queries: Queries,
+  row: DeviceRow,
+  { policy }: Rollout,
+  { nowMs, reverted }: { readonly nowMs: number; readonly reverted: readonly Span[] },
+): Figures {
+  return figuresOf(queries, row, policy, spansOfFirmware(row, { nowMs, reverted, totalMs: policy.watchMs }));
+}
+
+export function watched(
+  queries: Queries,
+  row: DeviceRow,
+  rollout: Rollout,
+  before: Figures | undefined,
+): Report {
+  const { startedMs, sinceMs, firmware, policy } = rollout;
+  const failed = (problem: string): Report => ({ phase: "failed", problem });
+  // By its hello, which is on the disk before it is served; its update status may have died with a box.
+  if (`${row.app} ${row.version}` !== firmware) return failed(`The device is running ${row.version} again.`);
+  if (row.stopped) return failed("The device's app has stopped.");
+  const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
+  // The release also ran while the rollout waited for other devices.
+  const unwatched = spansSinceUpdate(row, { fromMs: startedMs, toMs: sinceMs });
+  const crash = after.crash ?? figuresOf(queries, row, { watchMs: policy.watchMs }, unwatched).crash;
+  // Where it crashed before as well, the counts decide.
+  if (crash !== undefined && before?.crash === undefined) return failed(crash);
+  if (before?.mean !== undefined && after.mean === undefined)
+    return failed(`The device has stopped reporting ${policy.metric?.name}.`);
+  return { phase: "updated", after };
+}
+
+function figuresOf(
+  queries: Queries,
+  { id: device, boots }: DeviceRow,
+  { watchMs, metric }: Pick<RolloutPolicy, "watchMs" | "metric">,
+  spans: readonly Span[],
+): Figures {
+  const entries = spans.flatMap((span) => errorsOf(queries, device, span));
+  const isInside = (timeMs: number) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs);
+  const resolution = watchMs > RAW_MS_MAX ? "minute" : "raw";
+  const pointsOf = (span: Span, name: string) =>
+    queries.history({ ...span, device, metric: name, resolution, limit: POINTS_MAX });
+  const crash = entries.find(({ name }) => CRASHES.includes(name));
+  return {
+    errors: entries.length,
+    restarts: boots.filter(({ originMs }) => isInside(originMs)).length,
+    ...(crash && { crash: crash.text ?? crash.name }),
+    ...(metric && meanOf(spans.flatMap((span) => pointsOf(span, metric.name)))),
+  };
+}
+
+/** Reads every page, because a page ends after a fixed number of lines, even if none of them is an error. */
+function errorsOf(queries: Queries, device: string, span: Span): readonly LogEntry[] {
+  const query: LogQuery = { ...span, device, level: "error", limit: PAGE_ENTRIES };
+  let page = queries.logs(query);
+  const errors = [...page.entries];
+  while (page.next !== undefined) {
+    page = queries.logs({ ...query, before: page.next });
+    errors.push(...page.entries);
+  }
+  return errors;
+}
+
+function meanOf(points: readonly { readonly value: number }[]): Pick<Figures, "mean"> {
+  const values = points.map(({ value }) => value).filter(Number.isFinite);
+  return values.length === 0 ? {} : { mean: values.reduce((sum, value) => sum + value) / values.length };
+}

@@ -1,0 +1,156 @@
+/**
+ * Drives the open rollouts, a round a second on every box: each does the part of the devices that it serves,
+ * and the one that speaks for the site decides. All writes are conditional, so two that think so do no harm.
+ */
+import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
+import type { Dispose } from "../../../io/seams.ts";
+import { isOpen, type ReleaseTools } from "../../../model/service/rollouts.ts";
+import type { Span } from "../../../store/history/streams.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { DeviceRun } from "./device-run.ts";
+import { isInHours } from "./policy.ts";
+import type { Report, Rollout } from "./records.ts";
+import type { RolloutStore } from "./rollout-store.ts";
+import { advanced } from "./saga.ts";
+
+const ROUND_MS = 1000;
+/** Reports that a box writes in a round, and so the most devices that it begins with. */
+const WRITES_MAX = 64;
+
+interface Driven {
+  readonly devices: readonly string[];
+  /** The times and devices of the earlier rollouts that were reverted. */
+  readonly reverted: readonly { readonly span: Span; readonly devices: ReadonlySet<string> }[];
+  readonly runs: Map<string, DeviceRun>;
+  /** By board. */
+  readonly updates: Map<string, Promise<PreparedUpdate>>;
+}
+
+export class RolloutDriver {
+  readonly #host: GatewayHost;
+  readonly #store: RolloutStore;
+  readonly #tools: ReleaseTools;
+  readonly #driven = new Map<number, Driven>();
+  /** Set until its round has ended. */
+  #alarm: Dispose | undefined;
+  #isClosed = false;
+
+  constructor(host: GatewayHost, store: RolloutStore, tools: ReleaseTools) {
+    this.#host = host;
+    this.#store = store;
+    this.#tools = tools;
+  }
+
+  /** Rounds go on from now until no rollout is open. */
+  wake(afterMs = 0): void {
+    if (this.#isClosed) return;
+    this.#alarm ??= this.#host.clock.alarm(afterMs, async () => {
+      // A store that does not answer has its own alert.
+      await this.#round().catch((error: unknown) => {
+        if (!this.#isClosed) this.#host.logger.warn("a rollout step failed and will be retried", { error });
+      });
+      this.#alarm = undefined;
+      if (this.#driven.size > 0) this.wake(ROUND_MS);
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#alarm?.();
+    this.#keepOnly([]);
+  }
+
+  async #round(): Promise<void> {
+    const all = await this.#store.list();
+    const open = all.filter(isOpen);
+    this.#keepOnly(open);
+    for (const rollout of open) {
+      const driven = this.#driven.get(rollout.id) ?? {
+        devices: await this.#store.devices(rollout),
+        reverted: await this.#revertedOf(all),
+        runs: new Map(),
+        updates: new Map(),
+      };
+      const isBehind = await this.#lacksFigures(rollout);
+      const reports = await this.#store.reports(rollout);
+      if (this.#isClosed) return;
+      this.#driven.set(rollout.id, driven);
+      if (!isBehind) await this.#serve(rollout, driven, reports);
+      if (this.#host.ownership.isSpokesman) await this.#decide(rollout, reports);
+    }
+  }
+
+  #revertedOf(all: readonly Rollout[]): Promise<Driven["reverted"]> {
+    const reverted = all.filter(({ state }) => state === "reverted");
+    return Promise.all(
+      reverted.map(async (rollout) => ({
+        span: { fromMs: rollout.startedMs, toMs: rollout.sinceMs },
+        devices: new Set(await this.#store.devices(rollout)),
+      })),
+    );
+  }
+
+  /** A box that is catching up would judge by half of what the devices have said. */
+  async #lacksFigures({ state, sinceMs, policy }: Rollout): Promise<boolean> {
+    const { clock, copies } = this.#host;
+    const isDue = state === "watching" && clock.wallMs() + ROUND_MS >= sinceMs + policy.watchMs;
+    return isDue && copies !== undefined && (await copies.level()).isBehind;
+  }
+
+  #keepOnly(open: readonly Rollout[]): void {
+    for (const [id, { runs }] of this.#driven) {
+      if (open.some((rollout) => rollout.id === id)) continue;
+      for (const run of runs.values()) run.stop();
+      this.#driven.delete(id);
+    }
+  }
+
+  async #serve(rollout: Rollout, driven: Driven, reports: Map<string, Report>): Promise<void> {
+    const { devices, runs } = driven;
+    const maySend = isInHours(rollout.policy, this.#host.clock.wallMs());
+    const changes: { device: string; was: Report | undefined; is: Report }[] = [];
+    for (const device of devices.slice(0, rollout.ends[rollout.wave])) {
+      if (!this.#host.ownership.serves(device)) {
+        runs.get(device)?.stop();
+        runs.delete(device);
+        continue;
+      }
+      if (changes.length === WRITES_MAX) continue;
+      const run =
+        runs.get(device) ??
+        new DeviceRun(
+          this.#host,
+          device,
+          (board) => this.#prepare(rollout, driven, board),
+          driven.reverted.filter((one) => one.devices.has(device)).map(({ span }) => span),
+        );
+      runs.set(device, run);
+      const was = reports.get(device);
+      const is = run.next(rollout, was, maySend);
+      if (JSON.stringify(is) !== JSON.stringify(was)) changes.push({ device, was, is });
+    }
+    await Promise.all(
+      changes.map(async ({ device, ...change }) => {
+        if (await this.#store.swapReport(rollout, device, change)) reports.set(device, change.is);
+      }),
+    );
+  }
+
+  #prepare({ release }: Rollout, { updates }: Driven, board: string): Promise<PreparedUpdate> {
+    const update =
+      updates.get(board) ?? this.#store.file(release).then((file) => this.#tools.prepare(file, board));
+    updates.set(board, update);
+    update.catch(() => updates.delete(board));
+    return update;
+  }
+
+  async #decide(rollout: Rollout, reports: ReadonlyMap<string, Report>): Promise<void> {
+    const next = advanced(rollout, reports, this.#host.clock.wallMs());
+    if (next === undefined) return;
+    const { id, step } = rollout;
+    await this.#store.changeList(async (list) =>
+      list.map((one) => (one.id === id && one.step === step ? next : one)),
+    );
+    this.#host.logger.info(`rollout ${id} is ${next.state}`, { wave: next.wave + 1, reason: next.reason });
+  }
+}

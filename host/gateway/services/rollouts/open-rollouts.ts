@@ -1,0 +1,39 @@
+/** Store, requests and driver put together: what rollouts.ts loads when it has use for it. */
+import { FolderStore } from "../../../cluster/records/folder-store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
+import type { ReleaseTools, RolloutService } from "../../../model/service/rollouts.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { RolloutDriver } from "./driver.ts";
+import { RolloutRequests } from "./rollout-requests.ts";
+import { RolloutStore } from "./rollout-store.ts";
+
+export interface OpenRollouts {
+  readonly store: Store;
+  readonly records: RolloutStore;
+  readonly requests: RolloutService;
+  readonly driver: RolloutDriver;
+  close(): Promise<void>;
+}
+
+/** `where`: the site's store, or a folder of this gateway's. */
+export async function openRollouts(
+  host: GatewayHost,
+  where: Store | string,
+  tools: ReleaseTools,
+): Promise<OpenRollouts> {
+  const { disk, clock, random } = host;
+  const store =
+    typeof where === "string" ? await FolderStore.open({ disk, clock, random, folder: where }) : where;
+  const records = new RolloutStore(store);
+  const driver = new RolloutDriver(host, records, tools);
+  return {
+    store,
+    records,
+    driver,
+    requests: new RolloutRequests(host, records, tools),
+    close: async () => {
+      driver.close();
+      if (store !== where) await (store as FolderStore).close();
+    },
+  };
+}

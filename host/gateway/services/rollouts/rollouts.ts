@@ -1,0 +1,118 @@
+/** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Store } from "../../../cluster/records/store.ts";
+import type { AlertView } from "../../../model/service/alerts.ts";
+import { isOpen, type ReleaseTools, type RolloutService } from "../../../model/service/rollouts.ts";
+import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
+import type { OpenRollouts } from "./open-rollouts.ts";
+import { LIST_KEY, parseList, type Rollout } from "./records.ts";
+import { TrapLines } from "./trap-lines.ts";
+
+const FOLDER = "rollouts";
+const ALERT_MS = 86_400_000;
+
+/** `shared`: the site's store; without it they are in the data folder. */
+export function rollouts(
+  shared: Store | undefined,
+  tools: ReleaseTools | undefined,
+): Feature<keyof RolloutService> {
+  return async (host) => {
+    let opened: Promise<OpenRollouts> | undefined;
+    let isClosed = false;
+    const open = async (): Promise<OpenRollouts> => {
+      if (tools === undefined || (host.ownership.isShared && shared === undefined))
+        throw new TardigradeError(
+          "REQUEST_INVALID",
+          "Rollouts need a gateway that is opened with the option `releases`, and also `transactions` if " +
+            "several gateways share devices.",
+        );
+      opened ??= import("./open-rollouts.ts")
+        .then(({ openRollouts }) => openRollouts(host, shared ?? FOLDER, tools))
+        .catch((error: unknown) => {
+          opened = undefined;
+          throw error;
+        });
+      return opened;
+    };
+    const hasFolder = tools !== undefined && (await host.disk.list(FOLDER)).length > 0;
+    const mayHaveAny = (): boolean =>
+      tools !== undefined && (shared !== undefined || hasFolder || opened !== undefined);
+    const showAlerts = alertsOf(host);
+    const look = async (): Promise<void> => {
+      const list = parseList(await (shared ?? (await open()).store).get(LIST_KEY));
+      if (isClosed) return;
+      showAlerts(list);
+      if (list.some(isOpen)) (await open()).driver.wake();
+    };
+    // A store that does not answer has its own alert, and is asked again at the next tick.
+    const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
+    const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
+    const answers: RolloutService = {
+      firmware: async () =>
+        mayHaveAny() ? (await open()).requests.firmware() : { releases: [], rollouts: [] },
+      addRelease: async (file) => (await open()).requests.addRelease(file),
+      inspectRelease: async (id) => (await open()).requests.inspectRelease(id),
+      startRollout: async (...asked) => (await open()).requests.startRollout(...asked).finally(tick),
+      steerRollout: async (...asked) => (await open()).requests.steerRollout(...asked).finally(tick),
+    };
+    return {
+      name: "rollouts",
+      answers,
+      tick: () => {
+        tick();
+        if (mayHaveAny() && !isClosed) void traps?.tick();
+      },
+      brokerUp: tick,
+      ownershipGained: tick,
+      applied: (applied) => void (mayHaveAny() && traps?.applied(applied)),
+      updateStatus: (device, status) => traps?.updateStatus(device, status),
+      close: async () => {
+        isClosed = true;
+        await (await opened)?.close();
+      },
+    };
+  };
+}
+
+/**
+ * A stopped rollout has an alert for a day, or until the same devices get another rollout. Every node raises
+ * it, so that it outlasts any of them.
+ */
+function alertsOf(host: GatewayHost): (list: readonly Rollout[]) => void {
+  const { monitor, clock } = host;
+  let raised: readonly string[] = [];
+  const expired = new Set<Rollout["id"]>();
+  const storedAlertsOf = (id: Rollout["id"]): readonly AlertView[] =>
+    host.queries.alerts().filter((one) => one.id === `rollout ${id}`);
+  // A clock that is set back, or that starts in 1970, must not bring an old alert back.
+  const isRecent = ({ id, sinceMs }: Rollout): boolean => {
+    if (expired.has(id)) return false;
+    const ageMs = clock.wallMs() - sinceMs;
+    // After a restart, only the stored alert shows that its day had passed.
+    const stored = raised.includes(`rollout ${id}`) ? [] : storedAlertsOf(id);
+    if (ageMs >= ALERT_MS || stored.some(({ clearedMs = 0 }) => clearedMs - sinceMs >= ALERT_MS))
+      expired.add(id);
+    if (ageMs > -ALERT_MS) return !expired.has(id);
+    return storedAlertsOf(id).some(({ clearedMs }) => clearedMs === undefined);
+  };
+  return (list) => {
+    const alarming = list.filter(
+      (one) =>
+        one.isAlarming &&
+        list.find(({ target }) => target === one.target) === one &&
+        (isOpen(one) || isRecent(one)),
+    );
+    const ids = alarming.map(({ id }) => `rollout ${id}`);
+    for (const id of raised) if (!ids.includes(id)) monitor.clear(id);
+    for (const { id, firmware, target, reason, state } of alarming)
+      monitor.raise(`rollout ${id}`, {
+        code: "ROLLOUT_STOPPED",
+        message: `The rollout of ${firmware} to ${target} has stopped. ${reason}`,
+        advice:
+          state === "paused"
+            ? `Bring the devices online, and then run \`tardi rollout resume ${id}\`.`
+            : "Run `tardi rollout` to see which devices failed. Correct the app, and roll out a new release.",
+      });
+    raised = ids;
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * A rollout is a saga whose steps are waves and whose compensation is the boards' other slot. These are its
+ * decisions: the record and the devices' reports in, the next record out.
+ *
+ *                  ┌── next wave ──┐
+ *                  ▼               │
+ *   paused ◄─► updating ──────► watching ──► done
+ *      │           │ failures      │ worse    │ a person
+ *      └───────────┴──► reverting ◄┴──────────┘
+ *                           └──► reverted
+ */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { type RolloutAction, waveName } from "../../../model/service/rollouts.ts";
+import type { Figures, Report, Rollout } from "./records.ts";
+
+/** Standard deviations by which a count must have risen: from none, five are too many and four are chance. */
+const SIGMAS = 2;
+const REASON_CHARS_MAX = 400;
+
+/** `reports`: of the devices of the waves so far. Undefined while nothing is to be decided. */
+export function advanced(
+  rollout: Rollout,
+  reports: ReadonlyMap<string, Report>,
+  nowMs: number,
+): Rollout | undefined {
+  const { state, wave, ends, step, policy } = rollout;
+  const all = [...reports.values()];
+  const isSettled = all.filter(({ settled }) => settled === step).length === ends[wave];
+  const stop = (next: "paused" | "reverting", why: string): Rollout => ({
+    ...moved(rollout, next, nowMs),
+    reason: `${waveName(wave)}: ${why}`.slice(0, REASON_CHARS_MAX),
+    isAlarming: true,
+  });
+  if (state === "reverting") {
+    const isAlarming = rollout.isAlarming || all.some(({ phase }) => phase !== "reverted");
+    return isSettled ? { ...moved(rollout, "reverted", nowMs), isAlarming } : undefined;
+  }
+  if (state !== "updating" && state !== "watching") return undefined;
+  const failed = [...reports].filter(([, { phase }]) => phase === "failed");
+  const [first] = failed;
+  if (first !== undefined && failed.length > policy.failuresMax)
+    return stop("reverting", `${failed.length} of ${ends[wave]} failed. ${first[0]}: ${first[1].problem}`);
+  if (!isSettled) return undefined;
+  const updated = all.filter(({ phase }) => phase === "updated");
+  if (updated.length === 0)
+    return stop("paused", "no device runs the release, so the wave cannot be evaluated.");
+  if (state === "updating") return moved(rollout, "watching", nowMs);
+  const worse = whatIsWorse(rollout, updated);
+  if (worse !== undefined) return stop("reverting", worse);
+  return wave + 1 === ends.length
+    ? moved(rollout, "done", nowMs)
+    : { ...moved(rollout, "updating", nowMs), wave: wave + 1 };
+}
+
+const ACTIONS = {
+  pause: { to: "paused", from: ["updating", "watching"], already: ["paused"], word: "Paused" },
+  resume: { to: "updating", from: ["paused"], already: ["updating", "watching"], word: "Resumed" },
+  // Once more for the devices that were away the first time.
+  revert: {
+    to: "reverting",
+    from: ["updating", "watching", "paused", "done", "reverted"],
+    already: ["reverting"],
+    word: "Reverted",
+  },
+} as const;
+
+/** Throws REQUEST_INVALID. */
+export function steered(
+  rollout: Rollout,
+  action: RolloutAction,
+  { by, nowMs }: { by: string; nowMs: number },
+): Rollout {
+  const { to, from, already, word } = ACTIONS[action];
+  if (already.some((state) => state === rollout.state)) return rollout;
+  if (!from.some((state) => state === rollout.state))
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `Rollout ${rollout.id} is ${rollout.state}, and cannot be ${word.toLowerCase()}.`,
+    );
+  const reason = rollout.state === "reverted" ? rollout.reason : `${word} by ${by}.`;
+  return {
+    ...moved(rollout, to, nowMs),
+    reason: action === "resume" ? undefined : reason,
+    isAlarming: false,
+  };
+}
+
+function moved(rollout: Rollout, state: Rollout["state"], sinceMs: number): Rollout {
+  return { ...rollout, state, sinceMs, step: rollout.step + 1 };
+}
+
+/** The same devices, for as long a time before and after. */
+function whatIsWorse({ policy: { metric } }: Rollout, updated: readonly Report[]): string | undefined {
+  const sums = (reports: readonly Report[], figure: Exclude<keyof Figures, "crash">) => ({
+    was: reports.reduce((sum, { before }) => sum + (before?.[figure] ?? 0), 0),
+    is: reports.reduce((sum, { after }) => sum + (after?.[figure] ?? 0), 0),
+  });
+  for (const figure of ["errors", "restarts"] as const) {
+    const { was, is } = sums(
+      updated.filter(({ after }) => after !== undefined),
+      figure,
+    );
+    // The difference of two Poisson counts has their sum as its variance.
+    if (is - was > SIGMAS * Math.sqrt(is + was)) return `${figure} rose from ${was} to ${is}.`;
+  }
+  const measured = updated.filter(({ before, after }) => before?.mean !== undefined && after !== undefined);
+  const { was, is } = sums(measured, "mean");
+  if (metric === undefined || Math.abs(is - was) <= (Math.abs(was) * metric.percent) / 100) return undefined;
+  const [from, to] = [was, is].map((sum) => Number((sum / measured.length).toPrecision(4)));
+  return `${metric.name} went from ${from} to ${to}, more than ${metric.percent} %.`;
+}

@@ -1,0 +1,53 @@
+/** A rollout as it is shown. */
+import { ERRORS } from "../../../../protocols/table.ts";
+import type { DevicePhase, RolloutView } from "../../../model/service/rollouts.ts";
+import { isInHours } from "./policy.ts";
+import type { Report, Rollout } from "./records.ts";
+
+const NAMED_MAX = 20;
+const PROBLEMS_MAX = 20;
+/** Of devices for which their wave has stopped waiting. */
+const LATE: Partial<Record<DevicePhase, string>> = {
+  waiting: "The device was offline and has not received the release.",
+  sending: "The device has received only part of the release.",
+  held: "The device's app is postponing the update.",
+};
+
+interface Known {
+  readonly devices: readonly string[];
+  readonly reports: ReadonlyMap<string, Report>;
+  readonly nowMs: number;
+}
+
+export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): RolloutView {
+  const { id, firmware, target, by, startedMs, state, sinceMs, wave, ends, policy } = rollout;
+  const { hours, watchMs } = policy;
+  const waves = ends.map((end, at) => {
+    const phases = Map.groupBy(
+      devices.slice(ends[at - 1], end),
+      (device) => reports.get(device)?.phase ?? "untouched",
+    );
+    return Object.fromEntries(Array.from(phases, ([phase, { length }]) => [phase, length]));
+  });
+  const problems = [...reports].flatMap(([device, report]) => {
+    const problem = problemOf(report, state);
+    return problem === undefined ? [] : { device, problem };
+  });
+  const isWaiting = hours !== undefined && state === "updating" && !isInHours(policy, nowMs);
+  return {
+    ...{ id, firmware, target, by, startedMs, state, sinceMs, watchMs, wave, waves },
+    reason: isWaiting ? `The rollout continues at ${hours.from} (${hours.zone}).` : rollout.reason,
+    waveDevices: ends.map((end, at) => devices.slice(ends[at - 1], end).slice(0, NAMED_MAX)),
+    ...(state === "paused" && rollout.isAlarming && { isStalled: true }),
+    comparison: rollout.comparison,
+    problems: problems.slice(0, PROBLEMS_MAX),
+  };
+}
+
+function problemOf({ phase, settled, problem }: Report, state: Rollout["state"]): string | undefined {
+  // Asking again would not help such a board.
+  if (problem === ERRORS.UPDATE_NO_WAY_BACK.help) return problem;
+  if (state === "reverted" && phase !== "reverted")
+    return `${problem ?? "The device was offline, or postponed the rollback."} It may still run the release: revert again later.`;
+  return problem ?? (settled === undefined ? undefined : LATE[phase]);
+}

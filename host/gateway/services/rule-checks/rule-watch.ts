@@ -1,0 +1,57 @@
+/** Checks the rules again when they change or a device describes itself, and raises RULE_MISMATCH. */
+
+import { MINUTE_MS, type WatchParts } from "../../alerts/watches/watch.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
+import type { GatewayHost, OpenFeature } from "../../feature-api/feature.ts";
+import type { RuleDoubt } from "./check-rules.ts";
+import type { RuleSettings } from "./site-model.ts";
+
+/** A check reads every device, so a large site waits longer. A state's first value announces nothing. */
+const PAUSE_MS = { least: 10_000, perDevice: 20, most: 10 * MINUTE_MS };
+const SHOWN_MAX = 3;
+const ID = "mismatch ";
+
+/** `settings` must return another object after each change. */
+export function watchRules(
+  host: GatewayHost,
+  settings: () => RuleSettings,
+  check: () => readonly RuleDoubt[],
+): OpenFeature {
+  const { clock, projection, ownership } = host;
+  let checked: RuleSettings | undefined;
+  let checkedMs = 0;
+  let hasNews = false;
+  const follow = (applied: readonly Applied[]): void => {
+    hasNews ||= applied.some(({ type }) => type === "model" || type === "hello" || type === "edited");
+  };
+  const tick = (): void => {
+    const parts = host.serviceOf("alerts") as WatchParts | undefined;
+    if (!parts?.alerting.site.records.isLoaded || !ownership.isSpokesman) {
+      checked = undefined;
+      return;
+    }
+    const pauseMs = hasNews ? PAUSE_MS.least + PAUSE_MS.perDevice * projection.rows.size : PAUSE_MS.most;
+    if (checked === settings() && clock.monotonicMs() - checkedMs < pauseMs) return;
+    checked = settings();
+    checkedMs = clock.monotonicMs();
+    hasNews = false;
+    const sure = check().filter(({ isUnsure }) => !isUnsure);
+    const byEntry = Map.groupBy(sure, ({ entry }) => entry);
+    for (const [entry, doubts] of byEntry) {
+      const cause = doubts
+        .slice(0, SHOWN_MAX)
+        .map(({ message }) => message)
+        .join(" ");
+      const summary = `The ${entry} may not mean what it says`;
+      // A rule that only moves to another line, or to another place in its list, is no news.
+      const version = doubts
+        .slice(0, SHOWN_MAX)
+        .map(({ message }) => message.replace(/^.*?\[\d+]/, ""))
+        .join(" ");
+      parts.findings.ofSite(ID + entry, { code: "RULE_MISMATCH", summary, cause, version });
+    }
+    for (const id of parts.findings.conditions.all().keys())
+      if (id.startsWith(ID) && !byEntry.has(id.slice(ID.length))) parts.findings.clear(id);
+  };
+  return { name: "rule checks", applied: follow, copied: follow, tick };
+}

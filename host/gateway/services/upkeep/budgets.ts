@@ -1,0 +1,114 @@
+/**
+ * Keeps the log and the history within their settings, and a reserve free on the disk. If the reserve is
+ * short, the log gives way first, because the history has its readings too.
+ */
+
+import {
+  type DiskSpace,
+  ignoreFullDisk,
+  KEPT_SHARE,
+  lackingBytes,
+  reserveOf,
+} from "../../../store/disk-space.ts";
+import { hasFilesOfDays } from "../../../store/history/budget.ts";
+import { isPacked } from "../../../store/history/format.ts";
+import { isMigrated } from "../../../store/history/migration.ts";
+import { allFiles, sizeOf } from "../../../store/history/periods.ts";
+import type { SegmentLog } from "../../../store/segment-log.ts";
+import type { StateStore } from "../../../store/state-store.ts";
+
+export interface BudgetOptions {
+  readonly log: SegmentLog;
+  readonly state: StateStore;
+  readonly space?: DiskSpace | undefined;
+  readonly logBytesMax: number;
+  readonly historyBytesMax?: number | undefined;
+  /** The history was over its setting. `isMet` says whether deleting its oldest days was enough. */
+  readonly onBudget?: (isMet: boolean) => void;
+  /** Gets all that the disk's reserve has cost so far, and nothing once the disk has room again. */
+  readonly onShortened?: (parts: ReadonlySet<"log" | "history">) => void;
+  /**
+   * Returns the offset of the last record that is applied, and that the broker has too. It is -1 before the
+   * first.
+   */
+  readonly applied: () => number;
+  /** Resolves when the state on disk has the records up to this offset. */
+  readonly saveThrough: (offset: number) => Promise<void>;
+}
+
+export class Budgets {
+  readonly #options: BudgetOptions;
+  readonly #giveUpDay: () => Promise<boolean>;
+  readonly #shortened = new Set<"log" | "history">();
+
+  /** `giveUpDay` deletes the oldest day's readings, and resolves with false if it may not. */
+  constructor(options: BudgetOptions, giveUpDay: () => Promise<boolean>) {
+    this.#options = options;
+    this.#giveUpDay = giveUpDay;
+  }
+
+  async trimLog(bytesMax = this.#options.logBytesMax): Promise<void> {
+    const { log, saveThrough, applied } = this.#options;
+    // The forwarder must catch up within the limit, or a broker that is away for good would fill the disk.
+    const upTo = Math.min(applied(), log.startOfNewest(bytesMax));
+    if (upTo <= log.start) return;
+    // What is removed must be in the state, on disk.
+    await saveThrough(upTo);
+    await log.removeBefore(upTo);
+  }
+
+  async limitHistory(): Promise<void> {
+    const { state, historyBytesMax = Number.POSITIVE_INFINITY, onBudget } = this.#options;
+    if (this.#usedBytes <= historyBytesMax || this.#isPacking) return;
+    await state.flush();
+    if (this.#usedBytes <= historyBytesMax) return;
+    while (this.#usedBytes > historyBytesMax && (await this.#giveUpDay()));
+    onBudget?.(this.#usedBytes <= historyBytesMax);
+  }
+
+  /** Resolves with whether it has made room. */
+  async keepReserve(): Promise<boolean> {
+    const { space, log, state, onShortened } = this.#options;
+    if (space === undefined) return false;
+    const room = await space.measure();
+    const sizes = allFiles(state).map(sizeOf);
+    const lacking = lackingBytes(room, sizes);
+    const reserve = reserveOf(room, sizes);
+    if (room.freeBytes > reserve / 2) await space.keepStartReserve();
+    if (lacking < -reserve && this.#shortened.size > 0) {
+      this.#shortened.clear();
+      onShortened?.(this.#shortened);
+    }
+    if (lacking <= 0) return false;
+
+    const keptBytes = room.totalBytes * KEPT_SHARE;
+    const logStart = log.start;
+    await this.trimLog(Math.max(keptBytes, log.end - logStart - lacking - reserve / 8)).catch(ignoreFullDisk);
+    if (log.start > logStart) this.#shortened.add("log");
+    let days = 0;
+    while (this.#usedBytes > keptBytes && (await this.#needsDay(space)) && (await this.#giveUpDay())) {
+      days += 1;
+      this.#shortened.add("history");
+    }
+    if (days === 0 && log.start === logStart) return false;
+    onShortened?.(this.#shortened);
+    return true;
+  }
+
+  async #needsDay(space: DiskSpace): Promise<boolean> {
+    const room = await space.measure();
+    const sizes = allFiles(this.#options.state).map(sizeOf);
+    // A day in the database would only add to its free pages.
+    const isUseful = room.reusableBytes < reserveOf(room, sizes) || hasFilesOfDays(this.#options.state);
+    return lackingBytes(room, sizes) > 0 && isUseful && !this.#isPacking;
+  }
+
+  get #usedBytes(): number {
+    return this.#options.state.usedBytes?.() ?? 0;
+  }
+
+  /** Packing old chunks may make enough room. */
+  get #isPacking(): boolean {
+    return isPacked(this.#options.state) && !isMigrated(this.#options.state);
+  }
+}

@@ -1,0 +1,206 @@
+/** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
+
+import type { Severity } from "../../../protocols/table.ts";
+import type { Breach } from "../../gateway/control/tracks/track.ts";
+import type {
+  AlertLabels,
+  AlertStep,
+  AlertView,
+  LastValue,
+  NoticeDetails,
+  Remark,
+  Silence,
+  Undelivered,
+} from "../service/alerts.ts";
+
+/** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
+export interface Condition {
+  readonly id: string;
+  /** Conditions of one group that began together are one alert. */
+  readonly group: string;
+  readonly code: string;
+  readonly severity: Severity;
+  readonly summary: string;
+  /** The name of the rule that has found it. */
+  readonly rule?: string;
+  /** The only receiver of a notice. */
+  readonly receiver?: string;
+  readonly notice?: NoticeDetails;
+  /** Follows the number where several devices have it: "are silent". */
+  readonly ofMany?: string;
+  readonly cause?: string;
+  readonly advice?: string;
+  readonly suspect?: string;
+  /** In the place of summary, cause and advice in a row. */
+  readonly message?: string;
+  readonly sinceMs: number;
+  /** It may have begun so much later: nobody knows what happened between two messages. */
+  readonly slackMs?: number;
+  readonly foundMs: number;
+  /** Its alert is sent at once, whatever `waitSeconds` says. */
+  readonly isUrgent?: boolean;
+  /** How often its event has happened. */
+  readonly occurrences?: number;
+  readonly device?: string;
+  /** Its device is idle on purpose, as a person has said or an entry of `ignore` has found. */
+  readonly isOutOfService?: boolean;
+  readonly tags?: readonly string[];
+  readonly place?: string;
+  readonly gateway?: string;
+  /** At a fleet server: the site that has worded it, or "" if it concerns all sites. */
+  readonly site?: string;
+  readonly values?: readonly LastValue[];
+  /** While a condition stands whose key or `explains` is among these, this one is only its effect. */
+  readonly follows?: readonly string[];
+  readonly explains?: readonly string[];
+  /** What a rule has found. Late data may move its start, whereas `sinceMs` above stays. */
+  readonly breach?: Breach;
+  /** The version of the check that found the breach. */
+  readonly version?: string;
+}
+
+export interface ClosedBreach extends Condition {
+  readonly breach: Breach;
+  /** Only "report" may notify anybody. "withdraw" says that the breach did not happen after all. */
+  readonly outcome: "report" | "record" | "withdraw";
+}
+
+export interface KeptStep extends AlertStep {
+  /** Its place among all notifications of the site. */
+  readonly serial?: number;
+  /** The receivers that had not taken it when the breach ended. They get a relapse, or the end. */
+  readonly missed?: readonly string[];
+  /** The code and severity under which the receivers knew the alert before it worsened. */
+  readonly replaces?: Pick<AlertView, "code" | "severity">;
+}
+
+/** What an alert was about when it was last sent. */
+export interface Notified {
+  readonly timeMs: number;
+  /** How often it has been sent again. */
+  readonly updates: number;
+  /** The number of its conditions, the sum of their occurrences, and their hashes if they are few. */
+  readonly count: number;
+  readonly occurrences: number;
+  readonly members: readonly number[];
+}
+
+export interface KeptAlert extends AlertView {
+  readonly group: string;
+  readonly sinceMs: number;
+  /** When its first breach began. People see this, and `sinceMs` only groups the conditions. */
+  readonly beganMs?: number;
+  /** What effects may follow from, and when each ended; null while it lasts. */
+  readonly explains: readonly (readonly [cause: string, endedMs: number | null])[];
+  readonly history: readonly KeptStep[];
+  readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
+  readonly notified?: Notified;
+  readonly labels?: AlertLabels;
+  /** What it said when it had the most devices. It is kept while fewer remain, for the resolved alert. */
+  readonly peak?: Pick<
+    AlertView,
+    "summary" | "message" | "cause" | "advice" | "devices" | "deviceCount" | "place"
+  >;
+}
+
+/** After which silence a device is missed: while its connection stands, and after that ended. */
+export interface Patience {
+  readonly quietMs: number;
+  readonly goneMs: number;
+  /** It is no sleeper. */
+  readonly stays?: boolean;
+  /** A gateway that has just begun to serve it hears of it within this time, if that is below `quietMs`. */
+  readonly arrivalMs?: number | undefined;
+}
+
+/** How far one recipient has come (deliveries.ts). */
+export interface Delivery {
+  /** The recipient is done with all serials up to this one, except those that were overtaken. */
+  readonly upTo: number;
+  readonly except: readonly number[];
+  /** Why the last attempt failed. It is empty after a success. */
+  readonly reason: string;
+  readonly dropped: readonly Undelivered[];
+}
+
+export interface Tables {
+  /** By id, with `@box` where each box has its own. Written by who serves the device, or by the box. */
+  readonly conditions: Condition;
+  /** The node that serves a device adds these, and the leader removes them (closed-breaches.ts). */
+  readonly closed: ClosedBreach;
+  /** The spans of the breaches that the leader has dealt with, by the id of their condition. */
+  readonly reported: readonly (readonly [sinceMs: number, endedMs: number])[];
+  /** Since when the site has had each version of a rule. */
+  readonly rules: number;
+  /** By keyOf(). Written by the leader alone, as are `sent` and `deliveries`. */
+  readonly alerts: KeptAlert;
+  /** The serial up to which each receiver has taken everything. */
+  readonly sent: number;
+  readonly deliveries: Delivery;
+  readonly acknowledgements: Remark & { readonly timeMs: number };
+  readonly silences: Silence & { readonly endedBy?: string };
+  readonly patience: Patience;
+  /** For how many milliseconds the site has listened for each overdue device (waiting-times.ts). */
+  readonly waited: number;
+  /** What each box's clock showed lately. */
+  readonly clocks: number;
+}
+export type Table = keyof Tables;
+
+export interface Records {
+  /** Nobody else writes them. */
+  readonly isLocal: boolean;
+  /** False until it is known what is kept. */
+  readonly isLoaded: boolean;
+  all<T extends Table>(table: T): ReadonlyMap<string, Tables[T]>;
+  /** Undefined removes. Resolves when all() shows it. */
+  write<T extends Table>(table: T, key: string, value: Tables[T] | undefined): Promise<void>;
+  /** In this order, and each only over what all() shows now: a former leader's write fails. */
+  replace<T extends Table>(table: T, entries: ReadonlyMap<string, Tables[T]>): Promise<void>;
+  /** Resolves when what all() shows is durable. */
+  flush(): Promise<void>;
+  onChange: (table: Table) => void;
+}
+
+export function keyOf({ id, raisedMs }: Pick<AlertView, "id" | "raisedMs">): string {
+  return `${raisedMs} ${id}`;
+}
+
+export function isOpen({ clearedMs }: AlertView): boolean {
+  return clearedMs === undefined;
+}
+
+/** Returns whether it is the message of a `notify` step, whose end only some receivers get. */
+export function isNotice({ code }: Pick<AlertView, "code">): boolean {
+  return code === "AUTOMATION_NOTICE";
+}
+
+export function hasEnded({ breach }: Condition): boolean {
+  return breach?.endedMs !== undefined;
+}
+
+export function viewOf({
+  group,
+  explains,
+  notifiedAs,
+  notified,
+  labels,
+  peak,
+  beganMs,
+  history,
+  ...view
+}: KeptAlert): AlertView {
+  return {
+    ...view,
+    sinceMs: beganMs ?? view.sinceMs,
+    history: history.map(({ serial, replaces, missed, ...step }) => step),
+  };
+}
+
+/** Tables by name; those of a later version are kept as they are. */
+export class TableMaps extends Map<string, Map<string, unknown>> {
+  of<T extends Table>(table: T): Map<string, Tables[T]> {
+    if (!this.has(table)) this.set(table, new Map());
+    return this.get(table) as Map<string, Tables[T]>;
+  }
+}

@@ -1,0 +1,142 @@
+/** The schemas of alerts, silences and error counts. */
+import { Type } from "typebox";
+import { RECOVERIES } from "../../../protocols/table.ts";
+import { Count, closed, oneOf, Severity, ShadowValue, TimeMs } from "../operations/schema-parts.ts";
+import {
+  ALERT_STATES,
+  ALERT_STEPS,
+  ALERT_UPDATES,
+  COMMENT_CHARS_MAX,
+  SILENCE_MS_MAX,
+} from "../service/alerts.ts";
+
+export const Id = Type.String({ minLength: 1, maxLength: 256 });
+
+const Name = Type.Optional(Id);
+
+const Comment = Type.Optional(Type.String({ maxLength: COMMENT_CHARS_MAX }));
+
+export const SilenceKind = oneOf(["silence", "maintenance"]);
+
+export const SilenceMatch = Type.Object(
+  { alert: Name, code: Name, device: Name, tag: Name, place: Name, gateway: Name },
+  { ...closed, description: "An alert must match all given fields; {} matches the whole site" },
+);
+
+export const Acknowledgement = Type.Object({ id: Id, comment: Comment }, closed);
+
+export const NewSilence = Type.Object(
+  {
+    kind: Type.Optional(SilenceKind),
+    match: SilenceMatch,
+    comment: Comment,
+    fromMs: Type.Optional(TimeMs("When the silence starts (default: now)")),
+    forMs: Type.Number({ minimum: 1000, maximum: SILENCE_MS_MAX }),
+  },
+  closed,
+);
+
+export const ErrorCount = Type.Object({
+  code: Type.String(),
+  component: Type.String(),
+  severity: Severity,
+  recovery: Type.Unsafe<string>({
+    type: "string",
+    enum: [...RECOVERIES],
+    description: "Recommended recovery action for this code and severity",
+  }),
+  count: Count,
+  perMinute: Type.Number(),
+  lastMs: TimeMs("When the error last occurred"),
+  last: Type.Array(
+    Type.Object({
+      timeMs: TimeMs("When it happened"),
+      message: Type.String(),
+      device: Type.Optional(Type.String()),
+      context: Type.Record(Type.String(), ShadowValue),
+    }),
+  ),
+});
+
+const Text = Type.Optional(Type.String());
+
+const Texts = Type.Optional(Type.Array(Type.String()));
+
+const WebUrl = Type.Optional(Type.String({ pattern: "^https?://[^\\s<>]+$" }));
+
+const Value = Type.Object({
+  device: Type.String(),
+  metric: Type.String(),
+  value: Type.Number(),
+  unit: Type.String(),
+  timeMs: TimeMs("When it was measured"),
+  worst: Type.Optional(Type.Number({ description: "The value that was furthest beyond the limit" })),
+  worstMs: Type.Optional(TimeMs("When the worst value was measured")),
+});
+
+const Step = Type.Object({
+  step: oneOf(ALERT_STEPS),
+  timeMs: TimeMs("When it happened"),
+  by: Text,
+  comment: Text,
+  to: Texts,
+  update: Type.Optional(oneOf(ALERT_UPDATES)),
+});
+
+export const Alert = Type.Object(
+  {
+    id: Type.String(),
+    code: Type.String(),
+    severity: Severity,
+    message: Type.String(),
+    raisedMs: TimeMs("When the alert was raised"),
+    clearedMs: Type.Optional(TimeMs("When the alert ended")),
+    sinceMs: Type.Optional(TimeMs("When the problem began")),
+    endedMs: Type.Optional(TimeMs("When the value became good again")),
+    isPast: Type.Optional(
+      Type.Boolean({ description: "The breach was over before anybody could be notified" }),
+    ),
+    state: Type.Optional(oneOf(ALERT_STATES)),
+    summary: Text,
+    rule: Text,
+    receiver: Text,
+    notice: Type.Optional(Type.Object({ key: Text, title: Text, link: WebUrl, picture: WebUrl })),
+    cause: Text,
+    suspect: Text,
+    advice: Text,
+    place: Text,
+    silence: Text,
+    devices: Texts,
+    deviceCount: Type.Optional(Count),
+    gateways: Texts,
+    effects: Texts,
+    values: Type.Optional(Type.Array(Value)),
+    history: Type.Optional(Type.Array(Step)),
+  },
+  { title: "Alert" },
+);
+
+export const Silence = Type.Object(
+  {
+    id: Type.String(),
+    kind: SilenceKind,
+    match: SilenceMatch,
+    by: Type.String(),
+    comment: Text,
+    createdMs: TimeMs("When the silence was created"),
+    fromMs: TimeMs("When the silence starts"),
+    untilMs: TimeMs("When the silence ends"),
+  },
+  { title: "Silence" },
+);
+
+export const Undelivered = Type.Object({
+  receiver: Type.String(),
+  address: Text,
+  alert: Type.String({ description: "The alert's id" }),
+  summary: Type.String(),
+  status: oneOf(["firing", "resolved"]),
+  timeMs: TimeMs("When the notification became due"),
+  state: oneOf(["waiting", "dropped"]),
+  reason: Text,
+});

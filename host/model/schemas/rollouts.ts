@@ -1,0 +1,97 @@
+/** The schemas of releases and rollouts. */
+import { Type } from "typebox";
+import { Count, closed, oneOf, TimeMs } from "../operations/schema-parts.ts";
+import { DEVICE_PHASES, ROLLOUT_ACTIONS, ROLLOUT_STATES } from "../service/rollouts.ts";
+
+const Text = Type.String();
+
+const optional = (description: string) => Type.Optional(Type.Number({ description }));
+
+export const NewRollout = Type.Object(
+  {
+    release: Type.String({ description: "Id of the release" }),
+    target: Type.String({ description: "A device, or tag:NAME" }),
+    waves: Type.Optional(
+      Type.Array(Type.Number(), {
+        description:
+          "Cumulative percentage of devices updated by the end of each wave (default: 5, 10, 50); a last wave updates the rest",
+      }),
+    ),
+    watchMs: optional("How long to monitor each wave (default: ten minutes)"),
+    patienceMs: optional(
+      "How long to wait for a device that is offline or postpones the update (default: an hour)",
+    ),
+    failuresMax: optional("Number of devices that may fail before the rollout is rolled back (default: 0)"),
+    metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
+    hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
+    force: Type.Optional(
+      Type.Boolean({ description: "Also allows another app, a lower version or more capabilities" }),
+    ),
+  },
+  closed,
+);
+
+export const Steer = Type.Object({ action: oneOf(ROLLOUT_ACTIONS) }, closed);
+
+export const Release = Type.Object(
+  {
+    id: Text,
+    name: Text,
+    version: Text,
+    sequence: Count,
+    key: Text,
+    nextKey: Text,
+    boards: Type.Array(Text),
+    capabilities: Type.Array(Text),
+    isFinal: Type.Boolean(),
+    devices: optional("Devices that run this release"),
+  },
+  { title: "Release" },
+);
+
+export const Rollout = Type.Object(
+  {
+    id: Count,
+    firmware: Text,
+    target: Text,
+    by: Text,
+    startedMs: TimeMs("When the rollout started"),
+    state: oneOf(ROLLOUT_STATES),
+    sinceMs: TimeMs("When this state was entered"),
+    reason: Type.Optional(Text),
+    ...{ watchMs: Count, wave: Count, problems: Type.Array(Type.Object({ device: Text, problem: Text })) },
+    comparison: Type.Optional(Type.Object({ before: Text, changes: Type.Array(Text) })),
+    isStalled: Type.Optional(
+      Type.Boolean({ description: "It has paused because no device took the release" }),
+    ),
+    waveDevices: Type.Optional(
+      Type.Array(Type.Array(Text), { description: "The first 20 devices of each wave" }),
+    ),
+    waves: Type.Array(
+      Type.Object(Object.fromEntries(DEVICE_PHASES.map((phase) => [phase, Type.Optional(Count)]))),
+    ),
+  },
+  { title: "Rollout" },
+);
+
+export const Firmware = Type.Object(
+  { releases: Type.Array(Release), rollouts: Type.Array(Rollout) },
+  { title: "Firmware" },
+);
+
+export const Inspection = Type.Object(
+  {
+    picture: Type.String({ description: "SVG" }),
+    callbacks: Type.Array(
+      Type.Object({
+        name: Text,
+        touches: Type.Array(Text),
+        stackBytes: optional("Worst-case stack use on a Pico"),
+        cycles: optional("Worst-case CPU cycles on a Pico"),
+      }),
+    ),
+    flows: Type.Array(Type.Object({ from: Type.Array(Text), to: Text })),
+    doubts: Type.Array(Text),
+  },
+  { title: "Inspection" },
+);

@@ -1,0 +1,142 @@
+/** What a gateway answers about the consumption that a meter has counted. */
+import type { ReadOptions } from "../long-reads.ts";
+
+export const PERIOD_UNITS = ["hour", "day", "month"] as const;
+export type PeriodUnit = (typeof PERIOD_UNITS)[number];
+/** One answer has at most so many periods. */
+export const PERIODS_MAX = 1000;
+/** An answer lists the newest so many doubtful readings. */
+export const DOUBTS_MAX = 20;
+/** A device can have so many corrections, including those that were undone. */
+export const CORRECTIONS_MAX = 500;
+export const COMMENT_CHARS_MAX = 200;
+export const CORRECTION_KINDS = ["exclude", "value", "replaced"] as const;
+export const VERDICTS = ["left out", "restart", "jump counted", "jump left out"] as const;
+
+export interface ConsumptionQuery {
+  readonly device: string;
+  readonly metric: string;
+  /** The default is day. */
+  readonly by?: PeriodUnit | undefined;
+  /**
+   * The first and the last day, month or year in the site's time zone, such as 2026-03-01, 2026-03 or 2026.
+   * The default is the last 24 hours, 31 days or 12 months.
+   */
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+}
+
+export interface Period {
+  /** The local name, such as 2026-03, 2026-03-29 or "2026-03-29 03:00 +02:00". */
+  readonly name: string;
+  readonly fromMs: number;
+  /** The start of the next period. */
+  readonly toMs: number;
+}
+
+export interface ConsumptionPeriod extends Period {
+  /** In the metric's unit. It is absent if the period is before the first reading or after the last. */
+  readonly amount?: number;
+  /** A gap in the readings spans the period's start or end, and its consumption was spread evenly. */
+  readonly isEstimated?: boolean;
+  /** The consumption of a part of the period is unknown, or the period has not ended. */
+  readonly isIncomplete?: boolean;
+  /** The readings can be understood in several ways, so somebody should look at the answer's `doubts`. */
+  readonly isUncertain?: boolean;
+  /** An operator's correction applies to the period. */
+  readonly isCorrected?: boolean;
+  /** How often the counter was reset or set back, or wrapped. */
+  readonly resets?: number;
+  /** How often the meter sent a value far off and then returned. Such values are left out. */
+  readonly glitches?: number;
+}
+
+export interface Consumption {
+  readonly device: string;
+  readonly metric: string;
+  readonly unit: string;
+  readonly by: PeriodUnit;
+  readonly timeZone: string;
+  /** The sum of the periods' amounts. */
+  readonly total: number;
+  /** Oldest first. */
+  readonly periods: readonly ConsumptionPeriod[];
+  readonly doubts?: readonly Doubt[];
+}
+
+/** A reading that was not simply counted. Its time is approximate if the single readings have expired. */
+export interface Doubt {
+  readonly timeMs: number;
+  readonly value: number;
+  readonly verdict: (typeof VERDICTS)[number];
+}
+
+/** What an operator knows better than a meter's readings. Those stay in the history as they are. */
+export interface Correction {
+  readonly id: string;
+  readonly metric: string;
+  /** Readings are left out, one has another value, or the meter was replaced. */
+  readonly kind: (typeof CORRECTION_KINDS)[number];
+  readonly timeMs: number;
+  /** The readings in this span, including both ends, are affected. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly value?: number;
+  /** The stored value, if the correction is about one reading that was still kept. */
+  readonly original?: number;
+  readonly by: string;
+  readonly madeMs: number;
+  readonly comment?: string;
+  readonly undone?: { readonly by: string; readonly timeMs: number };
+}
+
+export interface CorrectionRequest extends Pick<Correction, "metric" | "kind" | "value" | "by" | "comment"> {
+  readonly device: string;
+  /** Milliseconds since 1970, or a time such as "2026-03-01 14:30:05" in the site's time zone. */
+  readonly at: string | number;
+  /** Excludes all readings from `at` to this time. */
+  readonly until?: string | number;
+}
+
+export interface ConsumptionService {
+  /** Rejects with DEVICE_UNKNOWN, or with REQUEST_INVALID if the metric is neither a counter nor a total. */
+  consumption(query: ConsumptionQuery, options?: ReadOptions): Promise<Consumption>;
+  /** Returns the corrections of a device's meters, oldest first. Throws DEVICE_UNKNOWN. */
+  corrections(device: string): readonly Correction[];
+  /** Resolves when the correction is on disk. Rejects like consumption(). */
+  correct(request: CorrectionRequest): Promise<Correction>;
+  undoCorrection(device: string, id: string, options: { readonly by: string }): Promise<Correction>;
+}
+
+/** Returns whether a metric has a consumption. */
+export function isMeter({ kind }: { readonly kind?: string }): boolean {
+  return kind === "counter" || kind === "total";
+}
+
+/** Returns what a reader should know about a period's amount, or an empty string. */
+export function remarksOf(period: ConsumptionPeriod): string {
+  const { amount, isEstimated, isIncomplete, isUncertain, isCorrected, resets = 0, glitches = 0 } = period;
+  if (amount === undefined) return "no readings";
+  return [
+    isEstimated && "estimated",
+    isIncomplete && "incomplete",
+    isUncertain && "uncertain",
+    isCorrected && "corrected",
+    resets > 0 && `${resets} ${resets === 1 ? "reset" : "resets"}`,
+    glitches > 0 && `${glitches} ${glitches === 1 ? "glitch" : "glitches"} left out`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** Describes a correction in one sentence. */
+export function correctionText(correction: Correction, timeText: (ms: number) => string): string {
+  const { kind, timeMs, fromMs, toMs, value, original } = correction;
+  const at = timeText(timeMs);
+  if (kind === "replaced") return `The meter was replaced at ${at}.`;
+  const reading = original === undefined ? `The reading at ${at}` : `The reading ${original} at ${at}`;
+  if (kind === "value") return `${reading} counts as ${value}.`;
+  return fromMs === timeMs && toMs > fromMs
+    ? `The readings from ${at} to ${timeText(toMs)} are excluded.`
+    : `${reading} is excluded.`;
+}

@@ -1,0 +1,144 @@
+/** Firmware that a site keeps, and its way onto the devices in waves. */
+import type { PreparedUpdate, ReleaseInfo } from "../../../protocols/manifest.ts";
+
+export interface KeptRelease extends ReleaseInfo {
+  /** The beginning of the file's SHA-256. */
+  readonly id: string;
+}
+
+/** The compiler, which a gateway is given since it may not block. All reject as `prepareUpdate` does. */
+export interface ReleaseTools {
+  read(file: Uint8Array): Promise<KeptRelease>;
+  prepare(file: Uint8Array, board: string): Promise<PreparedUpdate>;
+  /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
+  changes?(files: { readonly before: Uint8Array; readonly after: Uint8Array }): Promise<readonly string[]>;
+  /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */
+  isStrict?(file: Uint8Array): Promise<boolean>;
+  inspect?(file: Uint8Array): Promise<ReleaseInspection>;
+  /** Returns text such as "app.ts:7, division by zero, in ohm()" for the detail of an APP_TRAP. */
+  readonly trapText?: (trap: {
+    readonly file: Uint8Array;
+    readonly board: string;
+    readonly detail: number;
+  }) => Promise<string>;
+}
+
+/** What a release may touch: of `tardi inspect`, what a page shows. */
+export interface ReleaseInspection {
+  /** SVG. */
+  readonly picture: string;
+  readonly callbacks: readonly {
+    readonly name: string;
+    /** "drives pin 7". */
+    readonly touches: readonly string[];
+    /** The most, on a Pico; absent where no bound was found. */
+    readonly stackBytes?: number;
+    readonly cycles?: number;
+  }[];
+  /** What may act on what. */
+  readonly flows: readonly { readonly from: readonly string[]; readonly to: string }[];
+  /** Why answers are wider than usual. */
+  readonly doubts: readonly string[];
+}
+
+export interface RolloutPolicy {
+  /** Per cent of the devices that have it after each wave. The first is the canary; 100 follows the last. */
+  readonly waves: readonly number[];
+  /** After each wave, and compared with as long a time before it. */
+  readonly watchMs: number;
+  /** A device that is away or holds the update off delays its wave for so long. */
+  readonly patienceMs: number;
+  readonly failuresMax: number;
+  /** Its mean may change by so much. */
+  readonly metric?: { readonly name: string; readonly percent: number };
+  /** Nothing is sent outside of them: "02:00", "05:00", "Europe/Berlin". */
+  readonly hours?: { readonly from: string; readonly to: string; readonly zone: string };
+}
+
+export const DEFAULT_POLICY: RolloutPolicy = {
+  waves: [5, 10, 50],
+  watchMs: 600_000,
+  patienceMs: 3_600_000,
+  failuresMax: 0,
+};
+
+export interface RolloutRequest extends Partial<RolloutPolicy> {
+  readonly release: string;
+  /** A device, or `tag:NAME`. */
+  readonly target: string;
+  /** Allows another app, a lower version, or more capabilities than the devices run. */
+  readonly force?: boolean;
+}
+
+export const ROLLOUT_STATES = ["updating", "watching", "paused", "reverting", "done", "reverted"] as const;
+export const ROLLOUT_ACTIONS = ["pause", "resume", "revert"] as const;
+export type RolloutAction = (typeof ROLLOUT_ACTIONS)[number];
+
+export const DEVICE_PHASES = [
+  ...["untouched", "waiting", "held", "sending", "restarting", "trial"],
+  ...["updated", "failed", "reverted"],
+] as const;
+export type DevicePhase = (typeof DEVICE_PHASES)[number];
+
+export interface RolloutView {
+  readonly id: number;
+  /** The name and version of the app. */
+  readonly firmware: string;
+  readonly target: string;
+  readonly by: string;
+  readonly startedMs: number;
+  readonly state: (typeof ROLLOUT_STATES)[number];
+  readonly sinceMs: number;
+  readonly watchMs: number;
+  /** It has paused by itself, because no device of its wave took the release. */
+  readonly isStalled?: boolean;
+  /** Why it was paused or reverted, or what it waits for. */
+  readonly reason?: string | undefined;
+  /**
+   * How the release differs from the one that most of the devices run. It is absent if this gateway does not
+   * have that release.
+   */
+  readonly comparison?: { readonly before: string; readonly changes: readonly string[] } | undefined;
+  /** The index of the current wave, where 0 is the canary. */
+  readonly wave: number;
+  /** How many devices of each wave are in which phase. */
+  readonly waves: readonly Partial<Record<DevicePhase, number>>[];
+  /** The first 20 devices of each wave. Earlier versions do not send them. */
+  readonly waveDevices?: readonly (readonly string[])[];
+  /** The first few devices that have a problem. */
+  readonly problems: readonly { readonly device: string; readonly problem: string }[];
+}
+
+export interface FirmwareView {
+  /** The releases and the rollouts are both listed newest first. */
+  readonly releases: readonly (KeptRelease & { readonly devices: number })[];
+  readonly rollouts: readonly RolloutView[];
+}
+
+export interface RolloutService {
+  firmware(): Promise<FirmwareView>;
+  /** Compiles it for each of its boards first. */
+  addRelease(file: Uint8Array): Promise<KeptRelease>;
+  /** Rejects with NOT_FOUND, TIMED_OUT. */
+  inspectRelease(id: string): Promise<ReleaseInspection>;
+  /** Asked again while it is under way, it gives the same. Rejects with REQUEST_INVALID, DEVICE_UNKNOWN. */
+  startRollout(request: RolloutRequest, by: string): Promise<RolloutView>;
+  steerRollout(id: number, action: RolloutAction, by: string): Promise<RolloutView>;
+}
+
+export function isOpen({ state }: Pick<RolloutView, "state">): boolean {
+  return state !== "done" && state !== "reverted";
+}
+
+/** A heading, which each change continues. */
+export function comparisonTitle({ firmware, comparison }: RolloutView): string | undefined {
+  if (comparison === undefined) return undefined;
+  const { before, changes } = comparison;
+  return changes.length === 0
+    ? `${firmware} uses the same pins and resources as ${before}.`
+    : `Compared with ${before}, ${firmware}`;
+}
+
+export function waveName(wave: number): string {
+  return wave === 0 ? "Canary" : `Wave ${wave + 1}`;
+}

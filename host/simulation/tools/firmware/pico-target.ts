@@ -1,0 +1,83 @@
+/** An emulated Pico at a serial port of the gateway. */
+import {
+  boardNamed,
+  type NativeDefinition,
+  type PicoName,
+} from "../../../../boards/definitions/definition.ts";
+import { type OnInstruction, PicoBoard } from "../../../../boards/simulators/pico/board.ts";
+import type { BuiltApp } from "../../../../boards/toolchain/build.ts";
+import { buildNative, type NativeBuild } from "../../../../boards/toolchain/native/image.ts";
+import { baseKindOf } from "../../../../boards/toolchain/native/module.ts";
+import { baseAddresses } from "../../../../boards/toolchain/native/slot.ts";
+import { flashOf } from "../../../../boards/toolchain/native/uf2.ts";
+import { recordedTrapText } from "../../../../boards/toolchain/trap-text.ts";
+import { SimulatedSerial } from "../../machine/serial.ts";
+import type { HostCall } from "./host-functions.ts";
+import { DEVICE, type OpenTarget } from "./target.ts";
+
+const PORT = "/dev/ttyACM0";
+/** What it sends reaches the line up to so much later, as through a USB adapter. */
+const STEP_MS = 4;
+const REOPEN_MS = 250;
+/** Where an app's header has the address of its memory, as in struct app_image. */
+const ARENA_ADDRESS_AT = 24;
+
+export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
+  return emulatedPico(built, await buildNative(boardNamed(built.board) as NativeDefinition, built));
+}
+
+export function emulatedPico(built: BuiltApp, build: NativeBuild, onInstruction?: OnInstruction): OpenTarget {
+  const flash = flashOf(boardNamed(built.board) as NativeDefinition, build);
+  return async ({ clock, random, circuit, analog, hostCall }) => {
+    const serial = new SimulatedSerial({ clock, random });
+    const line = serial.line(PORT);
+    const board = new PicoBoard({
+      board: built.board as PicoName,
+      ...{ flash, circuit, analog, seed: random.u32() },
+      onInstruction: hostCall ? withHostCalls(built, build, hostCall, onInstruction) : onInstruction,
+      onUart: (uart, bytes) => uart === 0 && line.send(bytes),
+    });
+    let ranUntilMs = clock.monotonicMs();
+    let cancel = (): void => {};
+    const catchUp = (): void => {
+      cancel();
+      board.advance((clock.monotonicMs() - ranUntilMs) * 1000);
+      ranUntilMs = clock.monotonicMs();
+      const sleepMs = (board.nextEventUs() - board.nowUs) / 1000;
+      if (Number.isFinite(sleepMs)) cancel = clock.alarm(sleepMs + STEP_MS, catchUp);
+    };
+    line.onData((bytes) => {
+      catchUp();
+      board.receiveUart(0, bytes);
+      catchUp();
+    });
+    const links = [{ port: PORT, baudRate: 115_200, device: DEVICE }];
+    return {
+      board,
+      catchUp,
+      trapText: (record, failure) => recordedTrapText(build.app, record, failure),
+      gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
+      setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
+    };
+  };
+}
+
+/** Answers a call as it arrives at the firmware's jump table, and returns to the app from there. */
+function withHostCalls(
+  built: BuiltApp,
+  { app }: NativeBuild,
+  hostCall: HostCall,
+  next?: OnInstruction,
+): OnInstruction {
+  const board = boardNamed(built.board) as NativeDefinition;
+  const entries = [...baseAddresses(board, baseKindOf(built.wasm))];
+  const entry = entries.find(([name]) => name.endsWith("tardi_host_call"))?.[1];
+  const memoryAt = Buffer.from(app.bytes).readUInt32LE(ARENA_ADDRESS_AT) - board.ram.address;
+  return (pc, sp, cycles, chip) => {
+    next?.(pc, sp, cycles, chip);
+    const { core, sram } = chip;
+    if (core.PC !== entry || !hostCall(sram.subarray(memoryAt), core.registers[0] as number)) return;
+    core.registers[0] = 0;
+    core.PC = core.LR & ~1;
+  };
+}

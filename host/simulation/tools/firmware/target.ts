@@ -1,0 +1,44 @@
+/** A board as a firmware test drives it, virtual or emulated, with its way to the gateway. */
+
+import type { Circuit } from "../../../../boards/parts/circuit.ts";
+import type { AnalogSource } from "../../../../boards/simulators/virtual/pins.ts";
+import type { Failure } from "../../../../boards/simulators/virtual/traps.ts";
+import type { GatewayOptions } from "../../../gateway/assembly/options.ts";
+import type { SimulatedBroker } from "../../machine/broker.ts";
+import type { SimulatedClock } from "../../machine/clock.ts";
+import type { SeededRandom } from "../../machine/random.ts";
+import type { HeapCensus } from "./heap-census.ts";
+import type { HostCall } from "./host-functions.ts";
+
+export const SITE = "test";
+export const DEVICE = "board";
+
+export interface TargetOptions {
+  readonly clock: SimulatedClock;
+  readonly random: SeededRandom;
+  readonly broker: SimulatedBroker;
+  readonly circuit: Circuit;
+  readonly analog: AnalogSource;
+  readonly hostCall?: HostCall | undefined;
+  /** From a board that can tell at once. */
+  readonly onTrap: (error: unknown) => void;
+}
+
+export interface Target {
+  readonly board: {
+    readonly pins: { level(pin: number): number };
+    powerOn(): void;
+    powerCut(): void;
+    reset(): void;
+  };
+  readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
+  /** Line and function of a trap, from a board that tells of it by a record only. */
+  trapText?(record: { readonly name: string; readonly text?: string }, failure?: Failure): string | undefined;
+  /** Only a virtual board can look into its app. */
+  heap?(): HeapCensus | undefined;
+  setLink(isUp: boolean): void;
+  /** Brings the board to the clock's time, and lets it notice what was done to it. */
+  catchUp?(): void;
+}
+
+export type OpenTarget = (options: TargetOptions) => Promise<Target>;

@@ -1,0 +1,129 @@
+/** What a firmware test does to its board. */
+
+import type { BoardPins } from "../../../../boards/definitions/definition.ts";
+import { Button } from "../../../../boards/parts/button.ts";
+import type { Circuit, Part } from "../../../../boards/parts/circuit.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { HeapCensus } from "./heap-census.ts";
+import type { Target } from "./target.ts";
+import type { Duration, TestClock } from "./test-clock.ts";
+import type { Parts } from "./wiring.ts";
+import { PIN_MAX } from "./wiring-file.ts";
+
+/**
+ * The board under test. If its link is up, a call that interrupts the link resolves when the board has
+ * reconnected, and has sent what it kept in flash.
+ */
+export interface TestBoard<Name extends string = string> {
+  /** Holds a button for `time` (default 100 ms), and then waits another 100 ms. */
+  press(button: Name, time?: Duration): Promise<void>;
+  /** Returns a pin's level, 0 or 1. For a PWM pin it returns the duty, from 0 to 65535. */
+  pin(pin: number): number;
+  /** Sets an ADC channel to a fraction of full scale, from 0 to 1. Channels start at 0. */
+  setAnalog(channel: number, share: number): void;
+  /** Resets the board. Messages that are waiting in RAM are kept. An ESP32 holds its pins for 200 ms. */
+  reset(): Promise<void>;
+  /**
+   * Cuts the power of the board and its parts for `time` (default a second). Only the flash keeps its
+   * contents.
+   */
+  powerCut(time?: Duration): Promise<void>;
+  /** Disconnects the board from the gateway for `time`, or until `restoreLink()`. */
+  cutLink(time?: Duration): Promise<void>;
+  restoreLink(): Promise<void>;
+  /** Disconnects a part. Returns a function that connects it again. */
+  unplug(part: Name): () => void;
+  /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
+  short(pin: number): () => void;
+  /**
+   * Collects the app's garbage, and returns its `liveBytes` and the `lines` that allocated them. An app
+   * without a heap has none. This works on the virtual board only.
+   */
+  heap(): HeapCensus;
+}
+
+const PRESS_MS = 100;
+const ADC_CHANNEL_MAX = 4;
+/** For a boot, and for what the board says right after its greeting. */
+export const SETTLE_MS = 250;
+
+export function testBoard(options: {
+  readonly target: Target;
+  readonly clock: TestClock;
+  readonly circuit: Circuit;
+  readonly parts: Parts;
+  readonly analog: number[];
+  /** The default is a Pico's. */
+  readonly pins?: BoardPins | undefined;
+  /** Lets time pass until the board's next greeting. */
+  readonly greeted: () => Promise<void>;
+}): TestBoard {
+  const { target, clock, circuit, parts, analog, greeted } = options;
+  const { board } = target;
+  const pinMax = options.pins ? options.pins.pins - 1 : PIN_MAX;
+  const channelMax = options.pins ? options.pins.adcChannels - 1 : ADC_CHANNEL_MAX;
+  let isLinked = true;
+  const back = () => (isLinked ? greeted() : clock.advance(SETTLE_MS));
+  const named = (name: string): Part =>
+    parts[name] ??
+    refuse(`There is no part "${name}"; the board has ${Object.keys(parts).join(", ") || "none"}.`);
+  const restoreLink = async (): Promise<void> => {
+    if (isLinked) return;
+    isLinked = true;
+    target.setLink(true);
+    await back();
+  };
+  return {
+    press: async (name, time = PRESS_MS) => {
+      const button = named(name);
+      if (!(button instanceof Button))
+        refuse(`"${name}" is a ${button.title}; only a button can be pressed.`);
+      button.isPressed = true;
+      await clock.advance(time);
+      button.isPressed = false;
+      await clock.advance(PRESS_MS);
+    },
+    pin: (pin) =>
+      circuit.board.pwm(index("pin", pin, pinMax)) === undefined
+        ? (circuit.wireAt(pin)?.level ?? board.pins.level(pin))
+        : board.pins.level(pin),
+    setAnalog: (channel, share) => {
+      if (!(share >= 0 && share <= 1)) refuse(`An analog input must be 0 to 1 of full scale, not ${share}.`);
+      analog[index("channel", channel, channelMax)] = share;
+    },
+    reset: async () => {
+      board.reset();
+      await back();
+    },
+    powerCut: async (time = "1s") => {
+      board.powerCut();
+      await clock.advance(time);
+      board.powerOn();
+      await back();
+    },
+    cutLink: async (time) => {
+      isLinked = false;
+      target.setLink(false);
+      if (time === undefined) return;
+      await clock.advance(time);
+      await restoreLink();
+    },
+    restoreLink,
+    heap: () => {
+      if (target.heap === undefined)
+        refuse('heap() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
+      return target.heap() ?? { liveBytes: 0, lines: {} };
+    },
+    unplug: (name) => circuit.unplug(named(name)),
+    short: (pin) => circuit.short(index("pin", pin, pinMax)),
+  };
+}
+
+function index(what: string, value: number, max: number): number {
+  if (Number.isInteger(value) && value >= 0 && value <= max) return value;
+  return refuse(`A ${what} is 0 to ${max}, not ${value}.`);
+}
+
+function refuse(message: string): never {
+  throw new TardigradeError("ARGUMENT", message);
+}

@@ -1,0 +1,113 @@
+/** The time of a firmware test. All waiting goes through here, so this is where a trap fails the test. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { SimulatedClock } from "../../machine/clock.ts";
+
+/** Milliseconds, or with a unit: "500ms", "10s", "5m", "24h", "7d". */
+export type Duration = number | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
+
+/**
+ * The virtual clock, which stands still between calls. A call that advances it rejects with APP_TRAP if the
+ * app has trapped.
+ */
+export interface TestClock {
+  /** The time in milliseconds since 1970, as in readings and events. */
+  readonly nowMs: number;
+  advance(time: Duration): Promise<void>;
+  /**
+   * Advances time in steps of 10 ms until the condition holds, and returns the milliseconds that passed.
+   * Rejects with TIMED_OUT after `within` (default a minute).
+   */
+  until(condition: () => boolean, within?: Duration): Promise<number>;
+}
+
+const UNIT_MS = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, us: 0.001 } as const;
+const LOOK_MS = 10;
+/** A long wait ends so soon after a trap. */
+const STRETCH_MS = 10_000;
+
+/** NaN for what is no number with a unit. */
+export function parseDuration(text: string): number {
+  const [, count, unit] = /^(\d*\.?\d+) ?(us|ms|s|min|m|h|d)$/.exec(text) ?? [];
+  return Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+}
+
+export class VirtualTime implements TestClock {
+  readonly #clock: SimulatedClock;
+  readonly #check: () => void;
+  #isPassing = false;
+
+  /** `check` is called before and after time passes, and throws what should end the test. */
+  constructor(clock: SimulatedClock, check: () => void) {
+    this.#clock = clock;
+    this.#check = check;
+  }
+
+  get nowMs(): number {
+    return this.#clock.wallMs();
+  }
+
+  async advance(time: Duration): Promise<void> {
+    let leftMs = msOf(time);
+    if (this.#isPassing)
+      throw new TardigradeError(
+        "ARGUMENT",
+        "Virtual time is already being advanced: an await is missing before this call.",
+      );
+    this.#isPassing = true;
+    try {
+      for (this.#check(); leftMs > 0; leftMs -= STRETCH_MS) {
+        await this.#clock.advance(Math.min(leftMs, STRETCH_MS));
+        this.#check();
+      }
+    } finally {
+      this.#isPassing = false;
+    }
+  }
+
+  async until(condition: () => boolean, within: Duration = "1m"): Promise<number> {
+    const limitMs = msOf(within);
+    let passedMs = 0;
+    for (this.#check(); !condition(); passedMs += LOOK_MS) {
+      if (passedMs >= limitMs)
+        throw new TardigradeError(
+          "TIMED_OUT",
+          `This condition did not become true within ${limitMs / 1000} s of virtual time: ${condition}`,
+        );
+      await this.advance(LOOK_MS);
+    }
+    return passedMs;
+  }
+
+  /** Time passes until the promise is settled. */
+  async settled<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const mark = (): void => {
+      isSettled = true;
+    };
+    promise.then(mark, mark);
+    await this.until(() => isSettled);
+    return promise;
+  }
+}
+
+export function msOf(time: Duration): number {
+  const ms = typeof time === "number" ? time : parseDuration(time);
+  if (ms >= 0 && Number.isFinite(ms)) return ms;
+  throw new TardigradeError(
+    "ARGUMENT",
+    `"${time}" is not a duration; write milliseconds, or "1.5s", "10m", "24h".`,
+  );
+}
+
+export function wallMsOf(at: string | Date): number {
+  // Without its zone a time would be another on each machine.
+  const ms = typeof at !== "string" || /(Z|[+-]\d\d:\d\d)$/.test(at) ? new Date(at).getTime() : Number.NaN;
+  if (ms > 0) return ms;
+  throw new TardigradeError("ARGUMENT", `"${at}" is not a time with a zone, such as 2026-07-01T06:00+02:00.`);
+}
+
+/** Returns a rounded text such as "90 s" or "2.5 days". */
+export function durationText(ms: number): string {
+  const unit = (["d", "h", "min", "s"] as const).find((one) => ms >= 2 * UNIT_MS[one]) ?? "ms";
+  return `${Number((ms / UNIT_MS[unit]).toFixed(1))} ${unit === "d" ? "days" : unit}`;
+}

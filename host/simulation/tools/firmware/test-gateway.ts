@@ -1,0 +1,107 @@
+/** What a firmware test asks of its gateway, which is the one that ships. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { checkOptions } from "../../../../protocols/options.ts";
+import type { DeviceSummary, HistoryPoint } from "../../../model/service/devices.ts";
+import type { GatewayService } from "../../../model/service/service.ts";
+import type { ShadowView } from "../../../model/service/shadows.ts";
+import { DEVICE } from "./target.ts";
+import { SETTLE_MS } from "./test-board.ts";
+import type { VirtualTime } from "./test-clock.ts";
+
+/** An event, a line of the log or an error record. */
+export interface BoardRecord {
+  readonly type: "event" | "log" | "error";
+  readonly timeMs: number;
+  readonly severity: string;
+  /** An event's name, or an error's code. */
+  readonly name: string;
+  readonly text?: string;
+  readonly value?: Value;
+}
+
+/** The gateway in a test. Its lists hold what it has stored, oldest first. */
+export interface TestGateway {
+  /**
+   * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
+   * COMMAND_TIMEOUT. It waits for `timeoutMs`, 10 s by default, and calls `onProgress` with each percentage
+   * that the app reports.
+   */
+  command(
+    name: string,
+    args?: Readonly<Record<string, Value>>,
+    options?: { readonly timeoutMs?: number; readonly onProgress?: (percent: number) => void },
+  ): Promise<Value | undefined>;
+  /** Changes the desired values, where null removes a key, and gives the board 250 ms to report them. */
+  setDesired(patch: Readonly<Record<string, Value | null>>): Promise<void>;
+  /** Returns the shadow's `desired` and `reported` values, and their `delta`. */
+  shadow(): ShadowView;
+  /** Returns the `timeMs` and `value` of each reading. Throws ARGUMENT if the app has no such metric. */
+  readings(metric: string): HistoryPoint[];
+  values(metric: string): number[];
+  latest(metric: string): number | undefined;
+  /** Returns the names of the stored events. */
+  events(): string[];
+  logs(): string[];
+  /** Returns the codes of the stored errors. */
+  errors(): string[];
+  /** All events, log lines and errors, with their times. */
+  readonly records: readonly BoardRecord[];
+  /**
+   * Returns the device's summary, with its `state`, its `boot`, and the `counts` of `readings`, `dropped` and
+   * `possibleGaps`.
+   */
+  device(): DeviceSummary;
+}
+
+const PAGE_POINTS = 10_000;
+
+export function testGateway(
+  gateway: GatewayService,
+  time: VirtualTime,
+  records: readonly BoardRecord[],
+): TestGateway {
+  const device = () => gateway.device(DEVICE) as DeviceSummary;
+  const recordsOf = (type: BoardRecord["type"]) => records.filter((record) => record.type === type);
+  const declared = (metric: string) => {
+    const { metrics } = device();
+    const found = metrics.find(({ name }) => name === metric);
+    if (found !== undefined) return found;
+    const known = metrics.map(({ name }) => name).join(", ") || "none";
+    throw new TardigradeError("ARGUMENT", `The app has no metric "${metric}"; it has ${known}.`);
+  };
+  const readings = (metric: string): HistoryPoint[] => {
+    const query = { device: DEVICE, metric: declared(metric).name, fromMs: 0, limit: PAGE_POINTS };
+    const pages: (readonly HistoryPoint[])[] = [];
+    for (let toMs: number | undefined = Number.MAX_SAFE_INTEGER; toMs !== undefined; ) {
+      const page = gateway.historyPage({ ...query, toMs, resolution: "raw" });
+      pages.unshift(page.points);
+      toMs = page.olderMs;
+    }
+    return pages.flat();
+  };
+  return {
+    ...{ records, device, readings },
+    command: async (name, args = {}, options = {}) => {
+      checkOptions("testing", options, { timeoutMs: "number", onProgress: "function" });
+      const { onProgress, ...timeout } = options;
+      const stop = gateway.events((event) => {
+        if (event.type !== "command") return;
+        const { command } = event;
+        if (command.name === name && command.state === "sent" && command.percent !== undefined)
+          onProgress?.(command.percent);
+      });
+      return (await time.settled(gateway.command(DEVICE, { name, args, ...timeout })).finally(stop)).result;
+    },
+    setDesired: async (patch) => {
+      await time.settled(gateway.setDesired(DEVICE, patch));
+      await time.advance(SETTLE_MS);
+    },
+    shadow: () => gateway.shadow(DEVICE),
+    values: (metric) => readings(metric).map(({ value }) => value),
+    latest: (metric) => declared(metric).value,
+    events: () => recordsOf("event").map(({ name }) => name),
+    logs: () => recordsOf("log").map(({ text = "" }) => text),
+    errors: () => recordsOf("error").map(({ name }) => name),
+  };
+}

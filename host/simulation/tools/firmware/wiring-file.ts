@@ -1,0 +1,93 @@
+/** `wiring.yaml` beside an app: its parts by name. */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { wifiBoard } from "../../../../boards/definitions/targets.ts";
+import { readManifest } from "../../../../boards/toolchain/manifest.ts";
+import { shown } from "../../../io/yaml/path.ts";
+import { findPartModule } from "./part-modules.ts";
+import { type Control, floatControl, type OptionType, PART_TYPES, type PartTypeName } from "./part-types.ts";
+import { controlsOf, partTypeOf, type WiredPart, type Wiring } from "./wiring.ts";
+import { readYaml, type YamlEntry } from "./yaml-entry.ts";
+
+export const PIN_MAX = 29;
+const PART = "{ type: button, pin: 15 }";
+const FLOAT = "{ address: 0, value: 230 }";
+const TYPE_NAMES = Object.keys(PART_TYPES) as readonly PartTypeName[];
+
+/** Empty where the app has none. Throws CONFIG_INVALID, FILE_UNREADABLE. */
+export function wiringBeside(app: string): Wiring {
+  const file = ["wiring.yaml", "wiring.yml"].map((name) => join(dirname(app), name)).find(existsSync);
+  if (file === undefined) return [];
+  const parts = readYaml(file).fields(["parts"], `parts: { up: ${PART} }`).need("parts");
+  return parts.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file));
+}
+
+/** Returns the highest pin of the board that app.json names, and at least a Pico's. */
+export function pinMaxBeside(file: string): number {
+  try {
+    return Math.max(PIN_MAX, (wifiBoard(readManifest(file).board)?.pins ?? 0) - 1);
+  } catch {
+    // The build reports what is wrong with app.json.
+    return PIN_MAX;
+  }
+}
+
+/** 15, GP15 or GPIO15. */
+export function pinIn(entry: YamlEntry, pinMax: number): number {
+  const pin = Number(/^(?:GP|GPIO)?(\d+)$/i.exec(entry.text())?.[1]);
+  if (pin <= pinMax) return pin;
+  return entry.refuse(`"${entry.text()}" is not a pin; write its GP number, 0 to ${pinMax}`);
+}
+
+export function valueIn(entry: YamlEntry, control: Control): number {
+  return control.isSwitch ? entry.bit() : entry.number(control);
+}
+
+function typeIn(entry: YamlEntry, file: string): WiredPart["type"] {
+  const text = entry.text();
+  const included = TYPE_NAMES.find((name) => name === text.toLowerCase());
+  if (included !== undefined) return included;
+  const module = findPartModule(text, file);
+  if (module !== undefined) return { module };
+  if (text.startsWith(".")) entry.refuse(`there is no file ${shown(text)}`);
+  return entry.refuse(
+    `"${shown(text)}" is not a known type; write one of ${TYPE_NAMES.join(", ")}, the name of an installed driver package that exports ./part, or a path such as ./part.mjs`,
+  );
+}
+
+function wiredPart(entry: YamlEntry, file: string): WiredPart {
+  const named =
+    entry.entries(PART).find(({ name }) => name === "type") ??
+    entry.refuse(`${entry.name} needs a type, one of: ${TYPE_NAMES.join(", ")}`);
+  const type = typeIn(named, file);
+  const { needs, takes } = partTypeOf(type);
+  const controls = controlsOf({ type });
+  const own = [...Object.keys({ ...needs, ...takes }), ...(type === "modbus" ? ["floats"] : [])];
+  const example = `{ type: ${named.text()}, ${Object.keys(needs).join(": …, ")}: … }`;
+  const fields = entry.fields(["type", ...own, ...controls.keys(), "note"], example);
+  const options: Record<string, number | string> = {};
+  for (const [name, option] of Object.entries({ ...needs, ...takes })) {
+    const given = name in needs ? fields.need(name) : fields.get(name);
+    if (given !== undefined) options[name] = optionIn(given, option, file);
+  }
+  const initial: Record<string, number> = {};
+  for (const [name, control] of controls) {
+    const given = fields.get(name);
+    if (given !== undefined) initial[name] = valueIn(given, control);
+  }
+  const floats: Record<string, number> = {};
+  for (const float of fields.get("floats")?.entries(`voltage: ${FLOAT}`) ?? []) {
+    const { need, get } = float.fields(["address", "value"], FLOAT);
+    const address = need("address").number({ low: 0, high: 0xfffe, isWhole: true });
+    floats[float.name] = address;
+    initial[float.name] = get("value")?.number(floatControl(address)) ?? 0;
+  }
+  const note = fields.get("note")?.text();
+  return { name: entry.name, type, options, initial, floats, ...(note === undefined ? {} : { note }) };
+}
+
+function optionIn(entry: YamlEntry, option: OptionType, file: string): number | string {
+  if (option === "pin") return pinIn(entry, pinMaxBeside(file));
+  return "choices" in option ? entry.oneOf(option.choices, `value of ${entry.name}`) : entry.number(option);
+}

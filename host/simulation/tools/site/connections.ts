@@ -1,0 +1,65 @@
+/** Connects a simulated process to the models of what lies outside its site. Nothing leaves this computer. */
+
+import { systemClock } from "../../../io/clock.ts";
+import type { SerialPorts } from "../../../io/seams.ts";
+import { noticeEndsOf } from "../../../model/alerts/receiver-config.ts";
+import { type Connections, SYSTEM_CONNECTIONS } from "../../../server/node/connections.ts";
+import type { SimulatedClient } from "../../machine/broker.ts";
+import type { ProcessClock } from "./heartbeats.ts";
+import type { Surroundings } from "./surroundings.ts";
+
+export interface ConnectedProcess {
+  readonly clock: ProcessClock;
+  readonly ports: SerialPorts;
+  /** The process is alive, and its machine has a network. */
+  readonly isOnline: () => boolean;
+  readonly connectToBroker: () => SimulatedClient;
+  /** These run when the process ends. */
+  readonly closers: (() => unknown)[];
+}
+
+export function simulatedConnections(site: Surroundings, process: ConnectedProcess): Connections {
+  const { clock, isOnline } = process;
+  const time = site.world.clock;
+  /** A process that has died meanwhile gets no answer. */
+  const outside = <T>(work: () => Promise<T>): Promise<T> =>
+    time.outside(work).finally(() => new Promise<void>((resolve) => clock.run(resolve)));
+  const releases = () => import("../../../server/tasks/release-tasks.ts");
+  const learning = () => import("../../../server/tasks/learning-tasks.ts");
+  return {
+    externalBroker: async () => Object.assign(process.connectToBroker(), { begin: () => undefined }),
+    uplink: async () => (store, live) => site.uplink.link({ store, live, clock, isOnline }),
+    receiver: (config) => ({
+      ...config,
+      noticeEnds: noticeEndsOf(config),
+      send: async (notification) => {
+        if (!isOnline()) throw new Error("The network is down.");
+        site.notify(config.name, notification);
+      },
+    }),
+    serialPorts: async () => process.ports,
+    modbusLines: async (config) =>
+      (await import("../../../server/setup/modbus.ts"))
+        .modbusLines(config)
+        .map((line) => ({ ...line, open: async () => site.modbus.connect(line, clock, isOnline) })),
+    plugin: async (file, options) => {
+      const runner = await outside(() =>
+        SYSTEM_CONNECTIONS.plugin(file, { ...options, clock: systemClock() }),
+      );
+      process.closers.push(() => runner.close());
+      return { call: (call) => outside(() => runner.call(call)), close: async () => undefined };
+    },
+    releases: () => ({
+      read: (file) => outside(async () => (await releases()).read(file)),
+      isStrict: (file) => outside(async () => (await releases()).isStrict(file)),
+      prepare: (file, board) => outside(async () => (await releases()).prepare({ file, board })),
+      changes: (files) => outside(async () => (await releases()).changes(files)),
+      inspect: (file) => outside(async () => (await releases()).inspect(file)),
+      trapText: (trap) => outside(async () => (await releases()).trapText(trap)),
+    }),
+    learning: () => ({
+      forecast: (job) => outside(async () => (await learning()).forecast(job)),
+      oddOnes: (job) => outside(async () => (await learning()).oddOnes(job)),
+    }),
+  };
+}

@@ -1,0 +1,213 @@
+/** A virtual board with the shipped firmware and a user's app. It runs the MQTT client of real boards. */
+import type { Part } from "../../../../../boards/parts/circuit.ts";
+import { Relay } from "../../../../../boards/parts/relay.ts";
+import {
+  type BoardLink,
+  VirtualBoard,
+  type VirtualBoardOptions,
+} from "../../../../../boards/simulators/virtual/board.ts";
+import { MqttClient, type MqttClientOptions } from "../../../../../boards/simulators/virtual/mqtt-client.ts";
+import { VirtualSlots } from "../../../../../boards/simulators/virtual/slots.ts";
+import { type BuiltApp, buildApp } from "../../../../../boards/toolchain/build.ts";
+import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
+import { virtualTrapText } from "../../../../../boards/toolchain/trap-text.ts";
+import { checkOptions } from "../../../../../protocols/options.ts";
+import { ERRORS } from "../../../../../protocols/table.ts";
+import type { ByteStream, Dispose } from "../../../../io/seams.ts";
+import type { SimulatedLine } from "../../../machine/serial.ts";
+import { pathOf } from "../../firmware/path-of.ts";
+import { virtualModules } from "../../firmware/virtual-target.ts";
+import { assemble, type Wiring } from "../../firmware/wiring.ts";
+import { wiringBeside } from "../../firmware/wiring-file.ts";
+import type { BoardOptions, SiteBoard } from "../device-types.ts";
+import { LOGIN, MQTT_PORT } from "../settings.ts";
+import type { Surroundings } from "../surroundings.ts";
+import type { Site } from "../types.ts";
+import { DEVICE_OPTIONS, Device, type Radio } from "./device.ts";
+
+/** The start of an Ed25519 key in PKCS #8 (RFC 8410). The secret follows, and comes from the seed. */
+const KEY_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
+
+export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
+  readonly built: BuiltApp;
+  readonly wiring: Wiring;
+  /** The board is at this serial line, and does not use MQTT. */
+  readonly line?: SimulatedLine | undefined;
+}
+
+export async function loadApp(file: string | URL): Promise<App> {
+  const path = pathOf(file);
+  const built = await buildApp({ path, board: "virtual" });
+  return { built, wiring: wiringBeside(path), ...(await virtualModules(built)) };
+}
+
+export class Board<Wired> extends Device implements SiteBoard<Wired> {
+  virtual!: VirtualBoard;
+  parts!: Wired;
+  readonly #operator: Pick<Site, "gateway" | "request">;
+  readonly #app: App;
+  readonly #options: BoardOptions<Wired>;
+  readonly #key: ReturnType<typeof signingKey>;
+  #client: MqttClient | undefined;
+  #watches: Dispose[] = [];
+  /** The app that was installed last, which explains a trap. */
+  #built!: BuiltApp;
+
+  constructor(
+    site: Surroundings & Pick<Site, "gateway" | "request">,
+    id: string,
+    app: App,
+    options: BoardOptions<Wired>,
+  ) {
+    checkOptions("simulation", options, { ...DEVICE_OPTIONS, analog: "function", wire: "function" });
+    super(site, id, app.line ? { ...options, nodes: site.nodes.slice(0, 1) } : options);
+    this.#operator = site;
+    this.#app = app;
+    this.#options = options;
+    const key = Buffer.concat([KEY_PREFIX, this.random.bytes(32)]).toString("base64");
+    this.#key = signingKey(`-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`);
+    app.line?.onData((bytes) => this.virtual.receive(bytes));
+    app.line?.onReady(() => this.virtual.linkReady());
+    this.#assemble();
+  }
+
+  unplug(part: Part): Dispose {
+    this.site.world.note(`${this.site.name}/${this.id} loses its ${part.title}.`);
+    return this.virtual.circuit.unplug(part);
+  }
+
+  replace(): void {
+    const restorePower = this.unpowered.begin();
+    this.site.world.note(`${this.site.name}/${this.id} is replaced.`);
+    this.#assemble();
+    restorePower();
+    this.site.wake();
+  }
+
+  async update(version: string, app?: string | URL): Promise<void> {
+    const { clock } = this.site.world;
+    const file = await clock.outside(async () => {
+      const { built } = app === undefined ? this.#app : await loadApp(app);
+      const { makeRelease } = await import("../../../../../boards/toolchain/release/make.ts");
+      this.#built = built;
+      const sequence = ++this.site.world.releaseSequence;
+      const options = { key: this.#key, sequence, boards: ["virtual"] } as const;
+      return makeRelease({ ...built, manifest: { ...built.manifest, version } }, options);
+    });
+    const release = await clock.finish(this.#operator.gateway.addRelease(file), "the upload of a release");
+    await this.#operator.request("rollout/start", { release: release.id, target: this.id });
+  }
+
+  protected powerOn(radio: Radio): void {
+    this.virtual.powerOn();
+    // Nothing tells a UART whether anybody listens.
+    if (this.#app.line !== undefined) return this.#setLink(true);
+    this.#client = new MqttClient({
+      ...LOGIN,
+      brokers: this.nodes.map(({ address }) => `mqtt://${address}:${MQTT_PORT}`).join(),
+      site: this.site.name,
+      device: this.id,
+      will: this.hasBattery ? "none" : "retained",
+      clock: radio.clock,
+      random: this.random.u32,
+      openStream: ({ host }, wake) => polled(radio.dial(host), wake),
+      onStatus: (cause) => this.#setLink(cause === undefined),
+      onWarning: (code) => this.virtual.linkFailed(code),
+      onMessage: (bytes) => this.virtual.receive(bytes),
+      onTopic: (topic, payload) => this.virtual.receiveTopic(topic, payload),
+      onRoom: () => this.virtual.linkReady(),
+    });
+  }
+
+  protected override powerOff(): void {
+    this.virtual.powerCut();
+    this.#setLink(false);
+    this.#client = undefined;
+  }
+
+  protected override networkChanged(isOffline: boolean): void {
+    this.#app.line?.[isOffline ? "unplug" : "plug"]();
+  }
+
+  #setLink(isUp: boolean): void {
+    this.isLinked = isUp;
+    this.virtual.setLink(isUp);
+    if (this.#client !== undefined) this.virtual.setBroker(isUp);
+  }
+
+  #assemble(): void {
+    const { world, name } = this.site;
+    const { system, image, wiring, built } = this.#app;
+    const { analog = () => 0, wire } = this.#options;
+    const { circuit, parts } = assemble(wiring);
+    this.#built = built;
+    this.parts = parts as Wired;
+    this.virtual = new VirtualBoard({
+      id: this.id,
+      system,
+      image,
+      circuit,
+      analog,
+      clock: world.clock,
+      random: this.random.u32,
+      chipId: BigInt(1 + this.random.u32()),
+      slots: new VirtualSlots({ key: this.#key.publicKey }),
+      link: this.#link(),
+      onTrap: (error) =>
+        world.clock.fail(`The app of ${this.id} trapped: ${virtualTrapText(this.#built, error as Error)}`),
+    });
+    for (const stop of this.#watches) stop();
+    this.#watches = Object.entries(parts).flatMap(([label, part]) => {
+      const note = (isOn: boolean): void =>
+        world.note(`${name}/${this.id}: ${label} goes ${isOn ? "on" : "off"}.`);
+      return part instanceof Relay ? world.watch(() => part.isOn, note) : [];
+    });
+    wire?.(this.parts);
+  }
+
+  #link(): BoardLink {
+    const { line } = this.#app;
+    if (line !== undefined) return { kind: "stream", send: (bytes) => line.send(bytes) };
+    return {
+      kind: "message",
+      send: (bytes) => this.#client?.send(bytes) === 0,
+      sendTopic: (...request) => this.#client?.sendTopic(...request) ?? -ERRORS.LINK_DOWN.number,
+    };
+  }
+}
+
+/** Firmware polls its connection, and has no callbacks. */
+function polled(
+  connecting: Promise<ByteStream>,
+  wake: () => void,
+): ReturnType<MqttClientOptions["openStream"]> {
+  let stream: ByteStream | undefined;
+  let unread = Buffer.alloc(0);
+  let isClosed = false;
+  const closed = (): void => {
+    isClosed = true;
+    wake();
+  };
+  connecting.then((connection) => {
+    stream = connection;
+    stream.onClose(closed);
+    stream.onData((bytes) => {
+      unread = Buffer.concat([unread, bytes]);
+      wake();
+    });
+    wake();
+  }, closed);
+  return {
+    read: (into) => {
+      const count = unread.copy(into);
+      unread = unread.subarray(count);
+      return count === 0 && isClosed ? "MQTT_CLOSED" : count;
+    },
+    write: (bytes) => (isClosed ? "MQTT_CLOSED" : stream?.write(bytes) ? bytes.length : 0),
+    close: () =>
+      void connecting.then(
+        (connection) => connection.close(),
+        () => undefined,
+      ),
+  };
+}

@@ -1,0 +1,491 @@
+// @module-tag slow
+/** What automations do on a simulated gateway or site, one guarantee at a time. */
+import { expect, test } from "vitest";
+import type { Store } from "../../../../../host/cluster/records/store.ts";
+import type { Automation, Step } from "../../../../../host/model/service/automations.ts";
+import { isLeftOut } from "../../../../../host/server/data/backup.ts";
+import { found } from "../../../../../host/simulation/tools/site/membership.ts";
+import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
+import { AutomatedSite, report } from "../../../../support/automations/site.ts";
+
+const DOSE: Step = { device: "pump", command: "dose" };
+const ON: Step = { device: "pump", set: { on: true } };
+const OFF: Step = { device: "pump", set: { on: false }, always: true };
+const WATER = [ON, { waitSeconds: 2400 }, OFF];
+
+async function rig(given: Partial<Automation>, nodes = 1) {
+  const trigger = (given.event ?? given.at ?? given.everyMinutes) ? {} : { when: "wet" };
+  const automation = {
+    name: "a",
+    ...(!given.tag && { device: "sensor" }),
+    ...trigger,
+    steps: [DOSE],
+    ...given,
+  };
+  const site = new AutomatedSite({ automations: [automation] }, nodes);
+  const seen = { doses: 0, onDose: (): void => undefined };
+  const dose = () => {
+    seen.doses += 1;
+    seen.onDose();
+    return { code: 0 };
+  };
+  const sensor = site.board("sensor", { metrics: [{ name: "level", unit: "" }] });
+  const pump = site.board("pump", { commands: { dose } });
+  await site.open();
+  const wet = async (...values: boolean[]): Promise<void> => {
+    for (const value of values) {
+      report(sensor, { wet: value });
+      await site.pass(1);
+    }
+  };
+  report(pump, { on: false });
+  await wet(false);
+  const runs = async () => (await site.request("automation/runs", { name: "a" })).runs;
+  const problems = () =>
+    site.notifications
+      .flatMap(({ alert }) => (alert.code === "AUTOMATION_FAILED" ? alert.message : []))
+      .join();
+  return { site, automation, sensor, pump, seen, wet, runs, problems };
+}
+
+test("a condition starts one run, also across restarts and edits, until it has been false", async () => {
+  const { site, automation, seen, wet, runs, problems } = await rig({});
+  await wet(true, true);
+  site.cutPower(1);
+  await site.pass(60);
+  await site.configure({ automations: [{ ...automation, when: "wet == true" }] });
+  await site.pass(60);
+  expect(seen.doses).toBe(1);
+  await wet(false, true);
+  expect([seen.doses, problems()]).toEqual([2, ""]);
+  expect(await runs()).toMatchObject(
+    [2, 1].map((number) => ({ number, outcome: "done", values: { wet: true } })),
+  );
+  expect(site.audit.slice(0, 2)).toMatchObject(
+    ["start", "end"].map((what) => ({ who: "automation a", action: `automation ${what}` })),
+  );
+});
+
+test("a command runs once if the coordinator and the board's owner die before the answer", async () => {
+  const { site, seen, wet, runs } = await rig({}, 3);
+  seen.onDose = () => {
+    for (const node of [site.node, site.ownerOf("pump")]) site.cutPower(50, node);
+  };
+  await wet(true);
+  await site.pass(80);
+  expect([seen.doses, (await runs())[0]?.outcome]).toEqual([1, "done"]);
+});
+
+test("of two nodes that both believe to be the coordinator, only one acts", async () => {
+  const { site, seen, wet } = await rig({}, 3);
+  for (const node of site.nodes) site.deluded.add(node);
+  await site.pass(20);
+  await wet(true);
+  await site.pass(40);
+  expect(seen.doses).toBe(1);
+});
+
+test.each([0, 7_200_000, -7_200_000])(
+  "a wait keeps its length through a power cut and a step of the clock by %d",
+  async (stepMs) => {
+    const { site, pump, wet, problems } = await rig({ steps: WATER });
+    await wet(true);
+    site.stepClocks(stepMs);
+    await site.pass(600);
+    site.cutPower(600);
+    await site.pass(1797);
+    expect(pump.reported.on).toBe(true);
+    await site.pass(4);
+    expect([pump.reported.on, problems()]).toEqual([false, ""]);
+  },
+);
+
+test("a machine that restarts in 1970 still ends the wait", async () => {
+  const { site, pump, wet } = await rig({ steps: WATER });
+  await wet(true);
+  await site.pass(2000);
+  site.cutPower(1);
+  site.stepClocks(-site.world.nowMs);
+  await site.pass(470);
+  expect(pump.reported.on).toBe(false);
+});
+
+test("readings from a clock that was ahead start no second run after a power cut", async () => {
+  const { site, sensor, seen } = await rig({ when: "level > 0", forSeconds: 4 });
+  let level = 2;
+  site.world.every(5000, () => sensor.telemetry([level]));
+  await site.pass(22);
+  site.inject("wrong clock", { by: "45s", for: "10s" });
+  level = 0;
+  await site.pass(9);
+  site.cutPower(14);
+  await site.pass(90);
+  expect(seen.doses).toBe(1);
+});
+
+test.each([
+  ["10m", 2],
+  ["24h", 2],
+  ["-1h", 2],
+  ["10m", 0],
+] as const)(
+  "a slow sensor's duration outlasts a clock that was off by %s, then reads %i",
+  async (by, level) => {
+    const { site, sensor, seen, problems } = await rig({ when: "level > 0", forSeconds: 600 });
+    sensor.telemetry([2]);
+    await site.pass(60);
+    site.inject("wrong clock", { by, for: "2m" });
+    await site.pass(121);
+    if (level === 0) sensor.telemetry([level]);
+    await site.pass(400);
+    expect(seen.doses).toBe(0);
+    await site.pass(60);
+    expect([seen.doses, problems()]).toEqual([Math.sign(level), ""]);
+  },
+);
+
+test("a late step is skipped with an alert, and a step with always still runs", async () => {
+  const { site, pump, seen, wet, runs, problems } = await rig({
+    steps: [ON, { waitSeconds: 60 }, DOSE, OFF],
+  });
+  await wet(true);
+  site.cutPower(1000);
+  await site.pass(1030);
+  expect([seen.doses, pump.reported.on]).toEqual([0, false]);
+  expect(problems()).toContain("step 3 (send dose to pump) was skipped");
+  expect((await runs())[0]?.steps.map(({ state }) => state)).toEqual(["done", "done", "skipped", "done"]);
+  await wet(false, true);
+  await site.pass(400);
+  expect(site.openAlerts()).toEqual([]);
+});
+
+test("a valve that does not answer does not keep the pump on, and closes when it returns", async () => {
+  const { site, pump, sensor, wet, problems } = await rig({
+    steps: [ON, { waitSeconds: 5 }, { set: { open: false }, always: true }, OFF],
+  });
+  await wet(true);
+  sensor.disconnect();
+  await site.pass(50);
+  expect(pump.reported.on).toBe(false);
+  expect(problems()).toContain("step 3");
+  await site.pass(1000);
+  sensor.connect();
+  await site.pass(10);
+  expect(sensor.reported.open).toBe(false);
+});
+
+test("a board that returns after its step was given up is not switched on", async () => {
+  const { site, pump, wet, runs } = await rig({ steps: [ON], lateSeconds: 20 });
+  pump.disconnect();
+  await wet(true);
+  await site.pass(100);
+  pump.connect();
+  await site.pass(20);
+  expect([pump.reported.on, (await runs())[0]?.outcome]).toEqual([false, "failed"]);
+});
+
+test.each([{ when: "level > 5" }, { event: "press" }])(
+  "a backlog switches nothing for %j, but fresh data does",
+  async (trigger) => {
+    const { site, sensor, seen, problems } = await rig(trigger);
+    const send = (): void => {
+      sensor.telemetry([9]);
+      sensor.event("press");
+    };
+    sensor.disconnect();
+    send();
+    await site.pass(90);
+    sensor.connect();
+    await site.pass(20);
+    site.cutPower(1);
+    await site.pass(100);
+    expect(seen.doses).toBe(0);
+    expect(problems()).toContain("old data switches nothing");
+    send();
+    await site.pass(1);
+    expect(seen.doses).toBe(1);
+  },
+);
+
+test("an automation's name may have capitals, spaces and accents, like that of a rule", async () => {
+  const name = "Kühler Tank 2";
+  const { site, seen, wet } = await rig({ name, steps: [ON, DOSE, OFF] }, 3);
+  await wet(true, false);
+  await site.pass(10);
+  expect((await site.settle(site.request("automation/runs", { name }))).runs).toMatchObject([
+    { automation: name, outcome: "done" },
+  ]);
+  await site.settle(site.request("automation/pause", { name, isPaused: true }));
+  await wet(true, false);
+  expect(seen.doses).toBe(1);
+});
+
+test("a site that is restored without its runs switches nothing, and keeps its settings and pauses", async () => {
+  const { site, automation, seen, wet } = await rig({}, 3);
+  await site.configure({ automations: [automation, { ...automation, name: "b" }] });
+  await site.settle(site.request("automation/pause", { name: "b", isPaused: true }));
+  // Each node copies the pauses once a minute.
+  await site.pass(70);
+  await wet(true);
+  const first = site.nodes[0] as SimulatedNode;
+  const archive = await first.backUp();
+  for (const node of site.nodes) await node.wipe();
+  await first.restore(archive);
+  await found(site, first);
+  await site.open();
+  await site.pass(60);
+  expect(seen.doses).toBe(1);
+  expect((await site.request("automations", {})).automations).toMatchObject([
+    { isArmed: true },
+    { isPaused: true },
+  ]);
+  expect(["automations", "paused-automations"].map(isLeftOut)).toEqual([true, false]);
+});
+
+test.each([
+  { level: 1, doses: 2 },
+  { level: 8, doses: 1 },
+])(
+  "a level of $level during a pause gives $doses runs in all, also across a restart",
+  async ({ level, doses }) => {
+    const { site, sensor, seen, problems } = await rig({ when: "level > 5" });
+    const measure = (value: number, seconds: number) => {
+      sensor.telemetry([value]);
+      return site.pass(seconds);
+    };
+    const pause = (isPaused: boolean) =>
+      site.settle(site.request("automation/pause", { name: "a", isPaused }));
+    await measure(1, 5);
+    await measure(9, 5);
+    await pause(true);
+    await measure(level, 5);
+    for (let count = 0; count < 24; count += 1) await measure(9, 300);
+    site.cutPower(1);
+    await site.pass(60);
+    await pause(false);
+    await site.pass(60);
+    expect(seen.doses).toBe(1);
+    await measure(9, 5);
+    expect([seen.doses, problems()]).toEqual([doses, ""]);
+  },
+);
+
+test("an event from a pause starts no run when the clock is set back", async () => {
+  const { site, sensor, seen } = await rig({ event: "press" });
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
+  sensor.event("press");
+  await site.pass(600);
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: false }));
+  site.cutPower(1);
+  await site.pass(60);
+  site.stepClocks(-3_600_000);
+  await site.pass(30);
+  expect(seen.doses).toBe(0);
+});
+
+test("pausing or removing an automation ends its run safely", async () => {
+  const { site, pump, wet, runs } = await rig({ steps: WATER });
+  await wet(true);
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
+  site.cutPower(1);
+  await site.pass(20);
+  await wet(false, true, false);
+  expect([pump.reported.on, await runs()]).toMatchObject([false, [{ outcome: "cancelled" }]]);
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: false }));
+  await wet(true);
+  expect(pump.reported.on).toBe(true);
+  site.cutPower(1);
+  site.file.automations = [];
+  await site.pass(20);
+  expect(pump.reported.on).toBe(false);
+});
+
+test("a pause that leaves the pump on raises an alert", async () => {
+  const { site, wet, problems } = await rig({ steps: WATER.with(2, { ...OFF, always: false }) });
+  await wet(true);
+  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
+  expect(problems()).toContain("step 3 (set on to false on pump) was skipped");
+});
+
+test("a message is not published again if its node dies just after it", async () => {
+  const { site, wet, problems } = await rig({ steps: [{ publish: "siren" }] }, 3);
+  let count = 0;
+  // The siren listens at another node, so that it would also get a repetition.
+  site.addMqttDevice("siren", {
+    subscribe: "siren",
+    onMessage: () => count++,
+    nodes: site.nodes.filter((node) => node !== site.node),
+  });
+  const store = site.stores.get(site.node) as Store;
+  site.onPublished = (topic) => {
+    if (topic !== "siren") return;
+    // The message leaves the node, but the node's next write does not.
+    store.swap = () => new Promise(() => undefined);
+    site.world.after(10, () => site.cutPower(100));
+  };
+  await site.pass(2);
+  await wet(true);
+  await site.pass(30);
+  expect([count, problems()]).toEqual([1, expect.stringContaining("may or may not have been published")]);
+});
+
+test("an automation that triggers itself is stopped with an alert, and keeps 50 runs", async () => {
+  const { site, sensor, seen, runs, problems } = await rig({ event: "press" });
+  seen.onDose = () => sensor.event("press");
+  seen.onDose();
+  await site.pass(10);
+  site.cutPower(1);
+  await site.pass(20);
+  expect([seen.doses, (await runs()).length, (await runs())[0]?.number]).toEqual([60, 50, 61]);
+  expect(problems()).toContain("Look for a loop");
+});
+
+test.each([
+  ["skip", false, ["skipped", "done"]],
+  ["ignore", false, ["done"]],
+  ["restart", true, ["running", "cancelled"]],
+] as const)("a trigger during a run with whileRunning: %s", async (whileRunning, isOn, outcomes) => {
+  const { site, pump, wet, runs } = await rig({ steps: [ON, { waitSeconds: 60 }, OFF], whileRunning });
+  await wet(true);
+  await site.pass(30);
+  await wet(false, true);
+  await site.pass(40);
+  expect([pump.reported.on, (await runs()).map(({ outcome }) => outcome)]).toEqual([isOn, outcomes]);
+});
+
+test("a run waits for a condition, fills in values, and fails at the timeout", async () => {
+  const steps = [
+    { waitUntil: "level > 5", timeoutSeconds: 60 },
+    { set: { goal: "{{ level * 2 }}" } },
+    { notify: "It is {{ level }}" },
+  ];
+  const { site, sensor, wet, problems } = await rig({ tag: "tank", steps });
+  await site.settle(site.gateway.note("sensor", { tags: ["tank"] }));
+  await site.pass(10);
+  await wet(true);
+  await site.pass(70);
+  expect(problems()).toContain("was not met within");
+  await wet(false, true);
+  sensor.telemetry([7]);
+  await site.pass(2);
+  expect([sensor.reported.goal, site.phoneLines().at(-1)]).toEqual([14, "firing It is 7"]);
+});
+
+test("forSeconds outlasts a restart, and the preview agrees with the runs", async () => {
+  const { site, seen, wet, runs } = await rig({ forSeconds: 600 });
+  await wet(true, false, true);
+  site.cutPower(100);
+  await site.pass(597);
+  expect(seen.doses).toBe(0);
+  await site.pass(3);
+  const preview = await site.request("automation/preview", {
+    device: "sensor",
+    when: "wet",
+    forSeconds: 600,
+  });
+  expect(preview).toMatchObject({ count: seen.doses, newest: [{ sinceMs: (await runs())[0]?.startedMs }] });
+});
+
+test("a schedule obeys onlyIf, does not repeat after the clock went back, and reports what it missed", async () => {
+  const { site, seen, wet, problems } = await rig({
+    at: ["1:02", "1:04", "1:20"],
+    onlyIf: "wet && hour() < 2",
+  });
+  await site.pass(150);
+  await wet(true);
+  await site.pass(120);
+  site.stepClocks(-240_000);
+  await site.pass(400);
+  expect([seen.doses, problems()]).toEqual([1, ""]);
+  site.cutPower(2000);
+  await site.pass(2030);
+  expect([seen.doses, problems()]).toEqual([1, expect.stringContaining("a run was skipped")]);
+  expect(await site.request("automation/preview", { at: ["1:02"] })).toMatchObject({ count: 7 });
+});
+
+test("a third-party plug gets its state until it confirms, and no desired value undoes that", async () => {
+  const { site, wet, runs } = await rig({ steps: [{ device: "tasmota-plug", set: { power: "off" } }] });
+  const got: string[] = [];
+  const plug = site.addMqttDevice("plug", {
+    subscribe: "cmnd/plug/#",
+    onMessage: (_topic, payload) => {
+      if (got.push(new TextDecoder().decode(payload)) !== 2)
+        plug.publish("stat/plug/RESULT", { POWER: got.at(-1) });
+    },
+  });
+  await site.pass(1);
+  plug.publish("stat/plug/RESULT", '{"POWER":"ON"}');
+  await site.pass(1);
+  await site.settle(site.gateway.setDesired("tasmota-plug", { power: true }));
+  await wet(true);
+  await site.pass(20);
+  site.cutPower(1);
+  await site.pass(10);
+  expect(plug.publish("stat/plug/RESULT", '{"POWER":"OFF"}')).toBe(true);
+  await site.pass(20);
+  expect([got, (await runs())[0]?.outcome]).toEqual([["ON", "OFF", "OFF"], "done"]);
+});
+
+test.each([
+  ["tasmota-plug", "power", "stat/plug/RESULT", "cmnd/plug/#", '{"POWER":"ON"}'],
+  ["zigbee2mqtt-plug", "state", "zigbee2mqtt/plug", "zigbee2mqtt/plug/set/#", '{"state":"ON"}'],
+])(
+  "%s is switched although it has been quiet since the gateway's start",
+  async (device, state, up, down, on) => {
+    const { site, wet, runs } = await rig({ steps: [{ device, set: { [state]: false } }] });
+    const got: string[] = [];
+    const plug = site.addMqttDevice("plug", {
+      subscribe: down,
+      onMessage: (_topic, payload) => {
+        got.push(new TextDecoder().decode(payload));
+        plug.publish(up, on.replace("ON", "OFF"));
+      },
+    });
+    await site.pass(1);
+    plug.publish("tele/plug/LWT", "Online", { retain: true });
+    plug.publish(up, on);
+    await site.pass(1);
+    site.cutPower(1);
+    await site.pass(20);
+    await wet(true);
+    expect([got, (await runs())[0]?.outcome]).toEqual([[expect.stringContaining("OFF")], "done"]);
+  },
+);
+
+test("old states of a third-party device switch nothing", async () => {
+  const { site, seen, problems } = await rig({ device: "zigbee2mqtt-floor", when: "water_leak" });
+  const bridge = site.addMqttDevice("zigbee2mqtt");
+  await site.pass(1);
+  const say = async (water_leak: boolean, agoMs: number): Promise<void> => {
+    const last_seen = new Date(site.world.nowMs - agoMs).toISOString();
+    bridge.publish("zigbee2mqtt/floor", JSON.stringify({ water_leak, last_seen }));
+    await site.pass(1);
+  };
+  await say(false, 0);
+  await site.pass(600);
+  await say(true, 400_000);
+  await say(false, 0);
+  expect([seen.doses, problems()]).toEqual([0, expect.stringContaining("a run was skipped")]);
+  await say(true, 0);
+  expect(seen.doses).toBe(1);
+});
+
+test("a value that no device has is shown at once, and raises an alert", async () => {
+  const { site } = await rig({ when: "wett" });
+  expect((await site.request("automations", {})).automations[0]?.problem).toContain("did you mean wet?");
+  await site.pass(700);
+  expect(site.openAlerts()).toEqual(["RULE_IDLE The automation a cannot work"]);
+  await site.configure({ automations: [] });
+  await site.pass(70);
+  expect(site.openAlerts()).toEqual([]);
+});
+
+test("a site without automations stores nothing for them", async () => {
+  for (const nodes of [1, 3]) {
+    const site = new AutomatedSite({}, nodes);
+    await site.open();
+    const store = site.stores.get(site.node);
+    const stored = store ? await site.settle(store.range({ from: "", to: "~", limit: 10 })) : [];
+    expect([stored, await site.node.storage.disk.list("automations")]).toEqual([[], []]);
+  }
+});

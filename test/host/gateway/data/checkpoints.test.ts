@@ -1,0 +1,206 @@
+// @module-tag slow
+/** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
+
+import { expect, test } from "vitest";
+import {
+  APPLIED_KEY,
+  appliedEnd,
+  DEVICE_PREFIX,
+  encodeJson,
+} from "../../../../host/gateway/data/state/checkpoint.ts";
+import { decodeRow, newRow } from "../../../../host/gateway/data/state/device-row.ts";
+import { SavedRows } from "../../../../host/gateway/data/state/saved-rows.ts";
+import { seededRandom } from "../../../../host/simulation/machine/random.ts";
+import { readBatches } from "../../../../host/store/history/batches.ts";
+import { beginFiles } from "../../../../host/store/history/format.ts";
+import { History, TIME_MS_MAX } from "../../../../host/store/history/history.ts";
+import { allSeries } from "../../../../host/store/history/series.ts";
+import { memoryState } from "../../../../host/store/memory-state.ts";
+import type { StateStore } from "../../../../host/store/state-store.ts";
+import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
+import { seedOr } from "../../../support/tier.ts";
+
+const EVERYTHING = { from: "a", to: "z" };
+
+/** Keeps a copy of the store after each transaction that changed it. A crash can leave any of them. */
+function recorded(store: StateStore, copies: StateStore[]): StateStore {
+  let last = "";
+  return {
+    get: (key) => store.get(key),
+    range: (range) => store.range(range),
+    flush: () => store.flush(),
+    close: () => store.close(),
+    transaction: async (work) => {
+      await store.transaction(work);
+      const [entries, copy] = [[...store.range(EVERYTHING)], memoryState()];
+      if (String(entries) === last) return;
+      last = String(entries);
+      await copy.transaction((transaction) => entries.map(([key, value]) => transaction.put(key, value)));
+      copies.push(copy);
+    },
+  };
+}
+
+async function fleet(world: GatewayWorld, count: number) {
+  const devices = await Promise.all(Array.from({ length: count }, (_, at) => world.device(`d${at}`)));
+  for (const device of devices) device.connect();
+  await world.clock.advance(500);
+  return devices;
+}
+
+test("a start from any state that a crash can leave has each reading once", async () => {
+  const world = new GatewayWorld();
+  const copies: StateStore[] = [];
+  const gateway = await world.open({ state: recorded(world.state, copies) });
+  const devices = await fleet(world, 3);
+  const values = Array.from({ length: 200 }, (_, at) => at);
+  for (const value of values) {
+    for (const device of devices) device.telemetry([value]);
+    await world.clock.advance(10_000);
+  }
+  const { metrics, counts, seq } = gateway.device("d1") ?? {};
+  await world.settle(gateway.close());
+  // In 33 minutes there were a few checkpoints, and merges between them.
+  expect(copies.length).toBeLessThan(25);
+  expect(copies.map((copy) => readBatches(copy).length).join("")).toMatch(/1+2+3*0+1/);
+  for (const state of copies) {
+    const again = await world.open({ state });
+    expect(again.device("d1")).toMatchObject({ metrics, counts, seq });
+    await world.settle(again.close());
+    const stored = allSeries(state).map((series) =>
+      new History().raw(state, { ...series, fromMs: 0, toMs: TIME_MS_MAX }).points.map(({ value }) => value),
+    );
+    expect(stored).toEqual([values, values, values]);
+  }
+});
+
+test("a wave of hellos causes one checkpoint, when it is over", async () => {
+  const world = new GatewayWorld();
+  const gateway = await world.open();
+  const saved = () => new SavedRows().load(world.state).size;
+  const [device] = await fleet(world, 1100);
+  await world.clock.advance(10_000);
+  expect([gateway.devices().length, saved()]).toEqual([1100, 0]);
+  await world.clock.advance(25_000);
+  device?.telemetry([1]);
+  await world.clock.advance(2000);
+  expect(saved()).toBe(1100);
+  await world.settle(gateway.close());
+});
+
+test("a shutdown leaves what version 0.2.0 reads, and updates from before a downgrade are ignored", async () => {
+  const world = new GatewayWorld();
+  const copies: StateStore[] = [];
+  const gateway = await world.open({ state: recorded(world.state, copies), limits: { checkpointMs: 1000 } });
+  const [device] = await fleet(world, 1);
+  for (const value of [1, 2, 3]) {
+    device?.telemetry([value]);
+    await world.clock.advance(3000);
+  }
+  const crashed = copies.at(-1) as StateStore;
+  const seqOf = (state: StateStore) => new SavedRows().load(state).get("d0")?.seq;
+  expect(seqOf(crashed)).toBe(3);
+  await crashed.transaction((transaction) => transaction.put(APPLIED_KEY, encodeJson(appliedEnd(crashed))));
+  expect(seqOf(crashed)).toBe(1);
+  await world.settle(gateway.close());
+  expect(decodeRow(world.state.get(`${DEVICE_PREFIX}d0`) as Uint8Array).seq).toBe(3);
+  expect([...world.state.range(EVERYTHING)].filter(([key]) => /^recent|update/.test(key))).toEqual([]);
+});
+
+test("a trickle shares its syncs and is acknowledged in time, but a board that waits is not delayed", async () => {
+  const world = new GatewayWorld();
+  await world.open({ limits: { syncDelayMs: 750 } });
+  const devices = await fleet(world, 8);
+  const trickle = async (messages: number) => {
+    const before = world.disk.operations;
+    for (let at = 0; at < messages; at += 1) {
+      devices[at % 8]?.telemetry([at]);
+      await world.clock.advance(125);
+      // This one sent 875 ms ago.
+      expect(devices[(at + 2) % 8]?.held).toBe(0);
+    }
+    return world.disk.operations - before;
+  };
+  // A quiet gateway has saved syncs up. Each is a write and a sync.
+  expect(await trickle(96)).toBeGreaterThanOrEqual(2 * 96);
+  await trickle(96);
+  expect(await trickle(96)).toBeLessThan(48);
+  const waiting = await world.device("waiting");
+  waiting.connect();
+  for (let at = 0; at < 50; at += 1) {
+    await world.clock.advance(20);
+    expect(waiting.held).toBe(0);
+    waiting.telemetry([at]);
+  }
+});
+
+test("the log keeps every record that the saved state lacks", async () => {
+  const world = new GatewayWorld();
+  await world.open({ log: { segmentBytes: 4096 }, limits: { logBytesMax: 8192 } });
+  const [device] = await fleet(world, 1);
+  for (let value = 0; value < 300; value += 1) {
+    device?.telemetry([value]);
+    await world.clock.advance(100);
+  }
+  const [oldest = ""] = await world.disk.list("log");
+  expect(Number.parseInt(oldest, 10)).toBeGreaterThan(0);
+  expect(Number.parseInt(oldest, 10)).toBeLessThan(appliedEnd(world.state));
+});
+
+test("readings in batches keep their corrected times after a restart", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  const [device] = await fleet(world, 1);
+  device?.telemetry([1]);
+  await world.clock.advance(1000);
+  world.clock.setWallMs(world.clock.wallMs() + 1_800_000);
+  await world.clock.advance(20_000);
+  const { name: metric = "", timeMs } = world.gateway.device("d0")?.metrics[0] ?? {};
+  await world.crash("kill");
+  await world.clock.advance(30_000);
+  const { points } = new History().raw(world.state, { device: "d0", metric, fromMs: 0, toMs: TIME_MS_MAX });
+  expect([readBatches(world.state).length, points]).toEqual([1, [{ timeMs, value: 1 }]]);
+});
+
+test("a damaged block is reported when it is merged", async () => {
+  const world = new GatewayWorld();
+  const gateway = await world.open();
+  (await fleet(world, 1))[0]?.telemetry([1]);
+  await world.clock.advance(310_000);
+  await world.state.transaction((transaction) => {
+    for (const [key, block] of transaction.range({ from: "recent/block/", to: "recent/block0" }))
+      transaction.put(key, block.fill(1, 2, 4));
+  });
+  await world.clock.advance(620_000);
+  expect(JSON.stringify(gateway.errors())).toContain("history of d0 are damaged");
+});
+
+test("a checkpoint saves only what has changed in a row, and the row comes back whole", async () => {
+  const state = memoryState();
+  const random = seededRandom(seedOr(1));
+  const rows = new SavedRows();
+  const row = newRow("d");
+  const measure = (metric: number, unit = "°C") => {
+    row.values[`metric${metric}`] = { value: random.below(300) / 10, timeMs: row.lastSeenMs, unit };
+    row.counts.readings += 1;
+  };
+  const measureAll = () => Array.from({ length: 10 }, (_, metric) => measure(metric));
+  const save = async (change: () => unknown) => {
+    row.lastSeenMs += 10_000;
+    change();
+    await state.transaction((transaction) => rows.save(transaction, [row]));
+    expect(new SavedRows().load(state).get("d")).toEqual(row);
+  };
+  await state.transaction((transaction) => void beginFiles(transaction, 0));
+  await save(measureAll);
+  await save(measureAll);
+  expect(state.get("gateway/device-update/d")?.length).toBeLessThan(100);
+  const changes = [
+    measureAll,
+    () => measure(random.below(12), random.chance(0.1) ? "K" : "°C"),
+    () => row.recentSessions.splice(0, 1, random.below(2)),
+    () => Object.assign(row, { heardBy: ["a", "b", undefined][random.below(3)] }),
+    () => delete row.heardBy,
+  ];
+  for (let step = 0; step < 500; step += 1) await save(changes[random.below(changes.length)] ?? measureAll);
+});

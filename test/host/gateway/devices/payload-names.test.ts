@@ -1,0 +1,84 @@
+/** The names of devices and metrics that come from payloads. */
+import { expect, test } from "vitest";
+import { type DecodeResult, listOf } from "../../../../host/gateway/devices/plain/decoder.ts";
+import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
+import { namedTopics } from "../../../../host/gateway/devices/plain/named-topics.ts";
+import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
+import { type Rule, ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
+import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
+
+const rules: Rule[] = [
+  {
+    family: "hub",
+    topic: "hub/{device}",
+    fields: [
+      { path: "nodes.*.values.*.*", metric: "{type}" },
+      { path: "nodes.*.id", as: "device" },
+      { path: "nodes.*.values.*.type", as: "type" },
+      { path: "load", metric: "load" },
+      { path: "at", time: true },
+    ],
+  },
+  { family: "own", topic: "influx/{device}/air", fields: [{ path: "fields.*", metric: "{1}" }] },
+];
+const decoder = ruleDecoder({ rules, controls: [] });
+const node = (id: unknown, ...types: string[]) => ({ id, values: types.map((type, v) => ({ v, type })) });
+const bytesOf = (payload: object) => Buffer.from(JSON.stringify(payload));
+const decode = (payload: object, isRetained = false) =>
+  listOf(decoder.decode("hub/roof", bytesOf(payload), { isRetained }) as DecodeResult);
+
+test("each value gets the device and the metric that stand beside it, and the message's time", () => {
+  const all = decode({ at: 18e8, load: 5, nodes: [node("a", "temp", "wind"), node(7, "wind")] });
+  expect(
+    all.map(({ device, time, readings }) => [
+      device,
+      time?.ms,
+      ...readings.map(({ metric, value }) => `${metric}=${value}`),
+    ]),
+  ).toEqual([
+    ["hub-roof", 18e11, "load=5"],
+    ["hub-a", 18e11, "temp=0", "wind=1"],
+    ["hub-7", 18e11, "wind=0"],
+  ]);
+});
+
+test("every other device needs a grant, and a retained message names none", () => {
+  const payload = { nodes: [node("roof"), node("Küche", "t"), node(7)] };
+  const named = namedTopics({ families: [], rules })("hub/roof", bytesOf(payload));
+  expect(named.map(({ topic }) => topic)).toEqual(["devices/hub/kuche", "devices/hub/7"]);
+  expect(decode(payload, true)).toEqual([]);
+});
+
+test.each(["", "a/b", "#", "$a", "a".repeat(65)])("'%s' cannot name a device", (id) => {
+  expect(() => decode({ nodes: [node(id, "t")] })).toThrow("nodes.0.id");
+});
+
+test("a rule replaces the family influx for its points", async () => {
+  const { say, world } = await openedPlain(() => [new PlainSource([decoder, ...decodersOf(["influx"])])]);
+  await say("influx/a/air", { measurement: "air", fields: { t: 1 } });
+  expect(world.gateway.devices().map(({ id }) => id)).toEqual(["own-a"]);
+});
+
+test("a Tilt's gravity gets a readable name, unless it has a series already", async () => {
+  const { world, say, metrics } = await openedPlain();
+  const report = async (colour: string, name: string, gravity: number) => {
+    const config = {
+      name: `Tilt Specific Gravity - ${colour}`,
+      uniq_id: colour,
+      stat_t: `tilt/${colour}`,
+      unit_of_meas: "SG",
+      dev: { name, ids: colour },
+    };
+    await say(`homeassistant/sensor/${colour}/sp_gravity/config`, config, { retain: true });
+    await say(config.stat_t, gravity);
+  };
+  // Under another name, the device gets the series that version 0.4.0 gave it.
+  await report("Red", "Old", 1.06);
+  await world.clock.advance(2000);
+  await world.crash("kill", { sources: plainSources() });
+  for (const colour of ["Red", "Blue"]) await report(colour, `Tilt ${colour}`, 1.05);
+  expect(world.gateway.devices().map(({ id }) => metrics(id))).toEqual([
+    { "tilt-specific-gra-6a7a2d": [1.05, expect.any(String)] },
+    { "specific-gravity": [1.05, expect.any(String)] },
+  ]);
+});
