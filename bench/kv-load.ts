@@ -5,8 +5,8 @@
  */
 import { createInterface } from "node:readline";
 import { crc32 } from "node:zlib";
-import { openNodes } from "../host/cluster/client/open-client.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { openNodes } from "../host/library/pbft/open-nodes.ts";
 import { EtcdClient } from "./etcd-client.ts";
 
 export interface KvJob {

@@ -1,7 +1,7 @@
 /** A whole report as CSV or as a workbook, at a gateway and at a fleet server. */
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { ReportInput } from "../gateway/services/reports/index.ts";
+import { ReportInput } from "../model/schemas/reports.ts";
 import { allSeries, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
 import { reportCsv } from "../observe/report-csv.ts";
 import { callerSignalOf } from "./caller-signal.ts";

@@ -1,13 +1,14 @@
 /** What the commands take that ask a running gateway. */
 
-import { Argument, type Command, Option } from "commander";
+import { Argument, type Command } from "commander";
 import { isGroup } from "../model/tags.ts";
-import { brokerUrl, commaList, duration, MQTT_PORT, SEED_HELP, seconds, withPassword } from "./arguments.ts";
+import { duration, seconds, withPassword } from "./arguments.ts";
 import { addConsumption } from "./consumption/consumption-options.ts";
 import { addHistory } from "./history/history-options.ts";
 import { addInsight } from "./insight/insight-options.ts";
 import { pastMoment } from "./moment.ts";
 import { addReport } from "./report/report-options.ts";
+import { withSite } from "./with-site.ts";
 
 export function addSite(program: Command): void {
   const commands = () => import("./site/site-commands.ts");
@@ -195,48 +196,4 @@ function addHealth(program: Command): void {
       .action(async (kind, target, options) =>
         (await commands()).recoveryCommand(withPassword(options), { kind, target, enabled }),
       );
-}
-
-async function findUrl(command: Command): Promise<void> {
-  const { find, seed } = command.opts<{ find?: readonly string[]; seed?: readonly string[] }>();
-  if (find === undefined) {
-    if (seed !== undefined)
-      command.error("error: --seed needs --find, which gives the fingerprints of the nodes to look for.");
-    return (await import("./login/find-gateway.ts")).findGateway(command);
-  }
-  const { url, site } = await (await import("../server/site/find-nodes.ts")).findBroker(find, seed);
-  command.setOptionValue("url", url);
-  if (command.getOptionValueSource("site") === "default") command.setOptionValue("site", site);
-}
-
-export function withSite(command: Command): Command {
-  return command
-    .option(
-      "--url <url>",
-      "URL of the MQTT broker; not needed in a gateway's folder, or after `tardi login`",
-      brokerUrl,
-      `mqtt://127.0.0.1:${MQTT_PORT}`,
-    )
-    .addOption(
-      new Option(
-        "--config <file>",
-        "configuration file (default: ./tardigrade.yaml, if it exists)",
-      ).conflicts(["url", "find"]),
-    )
-    .addOption(
-      new Option(
-        "--find <fingerprints>",
-        "find one of the nodes with these certificate fingerprints on the network, and use its broker",
-      )
-        .argParser(commaList)
-        .conflicts("url"),
-    )
-    .option("--seed <names>", SEED_HELP, commaList)
-    .hook("preAction", findUrl)
-    .option("--site <name>", "site name", "home")
-    .option(
-      "--username <name>",
-      "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
-    )
-    .option("--json", "print the result as JSON");
 }

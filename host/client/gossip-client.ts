@@ -1,7 +1,7 @@
 /** Asks the gateway on this machine what it knows from gossip. */
 import { TardigradeError } from "../../protocols/error.ts";
 import { type ConfigPlace, configOf } from "../config/config-file.ts";
-import { askGossip } from "../exports/gossip.ts";
+import { askGossip } from "../library/gossip/open-gossip.ts";
 
 const OWN: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 

@@ -6,7 +6,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { isTimeZone } from "../core/time-zone.ts";
 import { parseTree } from "../io/yaml/tree.ts";
-import { knownIn } from "../server/setup/access.ts";
+import { knownIn } from "./access-files.ts";
 import { configFilesHere } from "./file-names.ts";
 import { type Config, type Environment, givenIn, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";

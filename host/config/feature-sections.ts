@@ -1,13 +1,13 @@
 /** The sections of tardigrade.yaml that the gateway's features declare. */
 
-import * as FEATURES from "../gateway/assembly/feature-list.ts";
-import type { DeclaredFeature, Section } from "../gateway/feature-api/declaration.ts";
+import { DECLARED, type FEATURES } from "../gateway/assembly/feature-list.ts";
+import type { Section } from "../gateway/feature-api/declaration.ts";
 import type { Intersection } from "../gateway/feature-api/feature.ts";
 
 type Schemas = Intersection<NonNullable<(typeof FEATURES)[keyof typeof FEATURES]["types"]>["schemas"]>;
 
 export const FEATURE_SECTIONS: Readonly<Record<string, Section>> = Object.fromEntries(
-  Object.values<DeclaredFeature>(FEATURES).flatMap(({ sections }) => Object.entries(sections)),
+  DECLARED.flatMap(([, { sections }]) => Object.entries(sections)),
 );
 
 export const FEATURE_SCHEMAS = Object.fromEntries(

@@ -10,7 +10,7 @@
  */
 
 import type { KvClient } from "../cluster/client/kv-client.ts";
-import { openEtcdStore, openNodes } from "../cluster/client/open-client.ts";
+import { openEtcdStore } from "../cluster/client/open-client.ts";
 import type { SharedStore } from "../cluster/client/shared-store.ts";
 import { DeviceOwnership, type DeviceOwnershipOptions } from "../cluster/ownership/device-ownership.ts";
 import { openCore } from "../core/core.ts";
@@ -25,6 +25,7 @@ import {
   type FleetRateLimit,
   type FleetRateLimitOptions,
 } from "../library/fleet-limit/fleet-rate-limit.ts";
+import { openNodes } from "../library/pbft/open-nodes.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { KvClient, WriteResult } from "../cluster/client/kv-client.ts";

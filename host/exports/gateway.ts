@@ -107,7 +107,7 @@ export async function startGateway(config: GatewayConfig = {}): Promise<RunningG
     import("../server/run-gateway.ts"),
     import("../config/load.ts"),
     import("../config/platform-defaults.ts"),
-    import("../server/setup/access.ts"),
+    import("../config/access-files.ts"),
   ]);
   const options = { environment: process.env, knownIn, choicesAt };
   const running = await runGateway(loadLayers(JSON.stringify(config), "startGateway()", options).config);

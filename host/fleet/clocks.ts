@@ -7,7 +7,7 @@
  * holds up the ingest.
  */
 
-import type { ClockCorrection } from "../gateway/data/state/clock-moves.ts";
+import type { ClockCorrection } from "../model/wall-clock.ts";
 import type { Database, Query } from "./database.ts";
 import { seriesOf } from "./messages.ts";
 import { closeHours } from "./write-readings.ts";

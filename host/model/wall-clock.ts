@@ -1,4 +1,4 @@
-/** Defines when a wall clock counts as set, as stepped or as wrong. */
+/** Defines when a wall clock counts as set, as stepped or as wrong, and how a step moves stored times. */
 import type { Clock } from "../io/seams.ts";
 
 /** The smallest step. A smaller difference can come from NTP's slewing, or from reading the two clocks. */
@@ -67,4 +67,21 @@ export class WallSteps {
 /** Returns the monotonic time plus the time in which the machine slept, because its devices kept running. */
 export function passedMs(clock: Clock): number {
   return clock.monotonicMs() + (clock.sleptMs?.() ?? 0);
+}
+
+export interface ClockCorrection {
+  readonly id: number;
+  /** What must be added to the times that the clock gave. It includes all earlier corrections. */
+  readonly correctionMs: number;
+  /** Counts the clock's corrections, so that a receiver knows the newest in any order of arrival. */
+  readonly revision: number;
+}
+
+export interface ClockMove {
+  readonly stepMs: number;
+  /** The time just after the step. */
+  readonly wallMs: number;
+  /** The clocks are this gateway's, and not another node's. */
+  readonly isOwn: boolean;
+  readonly clocks: readonly ClockCorrection[];
 }

@@ -3,11 +3,11 @@
 import { crc32 } from "../../protocols/crc.ts";
 import type { Severity } from "../../protocols/table.ts";
 import { zoneOffsetMs } from "../core/time-zone.ts";
-import { duration, quantity } from "../gateway/alerts/wording.ts";
 import { headlineOf, isSummaryDetail } from "../model/alerts/headline.ts";
 import { isNotice } from "../model/alerts/records.ts";
 import type { Notification } from "../model/alerts/settings.ts";
 import type { AlertView } from "../model/service/alerts.ts";
+import { duration, quantity } from "../model/wording/amounts.ts";
 
 const TITLE_CHARS_MAX = 200;
 

@@ -12,7 +12,7 @@
  * end a counter's name in `_total`.
  */
 
-import * as FEATURES from "../gateway/assembly/feature-list.ts";
+import { DECLARED } from "../gateway/assembly/feature-list.ts";
 import { counter, duration, gauge, type MetricKind, type MetricRow } from "../io/metric-rows.ts";
 
 export const METRICS: readonly MetricRow[] = [
@@ -48,7 +48,7 @@ export const METRICS: readonly MetricRow[] = [
     ["gateway"],
   ),
 
-  ...Object.values(FEATURES).flatMap(({ metrics }) => metrics),
+  ...DECLARED.flatMap(([, { metrics }]) => metrics),
 
   // Devices that this gateway serves, by tag.
   gauge(

@@ -1,13 +1,14 @@
 /** Reaches a running replicated store from outside: its nodes' status, new nodes, and snapshots. */
 import { open, rm } from "node:fs/promises";
 import type { KvClient } from "../cluster/client/kv-client.ts";
-import { openClient, openNodes } from "../cluster/client/open-client.ts";
+import { openClient } from "../cluster/client/open-client.ts";
 import type { KvNodeStatus, NodeAddresses, NodeRole } from "../cluster/kv-node.ts";
 import { dataOf } from "../config/config-file.ts";
 import { type Membership, readMembership } from "../config/membership-file.ts";
 import { systemClock } from "../io/clock.ts";
 import type { Network } from "../io/seams.ts";
 import { readClusterKey } from "../io/tls/cluster-keys.ts";
+import { openNodes } from "../library/pbft/open-nodes.ts";
 import { openMemberClient } from "./site/member-client.ts";
 import { changed } from "./site/membership-change.ts";
 

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { duration, withPassword } from "../arguments.ts";
 import { moment } from "../moment.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 export function addAlerts(program: Command): void {
   const commands = () => import("./alert-commands.ts");

@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { WIFI_BOARD_NAMES } from "../../../boards/definitions/targets.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { withPassword } from "../arguments.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 export function addCheck(boards: Command, version: () => string): void {
   const check = boards

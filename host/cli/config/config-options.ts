@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { integer, withPassword } from "../arguments.ts";
 import { pastMoment } from "../moment.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 export function addConfig(program: Command): void {
   const commands = () => import("./config-commands.ts");

@@ -6,7 +6,7 @@ import { EXAMPLE_NAMES } from "../../develop/example-names.ts";
 import { LEVELS } from "../../model/service/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { trustOption } from "../release/options.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 export function addDevelop(program: Command): void {
   program

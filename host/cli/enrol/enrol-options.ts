@@ -1,7 +1,7 @@
 /** What `tardi enrol` and `--enrol` take. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { withPassword } from "../arguments.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 const DECISIONS = [
   ["accept", "accepted", "accept a waiting board; an earlier board with the same device id is revoked"],

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { RolloutAction, RolloutPolicy } from "../../model/service/rollouts.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
   ["pause", "pause a rollout; devices that already have the release keep it"],

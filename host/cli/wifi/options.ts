@@ -5,7 +5,7 @@ import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets
 import { TardigradeError } from "../../../protocols/error.ts";
 import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
 import { brokerUrl, integer, withPassword } from "../arguments.ts";
-import { withSite } from "../site-options.ts";
+import { withSite } from "../with-site.ts";
 
 export function addWifi(program: Command): void {
   const wifi = program

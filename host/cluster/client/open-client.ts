@@ -7,8 +7,6 @@ import type { EtcdLogin, EtcdTls } from "../../io/http/etcd.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose, Network, Random } from "../../io/seams.ts";
-import { readClusterKey } from "../../io/tls/cluster-keys.ts";
-import { QuorumRequests } from "../../library/pbft/quorum-requests.ts";
 import { EtcdStore } from "./etcd-store.ts";
 import { KvClient } from "./kv-client.ts";
 import { streamChannels } from "./stream-channel.ts";
@@ -41,25 +39,6 @@ export function openClient(
     open: streamChannels(network),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
   });
-}
-
-/**
- * With the file of a client key, the cluster runs PBFT and `endpoints` are those of all its nodes. Throws
- * FILE_UNREADABLE, ARGUMENT.
- */
-export function openNodes(
-  endpoints: readonly string[],
-  keyFile: string | undefined,
-  timeoutMs = 10_000,
-): KvClient {
-  if (keyFile === undefined) return openClient(endpoints, timeoutMs);
-  const { signer, network } = readClusterKey(keyFile);
-  return new KvClient(
-    new QuorumRequests({
-      ...{ endpoints, timeoutMs, signer, clock: systemClock(), random: systemRandom() },
-      open: streamChannels(network("nodes")),
-    }),
-  );
 }
 
 /** `endpoints`: URLs of etcd's members; any of them will do. */

@@ -57,97 +57,101 @@ const WATCHES = [
   proxyWatch,
 ];
 
-export function alerts(
-  options: AlertsOptions = {},
-  machine: () => MachineResources = () => ({}),
-): Feature<keyof AlertService | "errors"> {
-  const settings = (): AlertSettings => ({ ...DEFAULT_SETTINGS, ...options.settings?.() });
-  return async (host) => {
-    const { monitor, appender, events, projection, ownership, logger } = host;
-    const { site, proxyProblems } = options;
-    const file = new FileRecords(host.disk);
-    const damage = await file.load().catch((error: Error) => {
-      if (codeOf(error) !== "STATE_CORRUPT") throw error;
-      reportError(monitor, "alerts", error);
-      return error.message;
-    });
-    monitor.restore(projection.alerts);
-    if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
-    const logged = new Set(projection.alerts.map(keyOf));
-    const alertLog = new AlertLog(appender, monitor);
-    const topic = alertTopic(host, () => alerting.alerts());
-    const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
-      occurrences(settings().maintenance, host.timeZone, timeMs);
-    const alerting: Alerting = new Alerting(host, {
-      ...{ file, site, settings, recurring },
-      onAlert: (alert, isTurn) => {
-        events.emit({ type: "alert", offset: -1, alert });
-        topic.changed();
-        host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
-        if (!isTurn || (isOpen(alert) && logged.has(keyOf(alert)))) return;
-        alertLog.add(alert);
-        const fields = { code: alert.code, alert: alert.id };
-        if (alert.clearedMs === undefined) logger.warn(`alert raised: ${alert.message}`, fields);
-        else logger.info(`alert cleared: ${alert.message}`, fields);
-      },
-    });
-    const sources = new Sources(host);
-    const findings = new Findings(
-      host,
-      alerting.site.conditions,
-      site?.gateway,
-      new IdleDevices(sources, settings),
-    );
-    const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems };
-    const watches = WATCHES.map((open) => open(parts));
-    const deviceErrors = new DeviceErrors(monitor);
-    const silences = new Silences(alerting.site.records, host, recurring);
-    alerting.step();
-    return {
-      name: "alerts",
-      service: parts,
-      stored: (applied) => sources.applied(applied),
-      applied: (applied) => {
-        for (const watch of watches) watch.applied?.(applied);
-        deviceErrors.applied(applied);
-      },
-      copied: (applied) => {
-        for (const watch of watches) watch.copied?.(applied);
-      },
-      presence: (device, state) => {
-        for (const watch of watches) watch.presence?.(device, state);
-      },
-      brokerUp: topic.publish,
-      ownershipGained: () => {
-        topic.publish();
-        for (const watch of watches) watch.ownershipGained?.();
-      },
-      tick: () => {
-        sources.tick();
-        const served = [...projection.rows.values()].filter(
-          (row) => !row.isRemoved && ownership.serves(row.id),
-        );
-        for (const watch of watches) watch.look(served);
-        findings.followDevices();
-        alerting.step();
-        alertLog.flush();
-        void alerting.save();
-      },
-      answers: {
-        errors: () => monitor.errors(),
-        alerts: () => alerting.alerts(),
-        acknowledge: (id, remark) => alerting.acknowledge(id, remark),
-        silences: () => silences.list(),
-        silence: (request) => silences.add(request),
-        unsilence: (id, remark) => silences.end(id, remark),
-        previewRule: (rule, options) => host.longReads.run(previewRule(rule, sources.forPreview()), options),
-        undelivered: () => alerting.undelivered(),
-        testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
-      },
-      close: () => {
-        for (const watch of watches) watch.close?.();
-        return alerting.close();
-      },
-    };
+export const alerts: Feature<
+  keyof AlertService | "errors",
+  { readonly alerts?: AlertsOptions; readonly machine?: () => MachineResources }
+> = async (host) => {
+  const { alerts: options = {}, machine = () => ({}) } = host;
+  // The rules in force are the site's own and those of its fleet server.
+  const settings = (): AlertSettings => ({
+    ...DEFAULT_SETTINGS,
+    ...options.settings?.(),
+    rules: host.queries.rules().rules,
+  });
+  const { monitor, appender, events, projection, ownership, logger } = host;
+  const { site, proxyProblems } = options;
+  const file = new FileRecords(host.disk);
+  const damage = await file.load().catch((error: Error) => {
+    if (codeOf(error) !== "STATE_CORRUPT") throw error;
+    reportError(monitor, "alerts", error);
+    return error.message;
+  });
+  monitor.restore(projection.alerts);
+  if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
+  const logged = new Set(projection.alerts.map(keyOf));
+  const alertLog = new AlertLog(appender, monitor);
+  const topic = alertTopic(host, () => alerting.alerts());
+  const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
+    occurrences(settings().maintenance, host.timeZone, timeMs);
+  const alerting: Alerting = new Alerting(host, {
+    ...{ file, site, settings, recurring },
+    onAlert: (alert, isTurn) => {
+      events.emit({ type: "alert", offset: -1, alert });
+      topic.changed();
+      host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
+      if (!isTurn || (isOpen(alert) && logged.has(keyOf(alert)))) return;
+      alertLog.add(alert);
+      const fields = { code: alert.code, alert: alert.id };
+      if (alert.clearedMs === undefined) logger.warn(`alert raised: ${alert.message}`, fields);
+      else logger.info(`alert cleared: ${alert.message}`, fields);
+    },
+  });
+  const sources = new Sources(host);
+  const findings = new Findings(
+    host,
+    alerting.site.conditions,
+    site?.gateway,
+    new IdleDevices(sources, settings),
+  );
+  const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems };
+  const watches = WATCHES.map((open) => open(parts));
+  const deviceErrors = new DeviceErrors(monitor);
+  const silences = new Silences(alerting.site.records, host, recurring);
+  alerting.step();
+  return {
+    name: "alerts",
+    service: parts,
+    stored: (applied) => sources.applied(applied),
+    applied: (applied) => {
+      for (const watch of watches) watch.applied?.(applied);
+      deviceErrors.applied(applied);
+    },
+    copied: (applied) => {
+      for (const watch of watches) watch.copied?.(applied);
+    },
+    presence: (device, state) => {
+      for (const watch of watches) watch.presence?.(device, state);
+    },
+    brokerUp: topic.publish,
+    ownershipGained: () => {
+      topic.publish();
+      for (const watch of watches) watch.ownershipGained?.();
+    },
+    tick: () => {
+      sources.tick();
+      const served = [...projection.rows.values()].filter(
+        (row) => !row.isRemoved && ownership.serves(row.id),
+      );
+      for (const watch of watches) watch.look(served);
+      findings.followDevices();
+      alerting.step();
+      alertLog.flush();
+      void alerting.save();
+    },
+    answers: {
+      errors: () => monitor.errors(),
+      alerts: () => alerting.alerts(),
+      acknowledge: (id, remark) => alerting.acknowledge(id, remark),
+      silences: () => silences.list(),
+      silence: (request) => silences.add(request),
+      unsilence: (id, remark) => silences.end(id, remark),
+      previewRule: (rule, options) => host.longReads.run(previewRule(rule, sources.forPreview()), options),
+      undelivered: () => alerting.undelivered(),
+      testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
+    },
+    close: () => {
+      for (const watch of watches) watch.close?.();
+      return alerting.close();
+    },
   };
-}
+};

@@ -4,6 +4,7 @@
  * of the reported spans keeps a later replay from reporting it again.
  */
 
+import type { Breach } from "../../model/alerts/breach.ts";
 import { generalReceivers, isIgnored, matches, rankOf } from "../../model/alerts/match.ts";
 import {
   type ClosedBreach,
@@ -13,7 +14,6 @@ import {
   type Records,
   type Tables,
 } from "../../model/alerts/records.ts";
-import type { Breach } from "../control/tracks/track.ts";
 import type { Facts } from "./facts.ts";
 import { beganWith, GROUP_ALERTS_MAX, isNamedIn } from "./grouping.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";

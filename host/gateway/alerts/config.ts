@@ -20,8 +20,8 @@ import { KINDS } from "../../model/alerts/kinds.ts";
 import { SAFETY_CODES } from "../../model/alerts/match.ts";
 import { receiverProblem } from "../../model/alerts/receiver-config.ts";
 import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "../../model/alerts/settings.ts";
-import { MAX_AGE_SECONDS } from "../../model/sample.ts";
 import { NOTICE_ENDS, RECEIVER_TYPES } from "../../model/service/alerts.ts";
+import { MaxAgeSeconds } from "../control/expressions/config.ts";
 import { expressionProblem } from "../control/expressions/expression.ts";
 import { expressionProblemsOf } from "./rules/rule-expressions.ts";
 
@@ -47,10 +47,6 @@ const WHICH = {
   tag: Type.Optional(text("Only devices with this tag", NAME)),
   place: Type.Optional(text("Only devices at this place")),
 };
-
-export const MaxAgeSeconds = seconds(
-  `Age in seconds at which a reading becomes unknown to expressions (default: ${MAX_AGE_SECONDS})`,
-);
 
 const Threshold = Type.Object(
   {

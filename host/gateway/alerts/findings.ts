@@ -1,8 +1,8 @@
 /** How watches say what they see. Saying the same again changes nothing. */
-import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
 import { rankOf } from "../../model/alerts/match.ts";
-import type { Condition } from "../../model/alerts/records.ts";
+import type { Condition, Finding } from "../../model/alerts/records.ts";
 import type { LastValue } from "../../model/service/alerts.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
@@ -19,11 +19,6 @@ const SEARCHES_MAX = 20;
  */
 const REFRESH_MS = { least: 30_000, perCondition: 200, most: 600_000 };
 const CODES = { ...ERRORS, ...KINDS };
-
-export interface Finding extends Partial<Omit<Condition, "id">> {
-  readonly code: keyof typeof KINDS | ErrorCode;
-  readonly summary: string;
-}
 
 export class Findings {
   readonly conditions: WriteBehind<"conditions">;
@@ -175,10 +170,4 @@ export function valuesOf({ id, values }: DeviceRow, only?: string): readonly Las
     .filter(([metric, { value }]) => (only ?? metric) === metric && Number.isFinite(value))
     .slice(0, VALUES_MAX)
     .map(([metric, { value, unit, timeMs }]) => ({ device: id, metric, value, unit, timeMs }));
-}
-
-/** The row of a rule about the whole site has an empty id. */
-export function nameOf({ id, givenLabel, label }: DeviceRow): string {
-  const called = givenLabel || label;
-  return called && !id.endsWith(called) ? `${called} (${id})` : id || "The site";
 }

@@ -1,15 +1,18 @@
 /** Alerts: the gateway watches for faults, groups them, and notifies receivers. */
 
 import { counter, gauge } from "../../io/metric-rows.ts";
+import type { AlertsOptions } from "../../model/alerts/settings.ts";
 import { configSection, declareFeature } from "../feature-api/declaration.ts";
 import { Alerts, checkAlerts } from "./config.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const alerts = declareFeature({
+  load: async () => (await import("./alerts.ts")).alerts,
   operations: OPERATIONS,
   sections: { alerts: configSection({ schema: Alerts, isLive: true, check: checkAlerts }) },
-  isBuiltIn: true,
-  start: async ({ machine }) => ({ alerts: await machine.openAlerts() }),
+  start: async (_, machine: { openAlerts(): Promise<AlertsOptions> }) => ({
+    alerts: await machine.openAlerts(),
+  }),
   metrics: [
     gauge("tardigrade_alerts_active", "Alerts that are currently open."),
     counter(

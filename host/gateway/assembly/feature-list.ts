@@ -1,32 +1,112 @@
-/** The declared features and sources of devices. To add one, add its line. */
-export { alerts } from "../alerts/index.ts";
-export { rulePreview } from "../alerts/rule-preview.ts";
-export { automations } from "../control/automations/index.ts";
-export { commands } from "../control/commands/index.ts";
-export { outputs } from "../control/outputs/index.ts";
-export { shadows } from "../control/shadows/index.ts";
-export { enrolment } from "../devices/enrolment/index.ts";
-export { firmata } from "../devices/firmata/index.ts";
-export { modbus } from "../devices/modbus/index.ts";
-export { plain } from "../devices/plain/index.ts";
-export { appTopics } from "../services/app-topics/index.ts";
-export { apply } from "../services/apply/index.ts";
-export { consumption } from "../services/consumption/index.ts";
-export { dashboards } from "../services/dashboards/index.ts";
-export { declared } from "../services/declared/index.ts";
-export { devices } from "../services/devices/index.ts";
-export { fleetRules } from "../services/fleet-rules/index.ts";
-export { forwarding } from "../services/forwarding/index.ts";
-export { groups } from "../services/groups/index.ts";
-export { health } from "../services/health/index.ts";
-export { historyEdits } from "../services/history-edits/index.ts";
-export { insight } from "../services/insight/index.ts";
-export { notes } from "../services/notes/index.ts";
-export { ownLog } from "../services/own-log/index.ts";
-export { recovery } from "../services/recovery/index.ts";
-export { reports } from "../services/reports/index.ts";
-export { rollouts } from "../services/rollouts/index.ts";
-export { sightings } from "../services/sightings/index.ts";
-export { sparkplug } from "../services/sparkplug/index.ts";
-export { traces } from "../services/traces/index.ts";
-export { wifiChanges } from "../services/wifi/index.ts";
+/**
+ * Every feature of the gateway and every source of devices. To add one, import it and add its name.
+ */
+
+import { alerts } from "../alerts/index.ts";
+import { rulePreview } from "../alerts/rule-preview.ts";
+import { automations } from "../control/automations/index.ts";
+import { commands } from "../control/commands/index.ts";
+import { outputs } from "../control/outputs/index.ts";
+import { shadows } from "../control/shadows/index.ts";
+import { enrolment } from "../devices/enrolment/index.ts";
+import { firmata } from "../devices/firmata/index.ts";
+import { modbus } from "../devices/modbus/index.ts";
+import { plain } from "../devices/plain/index.ts";
+import type { DeclaredFeature } from "../feature-api/declaration.ts";
+import { appTopics } from "../services/app-topics/index.ts";
+import { apply } from "../services/apply/index.ts";
+import { bridge } from "../services/bridge/index.ts";
+import { consumption } from "../services/consumption/index.ts";
+import { dashboards } from "../services/dashboards/index.ts";
+import { declared } from "../services/declared/index.ts";
+import { deviceEvents, devices } from "../services/devices/index.ts";
+import { fleetGeneration, fleetRules } from "../services/fleet-rules/index.ts";
+import { forwarder, forwarding } from "../services/forwarding/index.ts";
+import { groups } from "../services/groups/index.ts";
+import { health } from "../services/health/index.ts";
+import { historyEdits } from "../services/history-edits/index.ts";
+import { insight } from "../services/insight/index.ts";
+import { notes } from "../services/notes/index.ts";
+import { ownLog } from "../services/own-log/index.ts";
+import { recovery } from "../services/recovery/index.ts";
+import { reports } from "../services/reports/index.ts";
+import { rollouts } from "../services/rollouts/index.ts";
+import { sightings } from "../services/sightings/index.ts";
+import { sparkplug } from "../services/sparkplug/index.ts";
+import { traces } from "../services/traces/index.ts";
+import { updates } from "../services/updates/index.ts";
+import { upkeep } from "../services/upkeep/index.ts";
+import { wifiChanges } from "../services/wifi/index.ts";
+
+export const FEATURES = {
+  // Every gateway has these. They open and hear what happens in this order, and they close in reverse.
+  traces,
+  devices,
+  fleetRules,
+  fleetGeneration,
+  alerts,
+  outputs,
+  shadows,
+  commands,
+  updates,
+  groups,
+  apply,
+  rollouts,
+  enrolment,
+  health,
+  consumption,
+  reports,
+  insight,
+  recovery,
+  deviceEvents,
+  bridge,
+  forwarder,
+  upkeep,
+  // The configuration starts these, in alphabetical order.
+  appTopics,
+  automations,
+  dashboards,
+  declared,
+  firmata,
+  forwarding,
+  historyEdits,
+  modbus,
+  notes,
+  ownLog,
+  plain,
+  rulePreview,
+  sightings,
+  sparkplug,
+  wifiChanges,
+};
+
+type Declaration = (typeof FEATURES)[keyof typeof FEATURES];
+type Start = NonNullable<Declaration["start"]>;
+
+type Needing<Machine> = (parts: never, machine: Machine) => unknown;
+
+/** Everything that the features need of the machine. */
+export type MachineServices = Start extends Needing<infer All> ? All : never;
+/** A feature that every gateway has. */
+export type BuiltIn = Awaited<ReturnType<NonNullable<Declaration["load"]>>>;
+
+/** The features with their names, in alphabetical order. */
+export const DECLARED: readonly (readonly [
+  string,
+  DeclaredFeature<MachineServices, Awaited<ReturnType<Start>>, BuiltIn>,
+])[] = Object.entries(FEATURES).sort(([a], [b]) => (a < b ? -1 : 1));
+
+let loading: Promise<{ readonly open: BuiltIn; readonly opensLast: boolean }[]> | undefined;
+
+/**
+ * Loads the features that every gateway has. Whoever opens a gateway in virtual time awaits this first, because
+ * virtual time does not wait for a module.
+ */
+export function loadBuiltIns(): NonNullable<typeof loading> {
+  const all: readonly Pick<DeclaredFeature<never, unknown, BuiltIn>, "load" | "opensLast">[] =
+    Object.values(FEATURES);
+  loading ??= Promise.all(
+    all.flatMap(({ load, opensLast = false }) => load?.().then((open) => ({ open, opensLast })) ?? []),
+  );
+  return loading;
+}

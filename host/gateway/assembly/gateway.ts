@@ -20,10 +20,13 @@ import { SiteClock } from "../data/time/site-clock.ts";
 import { checkBindings } from "../devices/links/device-links.ts";
 import { SitePresence } from "../devices/site-presence.ts";
 import { Dispatcher } from "../feature-api/dispatcher.ts";
-import type { Feature, GatewayHost } from "../feature-api/feature.ts";
+import type { Feature } from "../feature-api/feature.ts";
 import { Neighbours } from "../feature-api/neighbours.ts";
-import { featuresOf } from "./core-features.ts";
-import { type Layers, layersOf } from "./layers.ts";
+import { commonParts } from "./common-parts.ts";
+import { dataParts } from "./data-parts.ts";
+import { deviceParts, type Parts } from "./device-parts.ts";
+import { featureHost } from "./feature-host.ts";
+import { type BuiltIn, loadBuiltIns } from "./feature-list.ts";
 import { openStorage } from "./open-storage.ts";
 import type { Gateway, GatewayOptions } from "./options.ts";
 import { Queries } from "./queries.ts";
@@ -48,10 +51,11 @@ export function openGateway(options: GatewayOptions): Promise<Gateway> {
 
 /** With further features: simulated worlds look inside through them. */
 export async function openGatewayWith(given: GatewayOptions, more: readonly Feature[]): Promise<Gateway> {
+  await loadBuiltIns();
   const siteClock = given.copies === undefined ? undefined : new SiteClock(given.clock);
-  let layers: Layers | undefined;
+  let parts: Parts | undefined;
   const broker = guardedBroker(given.broker, {
-    report: (code, report) => layers?.monitor.report(code, report),
+    report: (code, report) => parts?.monitor.report(code, report),
   });
   const options = { ...given, broker, clock: siteClock ?? given.clock };
   const { site } = options;
@@ -65,13 +69,15 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
   }
   checkBindings(options.serial?.links ?? []);
   // The stamps follow the machine's clock, as the core's hybrid clock does.
-  const storage = await openStorage(given, (device, base) => layers?.appender.introduce(device, base));
-  layers = layersOf(options, storage, siteClock);
+  const storage = await openStorage(given, (device, base) => parts?.appender.introduce(device, base));
+  const common = { ...storage, ...commonParts(options) };
+  const data = dataParts(options, common, siteClock, (): Parts => all);
+  const all = { ...common, ...data, ...deviceParts(options, { ...common, ...data }) };
+  parts = all;
   const disposers: Dispose[] = [];
   try {
-    const { service, operations } = await start(options, layers, disposers, more);
-    const { monitor, projection } = layers;
-    const all = layers;
+    const { service, operations } = await start(options, parts, disposers, more);
+    const { monitor, projection } = parts;
     return {
       ...service,
       operations,
@@ -82,27 +88,27 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
       close: () => close(all, disposers),
     };
   } catch (error) {
-    await abandon(layers, disposers);
+    await abandon(parts, disposers);
     throw error;
   }
 }
 
 async function start(
   options: GatewayOptions,
-  layers: Layers,
+  parts: Parts,
   disposers: Dispose[],
   more: readonly Feature[],
 ): Promise<{ readonly service: GatewayService; readonly operations: Dispatcher }> {
   const { site, clock, logger, share } = options;
-  const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
-  const { ownership, storing, links, proxies, features, copies } = layers;
+  const { log, monitor, appender, ingest, projection, presence, storageAlerts } = parts;
+  const { ownership, storing, links, proxies, features, copies } = parts;
   const savedEnd = appliedEnd(options.state);
   await projection.restore();
   // That may have taken a while, in which a machine without a battery has learnt the time.
   const beforeMs = clock.wallMs();
-  await layers.stamps.renew();
+  await parts.stamps.renew();
   // Or it learnt it just now, and the new bound is passed already.
-  if (clock.wallMs() - beforeMs > STEP_MS_MIN) await layers.stamps.renew();
+  if (clock.wallMs() - beforeMs > STEP_MS_MIN) await parts.stamps.renew();
   copies?.begin(projection.applied);
   const { ownName } = projection.runs;
   // A log that was restored from a site must not continue its last run: other nodes have more of that run.
@@ -125,7 +131,7 @@ async function start(
   };
   const { version, machine } = options;
   const sitePresence = new SitePresence(clock, (device) => features.presenceElsewhere(device));
-  const queries = new Queries({ ...layers, site, clock, version, machine, sitePresence });
+  const queries = new Queries({ ...parts, site, clock, version, machine, sitePresence });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
   const operations = new Dispatcher({
@@ -148,32 +154,17 @@ async function start(
     ...(copies === undefined ? {} : { level: () => level() }),
     onHandedOver: (device, error) => features.handedOver(device, error),
   });
-  const host: GatewayHost = {
-    ...options,
-    ...layers,
-    queries: queries.answers,
-    longReads: queries.longReads,
-    operations,
-    serviceOf: (feature) => features.all.find(({ name }) => name === feature)?.service,
-    addDevice: (id, onReleased) => proxies.addVirtual(id, onReleased),
-    slot: () => options.copies?.slot?.() ?? 0,
-    presence: (device) => presence.state(device),
-    heard: (device) => presence.lastHeard(device),
-    isGone: (device) => presence.isGone(device),
-    openSession: (device) => (ingest.sessions.get(device)?.open ? ingest.sessions.get(device) : undefined),
-    write: (device, write) => proxies.write(device, write),
-    isCabled: (device) => links.isCabled(device),
-    commanded: (device, name) => features.commanded(device, name),
-  };
+  const host = featureHost(options, parts, queries, operations);
+  const builtIns = await loadBuiltIns();
+  const opening = (isLast: boolean): BuiltIn[] =>
+    builtIns.flatMap(({ open, opensLast }) => (opensLast === isLast ? open : []));
+  const all = [...opening(false), ...(options.features ?? []), ...opening(true)];
   // This assignment fails to compile if a method of the service has no implementation.
-  const service: GatewayService = {
-    ...queries.own,
-    ...(await features.open(featuresOf(options, layers), host)),
-  };
+  const service: GatewayService = { ...queries.own, ...(await features.open(all, host)) };
   await features.open(share === undefined ? more : [sitePresence.feature, ...more], host);
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
-    log.onFatal(layers.ended),
+    log.onFatal(parts.ended),
     () => queries.longReads.close(),
     every(TICK_MS, clock, () => features.tick()),
   );
@@ -181,15 +172,15 @@ async function start(
   await storageAlerts.damage(log, savedEnd);
   if (options.broker.journal !== undefined)
     disposers.push(carryJournal(options.broker.journal, appender, clock));
-  await subscribe(options, layers, { queries, disposers });
+  await subscribe(options, parts, { queries, disposers });
   disposers.push(...(await storing.open()));
   await proxies.listen(options.sources ?? []);
-  const openSources = once(async () => (layers.life.isOver ? undefined : proxies.open()));
+  const openSources = once(async () => (parts.life.isOver ? undefined : proxies.open()));
   const openLinks = async (): Promise<void> => {
-    if (layers.life.isOver) return;
+    if (parts.life.isOver) return;
     links.open();
     await openSources();
-    layers.life.isStarted = true;
+    parts.life.isStarted = true;
   };
   if (copies === undefined) await openLinks();
   else {
@@ -213,7 +204,7 @@ function once(call: () => Promise<void>): () => Promise<void> {
 
 async function retire(
   { clock }: GatewayOptions,
-  { storing, proxies, links, copies, log }: Layers,
+  { storing, proxies, links, copies, log }: Parts,
 ): ReturnType<Gateway["retire"]> {
   await storing.retire();
   await proxies.close();
@@ -231,9 +222,9 @@ async function retire(
   }
 }
 
-async function close(layers: Layers, disposers: readonly Dispose[]): Promise<void> {
-  const { log, stamps, monitor, appender, ingest, projection, presence, links, proxies, ownership } = layers;
-  if (layers.life.isOver) return;
+async function close(parts: Parts, disposers: readonly Dispose[]): Promise<void> {
+  const { log, stamps, monitor, appender, ingest, projection, presence, links, proxies, ownership } = parts;
+  if (parts.life.isOver) return;
   // While the log takes what it has: others wait for that.
   await ownership.close();
   for (const dispose of disposers) dispose();
@@ -242,31 +233,31 @@ async function close(layers: Layers, disposers: readonly Dispose[]): Promise<voi
   links.close();
   presence.close();
   ingest.close();
-  await layers.features.close();
-  layers.copies?.close();
+  await parts.features.close();
+  parts.copies?.close();
   await log.close();
   await stamps.close();
   await projection.close();
-  layers.features.closed();
-  layers.life.isOver = true;
-  layers.discards.close();
+  parts.features.closed();
+  parts.life.isOver = true;
+  parts.discards.close();
   monitor.close();
   appender.close();
-  await layers.state.flush();
+  await parts.state.flush();
 }
 
 /** The start failed half-way. */
-async function abandon(layers: Layers, disposers: readonly Dispose[]): Promise<void> {
-  layers.life.isOver = true;
+async function abandon(parts: Parts, disposers: readonly Dispose[]): Promise<void> {
+  parts.life.isOver = true;
   for (const dispose of disposers) dispose();
-  await layers.ownership.close();
-  await layers.proxies.close();
-  layers.links.close();
-  layers.presence.close();
-  layers.monitor.close();
-  await layers.features.close();
-  layers.copies?.close();
-  await layers.stamps.close().catch(() => undefined);
-  await layers.log.close().catch(() => undefined);
-  layers.appender.close();
+  await parts.ownership.close();
+  await parts.proxies.close();
+  parts.links.close();
+  parts.presence.close();
+  parts.monitor.close();
+  await parts.features.close();
+  parts.copies?.close();
+  await parts.stamps.close().catch(() => undefined);
+  await parts.log.close().catch(() => undefined);
+  parts.appender.close();
 }

@@ -10,9 +10,7 @@ import type { Applied } from "../data/state/apply-message.ts";
 import type { Feature, GatewayHost, Intersection, OpenFeature } from "../feature-api/feature.ts";
 
 type Answers<Open> = Open extends { readonly answers: infer Given } ? Given : never;
-type AnswersOf<Features extends readonly Feature[]> = Intersection<
-  Answers<Awaited<ReturnType<Features[number]>>>
->;
+type AnswersOf<One extends (host: never) => unknown> = Intersection<Answers<Awaited<ReturnType<One>>>>;
 
 export class OpenFeatures {
   readonly #onError: (feature: string, error: unknown) => void;
@@ -25,16 +23,16 @@ export class OpenFeatures {
   /**
    * Adds the features' answers to `host.queries`. The result's type has exactly the answers that they give.
    */
-  async open<const Features extends readonly Feature[]>(
-    features: Features,
-    host: GatewayHost,
-  ): Promise<AnswersOf<Features>> {
+  async open<Host extends GatewayHost, One extends Feature<never, Host>>(
+    features: readonly One[],
+    host: Host,
+  ): Promise<AnswersOf<One>> {
     for (const feature of features) {
       const open = await feature(host);
       Object.assign(host.queries, open.answers);
       this.all.push(open);
     }
-    return host.queries as AnswersOf<Features>;
+    return host.queries as AnswersOf<One>;
   }
 
   stored(applied: readonly Applied[]): void {

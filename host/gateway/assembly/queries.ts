@@ -37,11 +37,11 @@ import { timelineOf } from "../data/state/state-history.ts";
 import { summaryOf } from "../data/state/summary.ts";
 import type { SitePresence } from "../devices/site-presence.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "../services/health/checks.ts";
-import type { Layers } from "./layers.ts";
+import type { Parts } from "./device-parts.ts";
 
 export const HISTORY_POINTS_MAX = 10_000;
 
-export interface QueriesParts extends Layers {
+export interface QueriesParts extends Parts {
   readonly site: string;
   readonly version: string | undefined;
   readonly clock: Clock;

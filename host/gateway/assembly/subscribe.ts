@@ -2,13 +2,13 @@
 import { isWifiAnswer } from "../../../protocols/wifi-change.ts";
 import type { Dispose } from "../../io/seams.ts";
 import { Inbox } from "../devices/links/inbox.ts";
-import type { Layers } from "./layers.ts";
+import type { Parts } from "./device-parts.ts";
 import type { GatewayOptions } from "./options.ts";
 import type { Queries } from "./queries.ts";
 
 export async function subscribe(
   { site, clock, broker, audit }: GatewayOptions,
-  { monitor, ingest, presence, ownership, storing, features, isProxied, receive }: Layers,
+  { monitor, ingest, presence, ownership, storing, features, isProxied, receive }: Parts,
   { queries, disposers }: { readonly queries: Queries; readonly disposers: Dispose[] },
 ): Promise<void> {
   const inbox = new Inbox({

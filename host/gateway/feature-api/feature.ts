@@ -7,15 +7,16 @@
 import type { TardigradeError } from "../../../protocols/error.ts";
 import type { Hello, Message } from "../../../protocols/messages.generated.ts";
 import type { Audit } from "../../access/audit.ts";
+import type { Store } from "../../cluster/records/store.ts";
 import type { Broker, Clock, Delivery, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { LongReads } from "../../model/long-reads.ts";
 import type { VirtualPort } from "../../model/ports.ts";
 import type { DeviceState } from "../../model/service/devices.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "../../model/service/service.ts";
+import type { SiteLocation } from "../../model/site-location.ts";
 import type { History } from "../../store/history/history.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
-import type { SiteLocation } from "../control/expressions/sun.ts";
 import type { Observation, Write, WriteOutcome } from "../data/adapter-writes.ts";
 import type { Copies } from "../data/copies/copies.ts";
 import type { ErrorMonitor } from "../data/errors/error-monitor.ts";
@@ -54,6 +55,8 @@ export interface GatewayHost {
   readonly appender: LogAppender;
   readonly state: StateStore;
   readonly history: History;
+  /** The records that the nodes of a site share. A gateway that runs alone has none. */
+  readonly transactions?: Store;
   /** Runs whatever reads much history for a caller. */
   readonly longReads: LongReads;
   readonly projection: Projection;
@@ -103,9 +106,12 @@ export interface GatewayHost {
   send(device: string, message: Message): void;
 }
 
-/** `Methods` are those of the gateway's service that the feature implements. */
-export type Feature<Methods extends keyof GatewayService = never> = (
-  host: GatewayHost,
+/**
+ * `Methods` are those of the gateway's service that the feature implements. `Options` are what only this feature
+ * takes from the gateway's options, such as `{ releases?: ReleaseTools }`.
+ */
+export type Feature<Methods extends keyof GatewayService = never, Options = unknown> = (
+  host: GatewayHost & Options,
 ) => Answering<Methods> | Promise<Answering<Methods>>;
 
 export type Answering<Methods extends keyof GatewayService> = [Methods] extends [never]

@@ -1,9 +1,9 @@
 /** A real gateway as a member of a gossiping group. */
 import type { Static } from "typebox";
-import { openGossip } from "../../exports/gossip.ts";
 import type { Feature } from "../../gateway/feature-api/feature.ts";
 import type { GossipSection } from "../../gateway/services/sightings/config.ts";
 import type { Logger } from "../../io/seams.ts";
+import { openGossip } from "./open-gossip.ts";
 import { sightings } from "./sightings.ts";
 
 export interface GossipParts {

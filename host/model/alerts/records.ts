@@ -1,7 +1,6 @@
 /** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
 
-import type { Severity } from "../../../protocols/table.ts";
-import type { Breach } from "../../gateway/control/tracks/track.ts";
+import type { ErrorCode, Severity } from "../../../protocols/table.ts";
 import type {
   AlertLabels,
   AlertStep,
@@ -12,6 +11,8 @@ import type {
   Silence,
   Undelivered,
 } from "../service/alerts.ts";
+import type { Breach } from "./breach.ts";
+import type { KINDS } from "./kinds.ts";
 
 /** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
 export interface Condition {
@@ -203,4 +204,9 @@ export class TableMaps extends Map<string, Map<string, unknown>> {
     if (!this.has(table)) this.set(table, new Map());
     return this.get(table) as Map<string, Tables[T]>;
   }
+}
+
+export interface Finding extends Partial<Omit<Condition, "id">> {
+  readonly code: keyof typeof KINDS | ErrorCode;
+  readonly summary: string;
 }

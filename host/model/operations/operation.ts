@@ -102,6 +102,13 @@ export interface ListedOperation extends Operation<unknown> {
   readonly feature: string | undefined;
 }
 
+export type OperationTable = readonly ListedOperation[];
+
+/** Returns the MQTT verbs of these operations, in alphabetical order. */
+export function verbsOf(table: OperationTable): readonly string[] {
+  return [...new Set(table.map(({ mqtt }) => mqtt.verb))].sort();
+}
+
 /** The values that JSON writes as a `T`. It leaves out a field that is undefined. */
 export type AsJson<T> = T extends readonly (infer Item)[]
   ? readonly AsJson<Item>[]

@@ -2,9 +2,9 @@
  * A note is about one device. It marks a moment or a period, and can hold a reading that was taken by hand.
  */
 import { type Static, Type } from "typebox";
-import { Series } from "../../gateway/services/reports/index.ts";
 import { Count, DeviceId, fields, Severity, TimeMs, Word } from "../operations/schema-parts.ts";
 import type { ReportSeries } from "../service/reports.ts";
+import { Series } from "./reports.ts";
 
 /** A device has at most this many notes. */
 export const NOTES_MAX = 2000;

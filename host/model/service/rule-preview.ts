@@ -13,3 +13,8 @@ export interface RulePreview {
   readonly count: number;
   readonly newest: readonly Firing[];
 }
+
+export const SPAN_MS = 7 * 86_400_000;
+/** The result says how many devices this limit has left out. */
+export const DEVICES_MAX = 50;
+export const LISTED_MAX = 10;

@@ -14,13 +14,13 @@ import {
 } from "../../access/access-file.ts";
 import { type AccountStore, Accounts } from "../../access/accounts.ts";
 import { hasSomebody, WAYS_IN, type WayIn } from "../../access/authentication.ts";
+import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../../config/access-files.ts";
 import { readMembership } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { systemClock } from "../../io/clock.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { counted } from "../../terminal/output.ts";
-import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../setup/access.ts";
 import { auditCommand, personHere } from "./local-actor.ts";
 import { LOCAL_TOKEN, readLocalToken } from "./local-token.ts";
 

@@ -1,7 +1,7 @@
 /** Writes the files that make mosquitto enforce the same rules as the embedded broker. */
 import { EMPTY_ACCESS } from "../../access/access-file.ts";
+import { readAccess } from "../../config/access-files.ts";
 import { writeForMosquitto } from "../data/mosquitto-file.ts";
-import { readAccess } from "../setup/access.ts";
 import { aclFile, passwordFile } from "./acl.ts";
 
 export interface MosquittoFiles {

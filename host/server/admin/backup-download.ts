@@ -3,7 +3,7 @@ import { mkdir, open, readdir, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { AdminService } from "../../api/admin/schemas.ts";
-import { size } from "../../gateway/alerts/wording.ts";
+import { size } from "../../model/wording/amounts.ts";
 import { DOWNLOAD_FOLDER, isLeftOut } from "../data/backup.ts";
 import { backUpInChild } from "../data/scheduled-backups.ts";
 

@@ -6,9 +6,9 @@ import { copyFileSync, existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseAccess } from "../../access/access-file.ts";
+import { accessPath } from "../../config/access-files.ts";
 import { readText } from "../../io/access-store.ts";
 import { replacePrivateFile } from "../../io/durable-files.ts";
-import { accessPath } from "../setup/access.ts";
 
 /** The names that the schedule gives its backups. */
 export const BACKUP_NAME = /^tardigrade-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z\.tar\.gz$/;

@@ -11,6 +11,7 @@ import { cp, lchown, mkdir, readdir, rm, stat, statfs, writeFile } from "node:fs
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { readAccess } from "../../config/access-files.ts";
 import { type ConfigPlace, dataOf } from "../../config/config-file.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { renameDurably, syncPath, syncTree } from "../../io/durable-files.ts";
@@ -20,7 +21,6 @@ import { nextStep } from "../../terminal/next-step.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { Credentials } from "../access/credentials.ts";
 import { LOCAL_TOKEN } from "../access/local-token.ts";
-import { readAccess } from "../setup/access.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
 import { takeNewerCredentials } from "./backup-credentials.ts";
 import { RESTORING, setMark } from "./folder-marks.ts";

@@ -7,12 +7,12 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { accessPath } from "../../config/access-files.ts";
 import type { Config } from "../../config/load.ts";
 import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
 import { stampOf } from "../../io/access-store.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Meter } from "../../io/seams.ts";
-import { accessPath } from "../setup/access.ts";
 import { BACKUP_NAME, copyCredentials } from "./backup-credentials.ts";
 
 const HOUR_MS = 3_600_000;

@@ -3,24 +3,18 @@
  * log.
  */
 
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { ERRORS } from "../../../protocols/table.ts";
 import { AccessControl } from "../../access/access-control.ts";
-import { type AccessFile, EMPTY_ACCESS, parseAccess } from "../../access/access-file.ts";
+import { EMPTY_ACCESS, parseAccess } from "../../access/access-file.ts";
 import { Audit } from "../../access/audit.ts";
-import {
-  type Authentication,
-  hasSomebody,
-  parseAuthentication,
-  serializeAuthentication,
-  type WayIn,
-} from "../../access/authentication.ts";
+import { parseAuthentication } from "../../access/authentication.ts";
 import { ADDRESS_FAILURES, FAILURES, type KeyedLimiter, limiter } from "../../access/keyed-limiter.ts";
-import type { Config, Known } from "../../config/load.ts";
-import { isMember } from "../../config/membership-file.ts";
+import { accessPath, authenticationPath, noteAuthentication, readAccess } from "../../config/access-files.ts";
+import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
 import type { ErrorMonitor } from "../../gateway/data/errors/error-monitor.ts";
-import { changeText, readText, watchedFile } from "../../io/access-store.ts";
+import { watchedFile } from "../../io/access-store.ts";
 import type { AuditArchive } from "../../io/audit/entry.ts";
 import { AuditLog } from "../../io/audit/log.ts";
 import { exportAudit, searchAudit } from "../../io/audit/search.ts";
@@ -42,42 +36,6 @@ export interface AccessParts {
   /** Alerts are raised there from now on. */
   notify(monitor: AlertMonitor): void;
   close(): Promise<void>;
-}
-
-export function accessPath(data: string): string {
-  return join(resolve(data), "access.json");
-}
-
-function authenticationPath(data: string): string {
-  return join(resolve(data), "authentication.json");
-}
-
-/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
-export function readAccess(data: string): AccessFile | undefined {
-  const path = accessPath(data);
-  const text = readText(path);
-  return text === undefined ? undefined : parseAccess(text, path);
-}
-
-/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
-export function readAuthentication(data: string): Authentication {
-  return parseAuthentication(readText(authenticationPath(data)), readAccess(data));
-}
-
-export function noteAuthentication(data: string, noted: Authentication): Promise<void> {
-  return changeText(authenticationPath(data), async (text) => {
-    const before = parseAuthentication(text, undefined);
-    return { text: serializeAuthentication({ ...before, ...noted }), result: undefined };
-  });
-}
-
-/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
-export function knownIn(data: string): Known {
-  const access = readAccess(data) ?? EMPTY_ACCESS;
-  const noted = readAuthentication(data);
-  const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
-  // A new box gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
-  return { people: asks("http") || isMember(data), clients: asks("mqtt") || isMember(data) };
 }
 
 /** Without the audit log, which is the gateway's. Throws ACCESS_INVALID, FILE_UNREADABLE. */

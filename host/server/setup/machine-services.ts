@@ -2,7 +2,7 @@
 
 import type { Audit } from "../../access/audit.ts";
 import type { Config } from "../../config/load.ts";
-import type { MachineServices } from "../../gateway/feature-api/start-parts.ts";
+import type { MachineServices } from "../../gateway/assembly/feature-list.ts";
 import type { Election } from "../site/site-options.ts";
 import { openAlerts } from "./alerts.ts";
 import type { OtlpParts } from "./otlp.ts";
@@ -15,7 +15,6 @@ export function machineServices(
   const { core, clock, logger, metrics, box, closers } = parts;
   const { name, connections } = parts.machine;
   return {
-    name,
     onLogLine: logger.onLine,
     openAlerts: () => openAlerts(settings, parts),
     openUplink: async (config) => ({
@@ -27,6 +26,12 @@ export function machineServices(
     exportOtlp: async (config) => (await import("./otlp.ts")).otlpOf(config, parts),
     connectModbus: async (config) =>
       (await import("./modbus.ts")).modbusSource(await connections.modbusLines(config), box !== undefined),
+    joinGossip: async (config, node) =>
+      (await import("../../library/gossip/join-group.ts")).joinGroup(config, settings().site, {
+        logger,
+        closers,
+        box: node ?? name,
+      }),
     loadPlugins: async (plugins) => {
       const { openPlugins } = await import("./plugins.ts");
       const { decoders, close } = await openPlugins(

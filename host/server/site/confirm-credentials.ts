@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { entriesOf } from "../../access/access-entries.ts";
 import { EMPTY_ACCESS } from "../../access/access-file.ts";
+import { readAccess } from "../../config/access-files.ts";
 import type { Membership } from "../../config/membership-file.ts";
-import { readAccess } from "../setup/access.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { digestOf } from "./shared-users.ts";
 

@@ -10,11 +10,11 @@ import { join } from "node:path";
 import { type AccessEntries, accessOf, entriesOf, merge } from "../../access/access-entries.ts";
 import { EMPTY_ACCESS, parseAccess, serializeAccess } from "../../access/access-file.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
+import { accessPath } from "../../config/access-files.ts";
 import { memberFolder } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
 import { untilBeatMs } from "../../io/beat.ts";
 import type { Dispose } from "../../io/seams.ts";
-import { accessPath } from "../setup/access.ts";
 import type { BoxParts } from "./node-parts.ts";
 
 const PREFIX = "access/";

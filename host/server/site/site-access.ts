@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { openEtcdStore, openNodes } from "../../cluster/client/open-client.ts";
+import { openEtcdStore } from "../../cluster/client/open-client.ts";
 import type { SharedStore } from "../../cluster/client/shared-store.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
@@ -12,6 +12,7 @@ import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
 import type { Config } from "../../config/load.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import type { Dispose, Network } from "../../io/seams.ts";
+import { openNodes } from "../../library/pbft/open-nodes.ts";
 
 export interface CopiesAccess {
   readonly network: Network;

@@ -16,6 +16,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { accessPath, noteAuthentication, readAuthentication } from "../../config/access-files.ts";
 import { isMember } from "../../config/membership-file.ts";
 import { decodeRecord } from "../../gateway/data/ingest/record.ts";
 import { chipIdOf } from "../../gateway/data/ingest/session.ts";
@@ -29,7 +30,6 @@ import { readLogFrom } from "../../store/read-only-log.ts";
 import { note } from "../../terminal/output.ts";
 import { DATABASE } from "../data/checked-lmdb.ts";
 import { hasMark } from "../data/folder-marks.ts";
-import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";
 
 export interface UsedFolder {
   /** Devices without a chip ID that it heard alone. The site must know none of them. */

@@ -1,6 +1,7 @@
 /** Sets the uplink up. It is loaded only if the configuration has the section `forward`. */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Audit } from "../../access/audit.ts";
+import { OPERATIONS } from "../../gateway/assembly/operation-table.ts";
 import type { ForwardConfig } from "../../gateway/services/forwarding/config.ts";
 import type { ForwardingOptions } from "../../gateway/services/forwarding/forwarding.ts";
 import { UplinkLive } from "../../gateway/services/forwarding/live/live-side.ts";
@@ -47,6 +48,7 @@ export async function uplinkOptions(
       backoff: reconnects({ core, machine }),
       logger,
     }),
-    openLive: (host) => new UplinkLive(host, { target, format, batch, kinds, role, audit, confirm }),
+    openLive: (host) =>
+      new UplinkLive(host, { table: OPERATIONS, target, format, batch, kinds, role, audit, confirm }),
   };
 }

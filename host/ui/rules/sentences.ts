@@ -1,7 +1,8 @@
 /** Says a rule as a sentence, with the names that people have given to devices and values. */
-import { duration } from "../../gateway/alerts/wording.ts";
+
 import { stepText, triggerText } from "../../gateway/control/automations/wording.ts";
 import type { Start, Step } from "../../model/service/automations.ts";
+import { duration } from "../../model/wording/amounts.ts";
 import type { Values } from "../forms/values.ts";
 import { CLOCK, type Clause, COMPARISONS, clausesOf } from "./clauses.ts";
 import { findValue, type KnownValue, labelOfDevice } from "./known-values.ts";

@@ -32,6 +32,7 @@ import {
 import { auditSearch } from "../../../host/cli/access/audit-commands.ts";
 import { mosquittoFiles } from "../../../host/cli/access/mosquitto-files.ts";
 import { timeOf } from "../../../host/cli/time-range.ts";
+import { knownIn, readAccess } from "../../../host/config/access-files.ts";
 import { placeOf } from "../../../host/config/config-file.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { changeText, LOOK_MS, unreadable } from "../../../host/io/access-store.ts";
@@ -39,7 +40,6 @@ import { checkAudit } from "../../../host/io/audit/check.ts";
 import { searchAudit } from "../../../host/io/audit/search.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";
-import { knownIn, readAccess } from "../../../host/server/setup/access.ts";
 import { ask } from "../../support/gateway/api-rig.ts";
 import { until } from "../../support/until.ts";
 

@@ -5,6 +5,7 @@ import { type PlannedDevice, planOf } from "../../../host/fleet/desired/plan.ts"
 import { applySettings } from "../../../host/fleet/site-steps.ts";
 import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
 import "../../../host/gateway/services/apply/group-transactions.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import type { Caller } from "../../../host/gateway/feature-api/dispatcher.ts";
 import { GatewayWorld, SITE } from "../../support/gateway/gateway-world.ts";
 
@@ -12,7 +13,7 @@ const RULES = [{ name: "Warm", metric: "t", above: 5, forSeconds: 0 }];
 
 function clientOf(world: GatewayWorld, caller: Caller = { by: "ana", origin: "uplink" }): BridgeClient {
   const request = async (verb: string, body = {}) => {
-    const { operation, input } = checkedRequest(verb, structuredClone(body));
+    const { operation, input } = checkedRequest(OPERATIONS, verb, structuredClone(body));
     const output = Object(await world.gateway.operations.runHere(operation, input, caller));
     return operation.isForGroup ? { outcomes: await output.outcomes } : output;
   };

@@ -11,6 +11,7 @@ import { addRelease, createJob, listJobs } from "../../../host/fleet/jobs.ts";
 import { sortMessages } from "../../../host/fleet/messages.ts";
 import { migrate } from "../../../host/fleet/migrations.ts";
 import { writeMessages } from "../../../host/fleet/write-messages.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { Dispatcher } from "../../../host/gateway/feature-api/dispatcher.ts";
 import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -41,7 +42,7 @@ class Site {
     if (this.isOffline) throw new TardigradeError("GATEWAY_UNREACHABLE", "No gateway answers.");
     await this.before(verb, request);
     const { gateway: service, clock } = this.world;
-    const { operation, input } = checkedRequest(verb, request);
+    const { operation, input } = checkedRequest(OPERATIONS, verb, request);
     const run = async () => new Dispatcher({ service, clock }).runHere(operation, input, { by });
     return this.world.settle(run()).catch((error) => {
       this.errors.push(wireErrorJson(error));

@@ -15,6 +15,7 @@ import { buildAppComponent } from "../../../boards/toolchain/component/app-compo
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { checkedRequest } from "../../../host/gateway/services/bridge/requests.ts";
 import { openWifiRelay } from "../../../host/gateway/services/wifi/relay.ts";
 import type { Broker } from "../../../host/io/seams.ts";
@@ -179,7 +180,7 @@ async function openSite(seed: number) {
     features: [async (host) => ({ ...(await openWifiRelay(host)), declaredAs: "wifiChanges" })],
   });
   const request = async (verb: string, fields: Record<string, unknown>) => {
-    const { operation, input } = checkedRequest(verb, fields);
+    const { operation, input } = checkedRequest(OPERATIONS, verb, fields);
     return world.gateway.operations.runHere(operation, input, { by: "ada" });
   };
   return { world, gateway: { request } as Pick<BridgeClient, "request"> };

@@ -2,6 +2,7 @@
 
 import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
+import { OPERATIONS } from "../../../host/gateway/assembly/operation-table.ts";
 import { ErrorMonitor } from "../../../host/gateway/data/errors/error-monitor.ts";
 import { OwnershipGate } from "../../../host/gateway/data/storing/ownership-gate.ts";
 import { Dispatcher } from "../../../host/gateway/feature-api/dispatcher.ts";
@@ -37,7 +38,7 @@ export async function bridgeRig(queries: GatewayService): Promise<BridgeRig> {
     queries,
     operations: new Dispatcher({ service: queries, clock }),
     monitor,
-    refusesAdminRequests: false,
+    table: OPERATIONS,
     ownership: new OwnershipGate(),
   });
   await broker.subscribe(`tardi/${SITE}/bridge/request/#`, (delivery) => bridge.request(delivery));

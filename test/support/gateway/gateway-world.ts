@@ -1,4 +1,6 @@
 /** A gateway on simulated clock, disk and broker, with devices of the protocol's model. */
+
+import { loadBuiltIns } from "../../../host/gateway/assembly/feature-list.ts";
 import { type Gateway, type GatewayOptions, openGateway } from "../../../host/gateway/assembly/gateway.ts";
 import { decodeRecord, type LogRecord } from "../../../host/gateway/data/ingest/record.ts";
 import {
@@ -14,6 +16,8 @@ import { openSegmentLog } from "../../../host/store/segment-log.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { DeviceModel, type DeviceModelOptions } from "./device-model.ts";
+
+await loadBuiltIns();
 
 export const SITE = "lab";
 

@@ -1,6 +1,7 @@
 /** Gateways of one site that copy each other's logs, each on a disk of its own, in virtual time. */
 
 import type { PeerTransport } from "../../../host/cluster/transport/peer-transport.ts";
+import { loadBuiltIns } from "../../../host/gateway/assembly/feature-list.ts";
 import { type Gateway, openGateway } from "../../../host/gateway/assembly/gateway.ts";
 import type { GatewayLimits, GatewayOptions } from "../../../host/gateway/assembly/options.ts";
 import type { CopiesOptions } from "../../../host/gateway/data/copies/copies.ts";
@@ -14,6 +15,8 @@ import { quietLogger, RecordingMeter } from "../quiet.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
 import { Office } from "./office.ts";
 import { ShareTable } from "./share-table.ts";
+
+await loadBuiltIns();
 
 export interface Box {
   readonly name: string;

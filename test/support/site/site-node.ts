@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
-import { readAccess } from "../../../host/server/setup/access.ts";
+import { readAccess } from "../../../host/config/access-files.ts";
 import { ended, MAIN, type Ran, run } from "../processes.ts";
 
 export const TOKEN = "t".repeat(40);

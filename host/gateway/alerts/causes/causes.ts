@@ -7,8 +7,8 @@ import { leadOf } from "../../../insight/lagged.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { type Cause, type Change, changeText, nameOfPart } from "../../../model/service/insight.ts";
 import { HOPS } from "../../../model/service/traces.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { duration } from "../wording.ts";
 import { allParts, ownBox, partsOf } from "./parts.ts";
 import { ONSET_MS, type Precedents, precedentsOf } from "./precedents.ts";
 

@@ -1,12 +1,12 @@
 /** The checks that need no rule, because they follow from the class of a value. */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Finding } from "../../../model/alerts/records.ts";
 import type { StateModel } from "../../../model/device-model.ts";
 import { truthOfValue } from "../../../model/value-words.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 import type { Signal } from "../../control/tracks/signals.ts";
 import { ConditionTrack } from "../../control/tracks/tracks.ts";
-import type { Finding } from "../findings.ts";
-import { quantity } from "../wording.ts";
 import { type Check, STATE_CALM_MS } from "./checks.ts";
 
 export const BUILT_IN_VERSION = "built-in";

@@ -1,14 +1,16 @@
 /** Turns a rule of the settings into checks: how a series is judged, and how a breach is worded. */
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Breach } from "../../../model/alerts/breach.ts";
+import type { Finding } from "../../../model/alerts/records.ts";
 import { EVENT_HOLD_SECONDS, type Rule } from "../../../model/alerts/settings.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
-import { comparableOf, type Worded, wordOfValue, wordsOfState } from "../../../model/value-words.ts";
+import { comparableOf, type Worded } from "../../../model/value-words.ts";
+import { duration, quantity } from "../../../model/wording/amounts.ts";
+import { shownInputs, shownValue } from "../../../model/wording/inputs.ts";
 import { BurnSignal, fits, judgeLevel, type Signal, SlopeSignal } from "../../control/tracks/signals.ts";
-import type { Breach, Track } from "../../control/tracks/track.ts";
+import type { Track } from "../../control/tracks/track.ts";
 import { ConditionTrack, CountTrack, GapTrack } from "../../control/tracks/tracks.ts";
-import type { Finding } from "../findings.ts";
-import { duration, quantity } from "../wording.ts";
 
 export const SUBJECTS = ["metric", "state", "event"] as const;
 
@@ -63,11 +65,6 @@ export function checksOf(rule: Rule, subject: Subject, words: Worded): readonly 
   return checks.map((check) => ({ ...check, rule, version }));
 }
 
-export function shownValue(value: Value, words: Worded = {}): string {
-  if (typeof value === "string") return `"${value.slice(0, 60).toWellFormed()}"`;
-  return wordsOfState(words) === undefined ? String(value) : wordOfValue(value, words);
-}
-
 /** Returns the check of a rule with `when`, whose samples are the results of that expression. */
 export function conditionCheck(
   rule: Rule,
@@ -85,21 +82,6 @@ export function conditionCheck(
       return { code: "CONDITION", summary: values ? `${summary}: ${values}` : summary };
     },
   };
-}
-
-export function shownInputs(inputs: Readonly<Record<string, Value | null>>): string {
-  const shown = (text: string, value: Value): string => {
-    if (typeof value !== "number") return shownValue(value);
-    return /^(?:hour|sunrise|sunset)\(\)$/.test(text) ? timeOfDay(value) : quantity(value, "");
-  };
-  return Object.entries(inputs)
-    .map(([text, value]) => `${text} is ${value === null ? "unknown" : shown(text, value)}`)
-    .join(", ");
-}
-
-function timeOfDay(hours: number): string {
-  const minutes = Math.floor(Math.round(hours * 3600) / 60);
-  return [Math.floor(minutes / 60), minutes % 60].map((part) => String(part).padStart(2, "0")).join(":");
 }
 
 type RuleCheck = Omit<Check, "version">;

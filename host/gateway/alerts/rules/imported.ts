@@ -1,9 +1,9 @@
 /** Recognises the breaches that only imported readings show. They raise no alert. */
 
+import type { Breach } from "../../../model/alerts/breach.ts";
 import { MAX_AGE_SECONDS } from "../../../model/sample.ts";
 import type { Source } from "../../control/expressions/source.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
-import type { Breach } from "../../control/tracks/track.ts";
 import { importedSpan } from "../../data/state/edited-series.ts";
 
 /** `sources` are those of a rule with an expression. A breach that the device continues counts. */

@@ -5,6 +5,7 @@ import { mapInSteps, type Steps } from "../../../core/steps.ts";
 import { DEFAULT_SETTINGS, type Rule } from "../../../model/alerts/settings.ts";
 import { ENOUGH_MS } from "../../../model/long-reads.ts";
 import type { Firing, RulePreview } from "../../../model/service/rule-preview.ts";
+import { DEVICES_MAX, LISTED_MAX, SPAN_MS } from "../../../model/service/rule-preview.ts";
 import type { Sources } from "../../control/expressions/sources.ts";
 import { readStoredSamples, type Stored } from "../../control/expressions/stored-samples.ts";
 import { isCombined, SUBJECTS } from "./checks.ts";
@@ -13,11 +14,6 @@ import { Plans } from "./plans.ts";
 import { Replay } from "./replay.ts";
 import { expressionProblemsOf } from "./rule-expressions.ts";
 import { unitOf } from "./verdicts.ts";
-
-export const SPAN_MS = 7 * 86_400_000;
-/** The result says how many devices this limit has left out. */
-export const DEVICES_MAX = 50;
-export const LISTED_MAX = 10;
 
 export function* previewRule(rule: Omit<Rule, "name">, sources: Sources): Steps<RulePreview> {
   const [{ host }, named] = [sources, { ...rule, name: "" }];

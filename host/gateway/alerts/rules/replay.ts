@@ -4,10 +4,11 @@
  */
 
 import { finish, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Stored } from "../../control/expressions/stored-samples.ts";
-import type { Breach, Track } from "../../control/tracks/track.ts";
+import type { Track } from "../../control/tracks/track.ts";
 import { type Check, METRIC_CALM_MS } from "./checks.ts";
 
 const HOUR_MS = 3_600_000;

@@ -2,8 +2,8 @@
  * Finds a sensor whose readings are impossible or stuck. It has no clock: the times are the readings' own.
  */
 
-import type { Finding } from "../findings.ts";
-import { quantity } from "../wording.ts";
+import type { Finding } from "../../../model/alerts/records.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 
 const HOUR_MS = 3_600_000;
 /** This many readings show how much a sensor usually varies. */

@@ -1,11 +1,12 @@
 /** Brings the stored conditions into line with the breaches that a track has found. */
 
-import type { Condition } from "../../../model/alerts/records.ts";
+import type { Breach } from "../../../model/alerts/breach.ts";
+import type { Condition, Finding } from "../../../model/alerts/records.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
-import type { Breach } from "../../control/tracks/track.ts";
+import { nameOf } from "../../data/state/summary.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
-import { type Finding, type Findings, nameOf, valuesOf } from "../findings.ts";
+import { type Findings, valuesOf } from "../findings.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import type { Steps } from "../../../core/steps.ts";
+import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Condition } from "../../../model/alerts/records.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
 import { extraMs, type ReportLag } from "../../control/expressions/report-lag.ts";
@@ -14,7 +15,6 @@ import {
   type SeriesName,
   type Stored,
 } from "../../control/expressions/stored-samples.ts";
-import type { Breach } from "../../control/tracks/track.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";

@@ -4,9 +4,10 @@
  */
 import type { Timed } from "../../../insight/even-steps.ts";
 import { mean } from "../../../insight/numbers.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { nameOf, valuesOf } from "../findings.ts";
-import { quantity } from "../wording.ts";
+import { nameOf } from "../../data/state/summary.ts";
+import { valuesOf } from "../findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 const GROUP = "battery-forecast";

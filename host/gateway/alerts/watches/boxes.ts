@@ -2,9 +2,9 @@
 
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { SiteAlerts } from "../../../model/alerts/settings.ts";
+import { duration, size } from "../../../model/wording/amounts.ts";
 import { DIGESTS_VERSION } from "../../data/copies/versions.ts";
 import { Findings } from "../findings.ts";
-import { duration, size } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 

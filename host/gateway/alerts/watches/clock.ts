@@ -1,6 +1,6 @@
 /** Reports that a large step of this gateway's clock has moved stored readings. */
-import type { ClockMove } from "../../data/state/clock-moves.ts";
-import { duration } from "../wording.ts";
+import type { ClockMove } from "../../../model/wall-clock.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 const ID = "clock set";

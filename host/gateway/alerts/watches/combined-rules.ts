@@ -3,6 +3,7 @@ import type { Dispose } from "../../../io/seams.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import { reportError } from "../../../model/ports.ts";
 import { BlindSpots, COORDINATOR, missingValueOf } from "../../control/automations/blind-spots.ts";
+import { CATCH_UP_MS } from "../../control/expressions/report-lag.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
 import { isOld } from "../../data/old-values.ts";
 import { LATE_PERIOD_MS } from "../../data/state/late-data.ts";
@@ -11,7 +12,7 @@ import { isCombined } from "../rules/checks.ts";
 import { COMBINED_GROUP, CombinedSeries, expressionsOf, seriesOfRule } from "../rules/combined-series.ts";
 import { conditionIdOf, Verdicts } from "../rules/verdicts.ts";
 import { WatchedSeries } from "../rules/watched-series.ts";
-import { ARRIVAL_MS, CATCH_UP_MS, SLICE } from "./rules.ts";
+import { ARRIVAL_MS, SLICE } from "./rules.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 
 interface Followed {

@@ -3,7 +3,7 @@ import { errorCodeOf } from "../../../../protocols/error.ts";
 import { ERRORS, RESET_REASONS } from "../../../../protocols/table.ts";
 import type { DeviceError } from "../../data/state/device-error.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { nameOf } from "../findings.ts";
+import { nameOf } from "../../data/state/summary.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 
 const POWER_CUTS = 3;

@@ -1,7 +1,7 @@
 /** Raises an alert days before the disk is full, from the forecast that `tardi forecast` shows. */
 import { codeOf, reportError } from "../../../model/ports.ts";
 import type { Outlook } from "../../../model/service/insight.ts";
-import { duration } from "../wording.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 const ID = "disk-forecast";

@@ -8,11 +8,12 @@ import { hasSelector, matches } from "../../../model/alerts/match.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import type { Subject } from "../../../model/sample.ts";
 import { comparableOf, truthOfWord, type Worded } from "../../../model/value-words.ts";
+import { shownValue } from "../../../model/wording/inputs.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import { fits } from "../../control/tracks/signals.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
-import { SUBJECTS, shownValue, watchedName } from "../rules/checks.ts";
+import { SUBJECTS, watchedName } from "../rules/checks.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** For the devices of a new site to speak. */

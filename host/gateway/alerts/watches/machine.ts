@@ -1,7 +1,8 @@
 /** The box runs short of disk, memory, processor or file handles. */
+
+import type { Finding } from "../../../model/alerts/records.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
-import type { Finding } from "../findings.ts";
-import { size } from "../wording.ts";
+import { size } from "../../../model/wording/amounts.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** It ends only well below its bound, so that a figure at the edge is one alert. */

@@ -3,9 +3,10 @@
  */
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import { KINDS } from "../../../model/alerts/kinds.ts";
+import type { Finding } from "../../../model/alerts/records.ts";
 import type { Report } from "../../../model/ports.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
-import { type Finding, nameOf } from "../findings.ts";
+import { nameOf } from "../../data/state/summary.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
 

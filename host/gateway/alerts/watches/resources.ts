@@ -1,5 +1,5 @@
 /** What boards report of their own resources. A full outbox follows from an outage, which has its alert. */
-import { nameOf } from "../findings.ts";
+import { nameOf } from "../../data/state/summary.ts";
 import type { Watch, WatchParts } from "./watch.ts";
 
 const STACK_SHARE_MAX = 0.9;

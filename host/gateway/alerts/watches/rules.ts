@@ -6,7 +6,7 @@
 import type { Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
-import { reportLagOf } from "../../control/expressions/report-lag.ts";
+import { CATCH_UP_MS, reportLagOf } from "../../control/expressions/report-lag.ts";
 import { sampleOf } from "../../control/expressions/stored-samples.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -21,8 +21,6 @@ import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** After a start, devices get this long to deliver what they have kept, before their last values count. */
 export const ARRIVAL_MS = 30_000;
-/** A verdict waits until no late sample has come for `quiet`, but no longer than `most`. */
-export const CATCH_UP_MS = { quiet: 5000, most: MINUTE_MS };
 /** After a step of the clock, verdicts wait this long for the stored times to follow. */
 const PAUSE_MS = 15_000;
 /** Replays pause after this many samples, so that devices are served. Each series counts as some more. */

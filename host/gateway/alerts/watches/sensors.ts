@@ -1,7 +1,10 @@
 /** Finds sensors that have failed: their metric has stopped, is stuck, or has impossible values. */
+
+import type { Finding } from "../../../model/alerts/records.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { type Finding, nameOf, valuesOf } from "../findings.ts";
+import { nameOf } from "../../data/state/summary.ts";
+import { valuesOf } from "../findings.ts";
 import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
 import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
 import { outagesOf } from "./silence.ts";

@@ -3,13 +3,14 @@
  * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
  */
 
-import type { Patience } from "../../../model/alerts/records.ts";
+import type { Finding, Patience } from "../../../model/alerts/records.ts";
 import { hasOutputAtRisk } from "../../../model/arbiter/arbiter.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 import { AWAKE_MS, type Heard } from "../../data/presence/presence.ts";
 import { isLoneOutage, NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { type Finding, type Findings, nameOf } from "../findings.ts";
-import { quantity } from "../wording.ts";
+import { nameOf } from "../../data/state/summary.ts";
+import type { Findings } from "../findings.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { Partition } from "./partition.ts";
 import { earlierWaitMs, WaitingTimes } from "./waiting-times.ts";

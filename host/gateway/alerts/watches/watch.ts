@@ -3,22 +3,19 @@
  * want of knowing: so a restart or a takeover neither ends an alert nor raises it again.
  */
 
-import type { AlertSettings, AlertsOptions, SiteAlerts } from "../../../model/alerts/settings.ts";
+import type { AlertsOptions, SiteAlerts } from "../../../model/alerts/settings.ts";
 import type { MachineResources } from "../../../model/service/machine.ts";
-import type { Sources } from "../../control/expressions/sources.ts";
+import type { AlertParts } from "../../control/alert-parts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import type { GatewayHost, OpenFeature } from "../../feature-api/feature.ts";
+import type { OpenFeature } from "../../feature-api/feature.ts";
 import type { Alerting } from "../alerting.ts";
 import type { Findings } from "../findings.ts";
 
 export const MINUTE_MS = 60_000;
 
-export interface WatchParts {
-  readonly host: GatewayHost;
+export interface WatchParts extends AlertParts {
   readonly findings: Findings;
   readonly alerting: Alerting;
-  readonly sources: Sources;
-  readonly settings: () => AlertSettings;
   readonly site: SiteAlerts | undefined;
   readonly machine: () => MachineResources;
   readonly proxyProblems?: AlertsOptions["proxyProblems"];

@@ -1,8 +1,9 @@
 /** A weak radio signal as the likely cause of a device's silence. */
+
+import type { Finding } from "../../../model/alerts/records.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 import { WEAK_SIGNAL_DBM } from "../../data/state/device-resources.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import type { Finding } from "../findings.ts";
-import { quantity } from "../wording.ts";
 
 /** A board reports its signal among its resources, and a third-party device as a reading. */
 export function weakSignalOf({

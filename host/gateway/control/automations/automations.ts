@@ -13,11 +13,10 @@ import {
   type RunView,
   type Step,
 } from "../../../model/service/automations.ts";
-import type { WatchParts } from "../../alerts/watches/watch.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import { entriesOf } from "../../data/state/device-row.ts";
-import type { Serving } from "../../feature-api/declaration.ts";
-import type { StartParts } from "../../feature-api/start-parts.ts";
+import type { Serving, StartParts } from "../../feature-api/declaration.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { compile } from "../expressions/expression.ts";
 import { findSeries } from "../expressions/source.ts";
 import type { Sources } from "../expressions/sources.ts";
@@ -46,7 +45,7 @@ export function openAutomations({
   store,
 }: Pick<StartParts<AutomationSettings>, "settings" | "store">): Serving<AutomationService> {
   return (host) => {
-    const parts = host.serviceOf("alerts") as WatchParts;
+    const parts = host.serviceOf("alerts") as AlertParts;
     const [computed, coordinator] = [new ComputedValues(parts), new Coordinator(parts, store)];
     const reconciler = host.serviceOf("outputs") as Reconciler;
     const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
@@ -131,7 +130,7 @@ function automationsOf({ automations = [], variables }: AutomationSettings): rea
 }
 
 function serviceOf(
-  { host, sources }: WatchParts,
+  { host, sources }: AlertParts,
   coordinator: Coordinator,
   followSettings: () => void,
 ): AutomationService {

@@ -1,12 +1,12 @@
 /** Raises alerts for expressions that cannot work: no device has a value, or a result stays unknown. */
 
 import { nearest } from "../../../../protocols/nearest.ts";
+import type { Finding } from "../../../model/alerts/records.ts";
 import type { DeviceMatch } from "../../../model/service/alerts.ts";
 import { isSameValue, wordsOfState } from "../../../model/value-words.ts";
-import type { Finding } from "../../alerts/findings.ts";
-import { MINUTE_MS, type WatchParts } from "../../alerts/watches/watch.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { declaredStatesOf } from "../../data/state/meanings.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { type Expression, guardedIn, isOwn } from "../expressions/expression.ts";
 import type { Formula } from "../expressions/formula.ts";
 import { findSeries, type Source } from "../expressions/source.ts";
@@ -15,6 +15,7 @@ import { type Input, TRIGGER_DEVICE } from "../expressions/translation.ts";
 
 /** The id under which one node of a site does what belongs to no device. */
 export const COORDINATOR = "bridge";
+const MINUTE_MS = 60_000;
 /** The devices of a new site get this long to report. */
 const PATIENCE_MS = 10 * MINUTE_MS;
 /** After a start, a device that seldom reports gets up to this long for its first message. */
@@ -78,14 +79,14 @@ export function missingText(input: Input, rows: readonly DeviceRow[], advise?: A
 }
 
 export class BlindSpots {
-  readonly #parts: WatchParts;
+  readonly #parts: AlertParts;
   /** What is watched, such as "automation". */
   readonly #kind: string;
   /** What the last look has found, by the id of its condition. */
   #spots = new Map<string, { readonly sinceMs: number; readonly patienceMs: number }>();
   #dueMs: number;
 
-  constructor(parts: WatchParts, kind: string) {
+  constructor(parts: AlertParts, kind: string) {
     this.#parts = parts;
     this.#kind = kind;
     this.#dueMs = parts.host.clock.monotonicMs() + MINUTE_MS;

@@ -4,7 +4,7 @@ import { SEVERITIES } from "../../../../protocols/table.ts";
 import { WEEKDAYS } from "../../../core/time-zone.ts";
 import { closed, FAR, LABEL, oneOf, text, whole } from "../../../io/yaml/schema-parts.ts";
 import { DEFAULTS } from "../../../model/service/automations.ts";
-import { MaxAgeSeconds } from "../../alerts/config.ts";
+import { MaxAgeSeconds } from "../expressions/config.ts";
 
 export const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
 const LETTER = "A-Za-z0-9\\u00c0-\\u1fff\\u3040-\\ud7a3";

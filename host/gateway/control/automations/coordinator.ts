@@ -5,8 +5,8 @@ import type { Store } from "../../../cluster/records/store.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { codeOf } from "../../../model/ports.ts";
 import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
-import type { WatchParts } from "../../alerts/watches/watch.ts";
 import { SiteRecord } from "../../feature-api/site-record.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { moveRecords, Records } from "./runs/records.ts";
 import { Term } from "./term.ts";
 import { REST_MS } from "./triggers/triggers.ts";
@@ -17,7 +17,7 @@ const COPY_EVERY_MS = 60_000;
 
 export class Coordinator {
   automations: readonly Automation[] = [];
-  readonly #parts: WatchParts;
+  readonly #parts: AlertParts;
   readonly #shared: Store | undefined;
   /** The names of the paused automations. Unlike the runs, they are part of a backup. */
   readonly #pauses: SiteRecord;
@@ -40,7 +40,7 @@ export class Coordinator {
   #tickedMs: number;
   #copyDueMs = 0;
 
-  constructor(parts: WatchParts, shared: Store | undefined) {
+  constructor(parts: AlertParts, shared: Store | undefined) {
     const { host } = parts;
     this.#parts = parts;
     this.#shared = shared;

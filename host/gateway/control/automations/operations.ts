@@ -16,9 +16,9 @@ import {
   valuesByName,
   Word,
 } from "../../../model/operations/schema-parts.ts";
+import { Preview } from "../../../model/schemas/rule-preview.ts";
 import { type AutomationService, OUTCOMES, STEP_STATES } from "../../../model/service/automations.ts";
 import { RANKS } from "../../../model/service/outputs.ts";
-import { Preview } from "../../alerts/rule-preview.ts";
 import { AUTOMATION_NAME, Automation } from "./config.ts";
 
 /** A device gets this long to confirm one attempt at a step. */

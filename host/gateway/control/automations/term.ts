@@ -1,7 +1,7 @@
 /** One node's term as the coordinator, in which it has a runner for each automation and device. */
 
 import { type Automation, INSTANCES_MAX } from "../../../model/service/automations.ts";
-import type { WatchParts } from "../../alerts/watches/watch.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { withdrawNotices } from "./runs/notices.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
@@ -41,7 +41,7 @@ export class Term {
   #isTidying = false;
 
   constructor(
-    parts: WatchParts & Omit<RunnerParts, "onAlerts" | "runners">,
+    parts: AlertParts & Omit<RunnerParts, "onAlerts" | "runners">,
     stored: ReadonlyMap<string, string>,
   ) {
     this.records = parts.records;

@@ -7,7 +7,7 @@ import type {
   Step,
   TriggerSettings,
 } from "../../../model/service/automations.ts";
-import { duration } from "../../alerts/wording.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 
 export function triggersText(settings: TriggerSettings): string {
   const texts = settings.triggers?.map((one) => `${triggerText(one)}${one.device ? ` (${one.device})` : ""}`);

@@ -5,6 +5,7 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const commands = declareFeature({
+  load: async () => (await import("./open-commands.ts")).commands,
   operations: OPERATIONS,
   metrics: [
     counter("tardigrade_commands_total", "Commands sent to devices, by outcome.", ["state"]),

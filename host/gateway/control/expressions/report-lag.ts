@@ -24,3 +24,6 @@ export function reportLagOf(
 export function extraMs(series: readonly { readonly lag: ReportLag | undefined }[], sinceMs: number): number {
   return series.find(({ lag }) => lag?.timeMs === sinceMs)?.lag?.lagMs ?? 0;
 }
+
+/** A verdict waits until no late sample has come for `quiet`, but no longer than `most`. */
+export const CATCH_UP_MS = { quiet: 5000, most: 60_000 };

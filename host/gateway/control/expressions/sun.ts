@@ -1,12 +1,7 @@
 /** The times of sunrise and sunset at the site, and the sun's height. The package suncalc computes them. */
 import { getPosition, getTimes } from "suncalc";
 import { timeOfLocal } from "../../../core/time-zone.ts";
-
-/** Both are in degrees. North and east are positive. */
-export interface SiteLocation {
-  readonly latitude: number;
-  readonly longitude: number;
-}
+import type { SiteLocation } from "../../../model/site-location.ts";
 
 /** The times are whole minutes, in milliseconds since 1970. A polar day or night has none. */
 export interface SunTimes {

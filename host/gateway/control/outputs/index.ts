@@ -46,6 +46,7 @@ const Outputs = Type.Object(
 );
 
 export const outputs = declareFeature({
+  load: async () => (await import("./outputs.ts")).outputs,
   operations: [
     operation({
       summary: "Returns who has decided each of a device's outputs, until when, and who was overruled",

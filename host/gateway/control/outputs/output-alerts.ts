@@ -1,10 +1,11 @@
 /** Raises an alert for each output that is not as somebody has decided. */
 
+import type { Finding } from "../../../model/alerts/records.ts";
 import { presentValue, winnerOf, withDoubt } from "../../../model/arbiter/arbiter.ts";
 import { type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { wordOfValue } from "../../../model/value-words.ts";
-import { type Finding, nameOf } from "../../alerts/findings.ts";
-import type { WatchParts } from "../../alerts/watches/watch.ts";
+import { nameOf } from "../../data/state/summary.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { isAnswered } from "./delivery.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 import { isUndeclared } from "./device-terms.ts";
@@ -18,7 +19,7 @@ const DOUBT_MS = 86_400_000;
 /** A problem that is not due yet still keeps open the alert that another node has raised for it. */
 type Problem = Finding & { readonly isDue: boolean };
 
-export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, alerting }: WatchParts): void {
+export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, alerting }: AlertParts): void {
   if (!alerting.site.records.isLoaded || host.copies?.isCatchingUp) return;
   const standing = new Set<string>();
   for (const device of reconciler.devices.values()) {

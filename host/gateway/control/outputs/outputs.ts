@@ -1,8 +1,8 @@
 /** Outputs as a feature of the gateway. docs/internals/outputs.md explains the design. */
 import type { Dispose } from "../../../io/seams.ts";
 import type { OutputService } from "../../../model/service/outputs.ts";
-import type { WatchParts } from "../../alerts/watches/watch.ts";
 import type { Feature } from "../../feature-api/feature.ts";
+import type { AlertParts } from "../alert-parts.ts";
 import { raiseOutputAlerts } from "./output-alerts.ts";
 import { override, release } from "./people.ts";
 import { Reconciler } from "./reconciler.ts";
@@ -16,7 +16,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
   let stopAlarm: Dispose | undefined;
   const raiseDoubts = (): void => {
     stopAlarm = undefined;
-    const alerts = host.serviceOf("alerts") as WatchParts | undefined;
+    const alerts = host.serviceOf("alerts") as AlertParts | undefined;
     if (alerts === undefined) return;
     raiseOutputAlerts(reconciler, alerts);
     alerts.alerting.step();
@@ -49,7 +49,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     ownershipGained: () => reconciler.passAll(),
     tick: () => {
       reconciler.tick();
-      raiseOutputAlerts(reconciler, host.serviceOf("alerts") as WatchParts);
+      raiseOutputAlerts(reconciler, host.serviceOf("alerts") as AlertParts);
     },
     answers: {
       outputs: views,

@@ -4,11 +4,11 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { StateDescription } from "../../../../protocols/state-descriptions.ts";
 import { type Patch, problemOf } from "../../../model/outside-values.ts";
+import { numberHint, textHint } from "../../../model/wording/hints.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { numberHint, textHint } from "../commands/command-arguments.ts";
 
 /**
  * Returns undefined if the value may be sent. A third-party device often accepts more than it declares, and

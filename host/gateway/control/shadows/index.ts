@@ -3,5 +3,6 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const shadows = declareFeature({
+  load: async () => (await import("./shadows.ts")).shadows,
   operations: OPERATIONS,
 });

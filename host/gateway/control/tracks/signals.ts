@@ -1,9 +1,9 @@
 /** Decides whether a sample is good or bad: by its value, by its slope, or by an objective's burn rate. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Violation } from "../../../model/alerts/breach.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import type { Sample } from "../../../model/sample.ts";
 import { comparableOf, isSameValue, type Worded } from "../../../model/value-words.ts";
-import type { Violation } from "./track.ts";
 
 export interface Signal {
   /** Takes the samples in the order of time. "undecided" neither begins a breach nor ends one. */

@@ -1,8 +1,9 @@
 /** The three ways in which samples become breaches: by a lasting condition, by a gap, and by a count. */
 
+import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Signal } from "./signals.ts";
-import type { Breach, Track } from "./track.ts";
+import type { Track } from "./track.ts";
 
 export interface Timing {
   /** The condition must hold for this long without a break. */

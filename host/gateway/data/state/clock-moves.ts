@@ -5,6 +5,7 @@
  *   gateway/moved-clocks/OFFSET   JSON: what the clock record at that offset has corrected
  */
 
+import type { ClockCorrection, ClockMove } from "../../../model/wall-clock.ts";
 import { isLargeStep } from "../../../model/wall-clock.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
@@ -12,23 +13,6 @@ import { decodeJson, encodeJson } from "./checkpoint.ts";
 const PREFIX = "gateway/moved-clocks/";
 /** So many moves outlive their records, for a fleet server that has missed them. */
 const KEPT_MAX = 8;
-
-export interface ClockCorrection {
-  readonly id: number;
-  /** What must be added to the times that the clock gave. It includes all earlier corrections. */
-  readonly correctionMs: number;
-  /** Counts the clock's corrections, so that a receiver knows the newest in any order of arrival. */
-  readonly revision: number;
-}
-
-export interface ClockMove {
-  readonly stepMs: number;
-  /** The time just after the step. */
-  readonly wallMs: number;
-  /** The clocks are this gateway's, and not another node's. */
-  readonly isOwn: boolean;
-  readonly clocks: readonly ClockCorrection[];
-}
 
 export class ClockMoves {
   /** Counts the records that have moved stored readings in this process. */

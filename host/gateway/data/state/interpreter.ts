@@ -2,12 +2,14 @@
  * Says when a stored message was made, and what its metrics are called. Everything that reads the log asks
  * here, so the history, the uplink and the event stream agree.
  */
+
+import type { ClockCorrection } from "../../../model/wall-clock.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { LogRecord } from "../ingest/record.ts";
 import { checksumOfNames, type MetricNames, OTHER_CLOCK } from "../ingest/record-context.ts";
 import { type BootClock, bootClock, type Timed } from "./boot-clocks.ts";
-import { type ClockCorrection, ClockMoves } from "./clock-moves.ts";
+import { ClockMoves } from "./clock-moves.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { lifeOf } from "./lives.ts";
 import { NameLists } from "./name-lists.ts";

@@ -9,10 +9,10 @@
  *            +6 h - 1 h                       -1 h                      as it is
  */
 
+import type { ClockCorrection, ClockMove } from "../../../model/wall-clock.ts";
 import { isLargeStep, isSetTime, UNSET_MS_MAX } from "../../../model/wall-clock.ts";
 import type { History } from "../../../store/history/history.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
-import type { ClockCorrection, ClockMove } from "./clock-moves.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "./device-row.ts";
 
 /** A step corrects at most this many clocks of a run. The times of older ones are final. */

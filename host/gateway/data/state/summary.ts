@@ -119,3 +119,9 @@ export function stateJson(row: DeviceRow, state: DeviceState): string {
     lastSeen: row.lastSeenMs,
   });
 }
+
+/** The row of a rule about the whole site has an empty id. */
+export function nameOf({ id, givenLabel, label }: DeviceRow): string {
+  const called = givenLabel || label;
+  return called && !id.endsWith(called) ? `${called} (${id})` : id || "The site";
+}

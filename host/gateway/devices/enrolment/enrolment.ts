@@ -4,38 +4,39 @@ import type { EnrolmentService } from "../../../model/service/enrolment.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import type { SealedLinks } from "./sealed-links.ts";
 
-export function enrolment(links: SealedLinks | undefined): Feature<keyof EnrolmentService> {
-  return ({ monitor, ownership }) => {
-    const registry = (): SealedLinks["registry"] => {
-      if (links !== undefined) return links.registry;
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        "Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.",
-      );
-    };
-    const look = async (): Promise<void> => {
-      if (links === undefined) return;
-      const boards = await links.registry.list();
-      links.follow(boards);
-      if (ownership.isSpokesman && boards.some(({ standing }) => standing === "waiting"))
-        monitor.raise("enrolment", {
-          code: "ENROLMENT_WAITING",
-          message: "A new board is waiting to be accepted: `tardi enrol` lists it.",
-        });
-      else monitor.clear("enrolment");
-    };
-    return {
-      name: "enrolment",
-      // A store that does not answer has its own alert.
-      tick: () => void look().catch(() => undefined),
-      answers: {
-        enrolment: async () => ({
-          isDemanded: links !== undefined,
-          boards: (await links?.registry.list()) ?? [],
-        }),
-        decideEnrolment: async (decision, by) => registry().decide(decision, by).finally(look),
-        addEnrolmentCode: async (digest) => registry().addCode(digest),
-      },
-    };
+export const enrolment: Feature<
+  keyof EnrolmentService,
+  { readonly sealedLinks: SealedLinks | undefined }
+> = ({ monitor, ownership, sealedLinks: links }) => {
+  const registry = (): SealedLinks["registry"] => {
+    if (links !== undefined) return links.registry;
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.",
+    );
   };
-}
+  const look = async (): Promise<void> => {
+    if (links === undefined) return;
+    const boards = await links.registry.list();
+    links.follow(boards);
+    if (ownership.isSpokesman && boards.some(({ standing }) => standing === "waiting"))
+      monitor.raise("enrolment", {
+        code: "ENROLMENT_WAITING",
+        message: "A new board is waiting to be accepted: `tardi enrol` lists it.",
+      });
+    else monitor.clear("enrolment");
+  };
+  return {
+    name: "enrolment",
+    // A store that does not answer has its own alert.
+    tick: () => void look().catch(() => undefined),
+    answers: {
+      enrolment: async () => ({
+        isDemanded: links !== undefined,
+        boards: (await links?.registry.list()) ?? [],
+      }),
+      decideEnrolment: async (decision, by) => registry().decide(decision, by).finally(look),
+      addEnrolmentCode: async (digest) => registry().addCode(digest),
+    },
+  };
+};

@@ -6,9 +6,9 @@ import { checkEnrolment, Enrolment } from "./config.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const enrolment = declareFeature({
+  load: async () => (await import("./enrolment.ts")).enrolment,
   operations: OPERATIONS,
   sections: { enrolment: configSection({ schema: Type.Optional(Enrolment), check: checkEnrolment }) },
-  isBuiltIn: true,
   start: async ({ settings, store, ...parts }) => {
     const config = settings().enrolment;
     return (

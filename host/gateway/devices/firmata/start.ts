@@ -3,7 +3,7 @@ import type { Static } from "typebox";
 import { createBackoff } from "../../../core/policy/backoff.ts";
 import { johnnyFive, loadFirmata } from "../../../io/devices/firmata.ts";
 import { portsFor } from "../../../io/devices/serial.ts";
-import type { StartParts } from "../../feature-api/start-parts.ts";
+import type { StartParts } from "../../feature-api/declaration.ts";
 import { REOPEN } from "../links/serial-link.ts";
 import type { FirmataSection } from "./config.ts";
 import { FirmataSource } from "./firmata-source.ts";

@@ -3,6 +3,8 @@
 import { Type } from "typebox";
 import { counter } from "../../../io/metric-rows.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
+import type { ProxySource } from "../links/proxy-port.ts";
+import type { ModbusConfig } from "./config.ts";
 import { ModbusSection } from "./config.ts";
 import { checkModbus } from "./config-checks.ts";
 
@@ -39,7 +41,7 @@ export const modbus = declareFeature({
       ["device"],
     ),
   ],
-  start: async ({ settings, machine }) => {
+  start: async ({ settings }, machine: { connectModbus(config: ModbusConfig): Promise<ProxySource> }) => {
     const config = settings().modbus;
     return config && { sources: [await machine.connectModbus(config)] };
   },

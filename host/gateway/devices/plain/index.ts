@@ -4,6 +4,7 @@ import { isTimeZone } from "../../../core/time-zone.ts";
 import { shown } from "../../../io/yaml/path.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
 import { Plain } from "./config.ts";
+import type { PluginMachine } from "./start.ts";
 
 export const plain = declareFeature({
   sections: {
@@ -21,7 +22,7 @@ export const plain = declareFeature({
       },
     }),
   },
-  start: async ({ settings, machine }) => {
+  start: async ({ settings }, machine: PluginMachine) => {
     const { families, rules, plugins } = settings().plain;
     if (families.length + rules.length + plugins.length === 0) return undefined;
     return { sources: [await (await import("./start.ts")).plainSource(settings().plain, machine)] };

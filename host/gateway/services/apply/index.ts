@@ -3,5 +3,6 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const apply = declareFeature({
+  load: async () => (await import("./apply.ts")).apply,
   operations: OPERATIONS,
 });

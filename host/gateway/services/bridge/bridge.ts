@@ -12,10 +12,10 @@ import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../../io/seams.ts";
 import { reported } from "../../../model/group-report.ts";
 import type { ListedOperation } from "../../../model/operations/operation.ts";
+import { type OperationTable, verbsOf } from "../../../model/operations/operation.ts";
 import { codeOf } from "../../../model/ports.ts";
 import type { GroupRun } from "../../../model/service/groups.ts";
 import type { GatewayService } from "../../../model/service/service.ts";
-import { VERBS } from "../../assembly/operation-table.ts";
 import type { ErrorMonitor } from "../../data/errors/error-monitor.ts";
 import type { OwnershipGate } from "../../data/storing/ownership-gate.ts";
 import type { Dispatcher, Forwarded } from "../../feature-api/dispatcher.ts";
@@ -41,36 +41,35 @@ export const REQUESTS_MAX = 64;
  */
 const DEVICE_LIST_MS = 1000;
 
-export function bridge(options: {
-  readonly audit: Pick<Audit, "add"> | undefined;
-  readonly refusesAdminRequests: boolean;
-}): Feature {
-  return async ({ site, clock, broker, monitor, ownership, queries, operations }) => {
-    const open = new Bridge({ ...options, site, clock, broker, monitor, ownership, queries, operations });
-    const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
-    const isDue = heartbeatDue(clock);
-    const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
-    return {
-      name: "bridge",
-      request: (delivery) => open.request(delivery),
-      applied: (applied) => {
-        if (applied.some(({ type }) => type === "hello" || type === "edited")) list.changed("");
-      },
-      presence: () => list.changed(""),
-      presenceElsewhere: () => list.changed(""),
-      brokerUp: () => open.announce(),
-      ownershipGained: () => open.announce(),
-      tick: () => {
-        if (isDue()) open.health();
-      },
-      close: stopWatching,
-      closed: () => {
-        list.close();
-        open.offline();
-      },
-    };
+export const bridge: Feature<
+  never,
+  { readonly table: OperationTable; readonly refusesAdminRequests?: boolean }
+> = async (host) => {
+  const { clock, ownership } = host;
+  const open = new Bridge(host);
+  const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
+  const isDue = heartbeatDue(clock);
+  const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
+  return {
+    name: "bridge",
+    request: (delivery) => open.request(delivery),
+    applied: (applied) => {
+      if (applied.some(({ type }) => type === "hello" || type === "edited")) list.changed("");
+    },
+    presence: () => list.changed(""),
+    presenceElsewhere: () => list.changed(""),
+    brokerUp: () => open.announce(),
+    ownershipGained: () => open.announce(),
+    tick: () => {
+      if (isDue()) open.health();
+    },
+    close: stopWatching,
+    closed: () => {
+      list.close();
+      open.offline();
+    },
   };
-}
+};
 
 export class Bridge {
   readonly #site: string;
@@ -81,6 +80,7 @@ export class Bridge {
   readonly #audit: Pick<Audit, "add"> | undefined;
   readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
   readonly #operations: Dispatcher;
+  readonly #table: OperationTable;
   readonly #refusesAdminRequests: boolean;
   #running = 0;
 
@@ -90,19 +90,21 @@ export class Bridge {
     readonly broker: Broker;
     readonly queries: GatewayService;
     readonly operations: Dispatcher;
+    readonly table: OperationTable;
     readonly monitor: ErrorMonitor;
-    readonly refusesAdminRequests: boolean;
+    readonly refusesAdminRequests?: boolean;
     readonly audit?: Pick<Audit, "add"> | undefined;
     readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
   }) {
     this.#ownership = options.ownership;
     this.#audit = options.audit;
-    this.#refusesAdminRequests = options.refusesAdminRequests;
+    this.#refusesAdminRequests = options.refusesAdminRequests ?? false;
     this.#site = options.site;
     this.#clock = options.clock;
     this.#broker = options.broker;
     this.#queries = options.queries;
     this.#operations = options.operations;
+    this.#table = options.table;
     this.#monitor = options.monitor;
   }
 
@@ -112,7 +114,7 @@ export class Bridge {
     if (!this.#isAsked(payload)) return;
     const verb = topic.slice(bridgeTopic(this.#site, "request/").length);
     if (!VERB_PATTERN.test(verb)) {
-      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${VERBS.join(", ")}.`;
+      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${verbsOf(this.#table).join(", ")}.`;
       this.#monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
       return;
     }
@@ -145,8 +147,8 @@ export class Bridge {
       } finally {
         ended = this.#audited(verb, request, delivery, forwarded);
       }
-      const { request: known, ignored } = withoutHarmlessFields(verb, request);
-      const { operation, input: given } = checkedRequest(verb, known);
+      const { request: known, ignored } = withoutHarmlessFields(this.#table, verb, request);
+      const { operation, input: given } = checkedRequest(this.#table, verb, known);
       const warning =
         ignored.length > 0 ? `These unknown fields were ignored: ${ignored.join(", ")}.` : undefined;
       const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
@@ -254,7 +256,7 @@ export class Bridge {
     delivery: Delivery,
     forwarded: Forwarded | undefined,
   ): (outcome: string) => void {
-    const { role, isStep } = findOperation(verb, request) ?? {};
+    const { role, isStep } = findOperation(this.#table, verb, request) ?? {};
     if (role === "viewer" || isStep) return () => undefined;
     const caller =
       forwarded === undefined

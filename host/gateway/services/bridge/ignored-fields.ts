@@ -3,6 +3,7 @@
  * working, unless ignoring a field would make the request do something other than what was meant.
  */
 import { meantAsOption } from "../../../../protocols/options.ts";
+import type { OperationTable } from "../../../model/operations/operation.ts";
 import { findOperation, type Request, requestSchema } from "./requests.ts";
 
 /** The verbs that ignored unknown fields. Do not add to them: every other verb has always refused those. */
@@ -31,8 +32,8 @@ export interface Tolerated {
 }
 
 /** Removes what is harmless. The rest stays, so that the check against the schema refuses it. */
-export function withoutHarmlessFields(verb: string, given: Request): Tolerated {
-  const operation = TOLERANT_VERBS.has(verb) ? findOperation(verb, given) : undefined;
+export function withoutHarmlessFields(table: OperationTable, verb: string, given: Request): Tolerated {
+  const operation = TOLERANT_VERBS.has(verb) ? findOperation(table, verb, given) : undefined;
   if (operation === undefined) return { request: given, ignored: [] };
   const { properties, required = [] } = requestSchema(operation);
   const names = Object.keys(properties);

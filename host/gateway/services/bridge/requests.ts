@@ -9,10 +9,10 @@ import { Value } from "typebox/value";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import type { ListedOperation } from "../../../model/operations/operation.ts";
+import { type OperationTable, verbsOf } from "../../../model/operations/operation.ts";
 import { problemsOf } from "../../../model/operations/problems.ts";
 import { fields, OptionalWord } from "../../../model/operations/schema-parts.ts";
 import { parseObject } from "../../../model/outside-values.ts";
-import { OPERATIONS, VERBS } from "../../assembly/operation-table.ts";
 import type { Forwarded } from "../../feature-api/dispatcher.ts";
 
 export const REQUEST_BYTES_MAX = 16_384;
@@ -40,8 +40,12 @@ export function parse(payload: Uint8Array): Request {
 }
 
 /** Returns the operation that a request is for, or undefined if the verb is unknown. */
-export function findOperation(verb: string, request: Request): ListedOperation | undefined {
-  const rows = OPERATIONS.filter(({ mqtt }) => mqtt.verb === verb);
+export function findOperation(
+  table: OperationTable,
+  verb: string,
+  request: Request,
+): ListedOperation | undefined {
+  const rows = table.filter(({ mqtt }) => mqtt.verb === verb);
   return rows.find(({ isForGroup = false }) => isForGroup === "tag" in request) ?? rows[0];
 }
 
@@ -52,20 +56,21 @@ export function requestSchema({ role, input }: ListedOperation): TObject {
 
 /** Returns the operation and its input. Throws REQUEST_UNKNOWN or REQUEST_INVALID. */
 export function checkedRequest(
+  table: OperationTable,
   verb: string,
   request: Request,
 ): { readonly operation: ListedOperation; readonly input: Request } {
-  const operation = findOperation(verb, request);
+  const operation = findOperation(table, verb, request);
   if (operation === undefined)
     throw new TardigradeError(
       "REQUEST_UNKNOWN",
-      `There is no request "${verb}". The requests are: ${VERBS.join(", ")}.`,
+      `There is no request "${verb}". The requests are: ${verbsOf(table).join(", ")}.`,
     );
   const { transaction: _transaction, forwarded: _forwarded, ...given } = request;
   const schema = requestSchema(operation);
-  if (operation.isForGroup) mustFitGroup(operation, given);
+  if (operation.isForGroup) mustFitGroup(table, operation, given);
   if (!Value.Check(schema, given)) {
-    const message = `${problemsOf(schema, given, "request")}. The fields of ${verb} are: ${fieldsText(verb)}.`;
+    const message = `${problemsOf(schema, given, "request")}. The fields of ${verb} are: ${fieldsText(table, verb)}.`;
     throw new TardigradeError("REQUEST_INVALID", message);
   }
   const { device: _device, ...withoutDevice } = given;
@@ -91,8 +96,8 @@ export function forwardedBy({ forwarded }: Request, delivery: Delivery): Forward
 }
 
 /** Refuses the fields that the verb has only for a single device. */
-function mustFitGroup({ mqtt, input }: ListedOperation, given: Request): void {
-  const single = findOperation(mqtt.verb, {})?.input.properties ?? {};
+function mustFitGroup(table: OperationTable, { mqtt, input }: ListedOperation, given: Request): void {
+  const single = findOperation(table, mqtt.verb, {})?.input.properties ?? {};
   const field = Object.keys(given).find((name) => Object.hasOwn(single, name) && !(name in input.properties));
   if (field === undefined || typeof given.tag !== "string") return;
   throw new TardigradeError(
@@ -103,8 +108,8 @@ function mustFitGroup({ mqtt, input }: ListedOperation, given: Request): void {
   );
 }
 
-function fieldsText(verb: string): string {
-  const rows = OPERATIONS.filter(({ mqtt }) => mqtt.verb === verb);
+function fieldsText(table: OperationTable, verb: string): string {
+  const rows = table.filter(({ mqtt }) => mqtt.verb === verb);
   const names = new Set(rows.flatMap((row) => Object.keys(requestSchema(row).properties)));
   const targets = ["device", "tag"].filter((name) => names.has(name));
   return [...new Set([...targets, ...names, "transaction"])].join(", ");

@@ -2,4 +2,7 @@
 import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
-export const consumption = declareFeature({ operations: OPERATIONS });
+export const consumption = declareFeature({
+  load: async () => (await import("./consumption.ts")).consumption,
+  operations: OPERATIONS,
+});

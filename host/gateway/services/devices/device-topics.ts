@@ -10,34 +10,34 @@ import { stateJson } from "../../data/state/summary.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import { StateTopics } from "./state-topics.ts";
 
-export function deviceTopics({ intervalMs }: { readonly intervalMs: number }): Feature {
-  return (host) => {
-    const { site, broker, clock, ownership, projection } = host;
-    const topics = new DeviceTopics({
-      ...{ site, broker, clock, intervalMs, rows: projection.rows },
-      stateOf: (device) => host.presence(device),
-      isCurrent: (device) =>
-        !ownership.isShared || (ownership.serves(device) && host.session(device) !== undefined),
-    });
-    return {
-      name: "topics",
-      applied: (applied) => {
-        for (const { type, row } of applied) {
-          topics.changed(row.id);
-          if (type === "edited" && row.isRemoved) topics.remove(row.id);
-        }
-      },
-      presence: (device, state) => {
-        // A node that stands in for the owner would contradict it.
-        if (ownership.serves(device)) topics.available(device, state);
-        topics.changed(device);
-      },
-      stateWanted: (device) => topics.publish(device),
-      brokerUp: () => topics.announce(),
-      closed: () => topics.close(),
-    };
+export const deviceTopics: Feature<never, { readonly limits: { readonly stateIntervalMs: number } }> = (
+  host,
+) => {
+  const { site, broker, clock, ownership, projection } = host;
+  const topics = new DeviceTopics({
+    ...{ site, broker, clock, intervalMs: host.limits.stateIntervalMs, rows: projection.rows },
+    stateOf: (device) => host.presence(device),
+    isCurrent: (device) =>
+      !ownership.isShared || (ownership.serves(device) && host.session(device) !== undefined),
+  });
+  return {
+    name: "topics",
+    applied: (applied) => {
+      for (const { type, row } of applied) {
+        topics.changed(row.id);
+        if (type === "edited" && row.isRemoved) topics.remove(row.id);
+      }
+    },
+    presence: (device, state) => {
+      // A node that stands in for the owner would contradict it.
+      if (ownership.serves(device)) topics.available(device, state);
+      topics.changed(device);
+    },
+    stateWanted: (device) => topics.publish(device),
+    brokerUp: () => topics.announce(),
+    closed: () => topics.close(),
   };
-}
+};
 
 export interface DeviceTopicsOptions {
   readonly site: string;

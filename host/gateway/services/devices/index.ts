@@ -4,6 +4,11 @@ import { checkMeanings, Meanings } from "./config.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const devices = declareFeature({
+  load: async () => (await import("./device-topics.ts")).deviceTopics,
   operations: OPERATIONS,
   sections: { meanings: configSection({ schema: Meanings, check: checkMeanings }) },
+});
+
+export const deviceEvents = declareFeature({
+  load: async () => (await import("./device-events.ts")).deviceEvents,
 });

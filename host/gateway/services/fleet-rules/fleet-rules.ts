@@ -10,17 +10,16 @@ import {
   type RulesInForce,
 } from "../../../model/service/fleet-rules.ts";
 import { tagOf } from "../../../model/tags.ts";
-import type { GatewayOptions } from "../../assembly/options.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import { SiteRecord } from "../../feature-api/site-record.ts";
 
 const NAME = "fleet-rules";
 
-/** The feature must open before the alerts, which get the returned options. */
-export function fleetRules({ alerts, transactions: shared, acceptsFleetRules }: GatewayOptions): {
-  readonly feature: Feature<keyof FleetRuleService>;
-  readonly alerts: AlertsOptions | undefined;
-} {
+export const fleetRules: Feature<
+  keyof FleetRuleService,
+  { readonly alerts?: AlertsOptions; readonly acceptsFleetRules?: boolean }
+> = async (host) => {
+  const { alerts, transactions: shared, acceptsFleetRules } = host;
   let stored: string | undefined;
   let last: { readonly own: unknown; readonly stored: unknown; readonly inForce: RulesInForce } | undefined;
   const rules = (): RulesInForce => {
@@ -29,47 +28,43 @@ export function fleetRules({ alerts, transactions: shared, acceptsFleetRules }: 
       last = { own, stored, inForce: acceptsFleetRules ? merged(own, stored) : { rules: own ?? [] } };
     return last.inForce;
   };
-  const feature: Feature<keyof FleetRuleService> = async (host) => {
-    const record = new SiteRecord(NAME, host, shared);
-    const load = async (reading: Promise<string | undefined>): Promise<void> => {
-      try {
-        stored = await reading;
-      } catch (error) {
-        reportError(host.monitor, NAME, error);
-      }
-    };
-    if (acceptsFleetRules) await load(record.readFolder());
-    let dueMs = 0;
-    return {
-      name: NAME,
-      tick: () => {
-        if (!acceptsFleetRules || shared === undefined || host.clock.monotonicMs() < dueMs) return;
-        dueMs = host.clock.monotonicMs() + READ_EVERY_MS;
-        void load(record.read());
-      },
-      answers: {
-        rules,
-        setFleetRules: async (tag, given) => {
-          if (!acceptsFleetRules)
-            throw new TardigradeError(
-              "FORBIDDEN",
-              `The site ${host.site} accepts no rules. Its admin can set forward.acceptRules.`,
-            );
-          await record.change((before = "{}") =>
-            jsonWithin("The fleet's rules together", {
-              ...JSON.parse(before),
-              [tagOf(tag)]: given.length > 0 ? given : undefined,
-            }),
-          );
-          await load(record.read());
-        },
-      },
-      close: () => record.close(),
-    };
+  const record = new SiteRecord(NAME, host, shared);
+  const load = async (reading: Promise<string | undefined>): Promise<void> => {
+    try {
+      stored = await reading;
+    } catch (error) {
+      reportError(host.monitor, NAME, error);
+    }
   };
-  const settings = () => ({ ...alerts?.settings?.(), rules: rules().rules });
-  return { feature, alerts: acceptsFleetRules ? { ...alerts, settings } : alerts };
-}
+  if (acceptsFleetRules) await load(record.readFolder());
+  let dueMs = 0;
+  return {
+    name: NAME,
+    tick: () => {
+      if (!acceptsFleetRules || shared === undefined || host.clock.monotonicMs() < dueMs) return;
+      dueMs = host.clock.monotonicMs() + READ_EVERY_MS;
+      void load(record.read());
+    },
+    answers: {
+      rules,
+      setFleetRules: async (tag, given) => {
+        if (!acceptsFleetRules)
+          throw new TardigradeError(
+            "FORBIDDEN",
+            `The site ${host.site} accepts no rules. Its admin can set forward.acceptRules.`,
+          );
+        await record.change((before = "{}") =>
+          jsonWithin("The fleet's rules together", {
+            ...JSON.parse(before),
+            [tagOf(tag)]: given.length > 0 ? given : undefined,
+          }),
+        );
+        await load(record.read());
+      },
+    },
+    close: () => record.close(),
+  };
+};
 
 function merged(own: readonly Rule[] = [], stored = "{}"): RulesInForce {
   const byTag = Object.entries<Rule[]>(JSON.parse(stored));

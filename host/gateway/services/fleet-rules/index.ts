@@ -23,6 +23,7 @@ export function checkedRules(rules: Static<typeof FleetRules>): Static<typeof Al
 }
 
 export const fleetRules = declareFeature({
+  load: async () => (await import("./fleet-rules.ts")).fleetRules,
   operations: [
     operation({
       summary: "Lists the alert rules in force, including those of a fleet server",
@@ -50,4 +51,8 @@ export const fleetRules = declareFeature({
       },
     }),
   ] as const,
+});
+
+export const fleetGeneration = declareFeature({
+  load: async () => (await import("./fleet-generation.ts")).fleetGeneration,
 });

@@ -49,24 +49,27 @@ interface Forwarding {
   readonly live: LiveSide | undefined;
 }
 
-export function forwarding(options: ForwardingOptions): Feature {
-  return async (host) => {
-    if (options.elect !== undefined && host.copies !== undefined) {
-      return sharedFeature(new SharedForwarding({ ...options, elect: options.elect }, host), host);
-    }
-    if (host.copies === undefined && (await followsSite(options, host))) {
-      const elect = async (): Promise<Lock> => soleOffice(host.projection.forwarded.term);
-      return sharedFeature(new SharedForwarding({ ...options, elect }, host), host);
-    }
-    const live = options.openLive?.(host);
-    const forwarder = await openForwarder({ ...partsOf(options, host), live });
-    live?.start(forwarder);
-    return {
-      ...answersOf({ forwarder, live }, host),
-      close: () => forwarder.close().finally(() => live?.close()),
-    };
+export const forwarding: Feature<
+  never,
+  { readonly forwarder?: ForwardingOptions; readonly limits: { readonly logBytesMax: number } }
+> = async (host) => {
+  if (host.forwarder === undefined) return { name: "forwarder" };
+  const options = { ...host.forwarder, logBytesMax: host.limits.logBytesMax };
+  if (options.elect !== undefined && host.copies !== undefined) {
+    return sharedFeature(new SharedForwarding({ ...options, elect: options.elect }, host), host);
+  }
+  if (host.copies === undefined && (await followsSite(options, host))) {
+    const elect = async (): Promise<Lock> => soleOffice(host.projection.forwarded.term);
+    return sharedFeature(new SharedForwarding({ ...options, elect }, host), host);
+  }
+  const live = options.openLive?.(host);
+  const forwarder = await openForwarder({ ...partsOf(options, host), live });
+  live?.start(forwarder);
+  return {
+    ...answersOf({ forwarder, live }, host),
+    close: () => forwarder.close().finally(() => live?.close()),
   };
-}
+};
 
 function sharedFeature(shared: SharedForwarding, host: GatewayHost): OpenFeature {
   return {

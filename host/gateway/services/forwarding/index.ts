@@ -5,7 +5,9 @@ import { counter, gauge } from "../../../io/metric-rows.ts";
 import { operationsOn } from "../../../model/operations/operation.ts";
 import { fields } from "../../../model/operations/schema-parts.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
+import type { ForwardConfig } from "./config.ts";
 import { checkForward, Forward } from "./config.ts";
+import type { ForwardingOptions } from "./forwarding.ts";
 import type { Resender } from "./resend.ts";
 
 export const forwarding = declareFeature({
@@ -23,7 +25,7 @@ export const forwarding = declareFeature({
       handle: ({ fromMs = 0, cursor }, { service }) => service.page(fromMs, cursor),
     }),
   ] as const,
-  start: async ({ settings, machine }) => {
+  start: async ({ settings }, machine: { openUplink(config: ForwardConfig): Promise<ForwardingOptions> }) => {
     const { forward } = settings();
     return (
       forward && {
@@ -56,4 +58,10 @@ export const forwarding = declareFeature({
     gauge("tardigrade_forwarder_connected", "1 while the upstream broker is connected."),
     gauge("tardigrade_forwarder_backlog_bytes", "Bytes of the log that are not forwarded yet."),
   ],
+});
+
+/** It reports on the other features and passes requests to them, so they must be open while it is. */
+export const forwarder = declareFeature({
+  load: async () => (await import("./forwarding.ts")).forwarding,
+  opensLast: true,
 });

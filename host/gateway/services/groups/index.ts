@@ -3,5 +3,6 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const groups = declareFeature({
+  load: async () => (await import("./groups.ts")).groups,
   operations: OPERATIONS,
 });

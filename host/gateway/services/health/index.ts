@@ -3,5 +3,6 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const health = declareFeature({
+  load: async () => (await import("./health.ts")).health,
   operations: OPERATIONS,
 });

@@ -2,8 +2,8 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Timed } from "../../../insight/even-steps.ts";
 import type { ForecastQuery, Learning, Outlook } from "../../../model/service/insight.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { ownBox } from "../../alerts/causes/parts.ts";
-import { duration } from "../../alerts/wording.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { SavedLists } from "../../data/state/saved-lists.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";

@@ -36,64 +36,62 @@ export interface InsightOptions {
 const unable = (): Promise<never> =>
   Promise.reject(new TardigradeError("NOT_FOUND", "This gateway was opened without `insight.learning`."));
 
-export function insight({
-  learning = { forecast: unable, oddOnes: unable },
-  tuning: rules = [],
-  gatewayTuning = [],
-}: InsightOptions = {}): Feature<keyof InsightService> {
-  return (host) => {
-    const saved: SavedLists<never>[] = [];
-    const lists = <Item>(name: string): SavedLists<Item> => {
-      const list = new SavedLists<never>(host.state, `insight/${name}/`);
-      saved.push(list);
-      return list;
-    };
-    const save = async (): Promise<void> => {
-      for (const list of saved) await list.trySave();
-    };
-    const changes = new Changes(host, lists("site"));
-    const forecasts = new Forecasts(host, lists("samples"), learning);
-    const tuning = new Tuning(host, rules, lists);
-    const ownTuning = new GatewayTuning(host, gatewayTuning, lists);
-    const states = new Map<string, string>();
-    const gone = new Set<string>();
-    return {
-      name: "insight",
-      applied: (applied) => {
-        changes.applied(applied);
-        tuning.applied(applied);
-      },
-      copied: (applied) => changes.applied(applied),
-      presence: (device, state) => {
-        if (state === "offline" && gone.add(device))
-          changes.add(`device:${device}`, "offline", "went offline");
-        if (state === "online" && gone.delete(device)) changes.add(`device:${device}`, "online", "came back");
-      },
-      commanded: (device, name) => changes.add(`device:${device}`, "command", `got the command ${name}`),
-      tick: () => {
-        for (const { id, state } of backbone(host)) {
-          if ((states.get(id) ?? state) !== state)
-            changes.add(id, "health", state === "failed" ? "failed" : `became ${state}`);
-          states.set(id, state);
-        }
-        forecasts.sampleDisk(host.queries.health().resources?.diskFreeBytes);
-        tuning.tick();
-        ownTuning.tick();
-        void save();
-      },
-      answers: {
-        topology: () => ({ parts: allParts(host), changes: changes.all }),
-        changes: () => changes.all,
-        causes: (id) => causesOfAlert(host, id),
-        outlook: kept(host, () => forecasts.outlook()),
-        forecast: (query) => forecasts.forecast(query),
-        oddities: kept(host, () => odditiesOf(host, learning)),
-        tunings: () => [...ownTuning.views, ...tuning.views],
-      },
-      close: save,
-    };
+export const insight: Feature<keyof InsightService, { readonly insight?: InsightOptions }> = (host) => {
+  const {
+    learning = { forecast: unable, oddOnes: unable },
+    tuning: rules = [],
+    gatewayTuning = [],
+  } = host.insight ?? {};
+  const saved: SavedLists<never>[] = [];
+  const lists = <Item>(name: string): SavedLists<Item> => {
+    const list = new SavedLists<never>(host.state, `insight/${name}/`);
+    saved.push(list);
+    return list;
   };
-}
+  const save = async (): Promise<void> => {
+    for (const list of saved) await list.trySave();
+  };
+  const changes = new Changes(host, lists("site"));
+  const forecasts = new Forecasts(host, lists("samples"), learning);
+  const tuning = new Tuning(host, rules, lists);
+  const ownTuning = new GatewayTuning(host, gatewayTuning, lists);
+  const states = new Map<string, string>();
+  const gone = new Set<string>();
+  return {
+    name: "insight",
+    applied: (applied) => {
+      changes.applied(applied);
+      tuning.applied(applied);
+    },
+    copied: (applied) => changes.applied(applied),
+    presence: (device, state) => {
+      if (state === "offline" && gone.add(device)) changes.add(`device:${device}`, "offline", "went offline");
+      if (state === "online" && gone.delete(device)) changes.add(`device:${device}`, "online", "came back");
+    },
+    commanded: (device, name) => changes.add(`device:${device}`, "command", `got the command ${name}`),
+    tick: () => {
+      for (const { id, state } of backbone(host)) {
+        if ((states.get(id) ?? state) !== state)
+          changes.add(id, "health", state === "failed" ? "failed" : `became ${state}`);
+        states.set(id, state);
+      }
+      forecasts.sampleDisk(host.queries.health().resources?.diskFreeBytes);
+      tuning.tick();
+      ownTuning.tick();
+      void save();
+    },
+    answers: {
+      topology: () => ({ parts: allParts(host), changes: changes.all }),
+      changes: () => changes.all,
+      causes: (id) => causesOfAlert(host, id),
+      outlook: kept(host, () => forecasts.outlook()),
+      forecast: (query) => forecasts.forecast(query),
+      oddities: kept(host, () => odditiesOf(host, learning)),
+      tunings: () => [...ownTuning.views, ...tuning.views],
+    },
+    close: save,
+  };
+};
 
 function causesOfAlert(host: GatewayHost, id: string): readonly Cause[] {
   const alert = host.queries.alerts().find((one) => one.id === id);

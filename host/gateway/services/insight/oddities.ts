@@ -1,7 +1,7 @@
 /** Devices whose readings, taken together, are unlike what their group has had. */
 import { FEATURES_MAX, type Point } from "../../../insight/outliers/points.ts";
 import type { Learning, OddGroup } from "../../../model/service/insight.ts";
-import { quantity } from "../../alerts/wording.ts";
+import { quantity } from "../../../model/wording/amounts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 

@@ -2,7 +2,7 @@
 import { evenSteps, type Timed } from "../../../insight/even-steps.ts";
 import { crossing, type Forecast, VALUES_MIN } from "../../../insight/forecast/forecast.ts";
 import type { Learning, Outlook } from "../../../model/service/insight.ts";
-import { duration, quantity, size } from "../../alerts/wording.ts";
+import { duration, quantity, size } from "../../../model/wording/amounts.ts";
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 /** The finest that has the series in VALUES_MAX values is taken. */

@@ -5,6 +5,7 @@ import { declareFeature } from "../../feature-api/declaration.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const recovery = declareFeature({
+  load: async () => (await import("./recovery.ts")).recovery,
   operations: OPERATIONS,
   metrics: [
     counter(

@@ -13,34 +13,33 @@ import type { RecoveryLog } from "../../data/errors/recovery-log.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { AppRestarts, RESTART_TAG } from "./app-restarts.ts";
 
-export function recovery(log: RecoveryLog): Feature<keyof RecoveryService> {
-  return (host) => {
-    const apps = new AppRestarts(host, log);
-    const view = (): RecoveryView => {
-      const allowed = [...host.projection.rows.values()]
-        .filter(({ tags, isRemoved }) => !isRemoved && tags?.includes(RESTART_TAG))
-        .map(({ id }) => ({ kind: "app" as const, target: id, enabled: true }));
-      return {
-        actions: log.actions,
-        switches: [...log.switches("link"), ...log.switches("plugin"), ...allowed],
-      };
-    };
+export const recovery: Feature<keyof RecoveryService, { readonly supervisor: RecoveryLog }> = (host) => {
+  const log = host.supervisor;
+  const apps = new AppRestarts(host, log);
+  const view = (): RecoveryView => {
+    const allowed = [...host.projection.rows.values()]
+      .filter(({ tags, isRemoved }) => !isRemoved && tags?.includes(RESTART_TAG))
+      .map(({ id }) => ({ kind: "app" as const, target: id, enabled: true }));
     return {
-      name: "recovery",
-      applied: (applied) => {
-        for (const one of applied)
-          if (one.type === "error" && one.name === "APP_TRAP") apps.trapped(one.row.id);
-      },
-      ownershipGained: takeovers(host, log),
-      tick: () => {
-        apps.look();
-        void log.save();
-      },
-      answers: { recovery: view, switchRecovery: (change) => setSwitch(host, log, change).then(view) },
-      close: () => log.save(),
+      actions: log.actions,
+      switches: [...log.switches("link"), ...log.switches("plugin"), ...allowed],
     };
   };
-}
+  return {
+    name: "recovery",
+    applied: (applied) => {
+      for (const one of applied)
+        if (one.type === "error" && one.name === "APP_TRAP") apps.trapped(one.row.id);
+    },
+    ownershipGained: takeovers(host, log),
+    tick: () => {
+      apps.look();
+      void log.save();
+    },
+    answers: { recovery: view, switchRecovery: (change) => setSwitch(host, log, change).then(view) },
+    close: () => log.save(),
+  };
+};
 
 async function setSwitch({ queries }: GatewayHost, log: RecoveryLog, change: RecoveryChange): Promise<void> {
   const { kind, target = "", enabled, by } = change;

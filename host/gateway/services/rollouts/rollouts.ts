@@ -1,6 +1,5 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Store } from "../../../cluster/records/store.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { isOpen, type ReleaseTools, type RolloutService } from "../../../model/service/rollouts.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
@@ -12,67 +11,63 @@ const FOLDER = "rollouts";
 const ALERT_MS = 86_400_000;
 
 /** `shared`: the site's store; without it they are in the data folder. */
-export function rollouts(
-  shared: Store | undefined,
-  tools: ReleaseTools | undefined,
-): Feature<keyof RolloutService> {
-  return async (host) => {
-    let opened: Promise<OpenRollouts> | undefined;
-    let isClosed = false;
-    const open = async (): Promise<OpenRollouts> => {
-      if (tools === undefined || (host.ownership.isShared && shared === undefined))
-        throw new TardigradeError(
-          "REQUEST_INVALID",
-          "Rollouts need a gateway that is opened with the option `releases`, and also `transactions` if " +
-            "several gateways share devices.",
-        );
-      opened ??= import("./open-rollouts.ts")
-        .then(({ openRollouts }) => openRollouts(host, shared ?? FOLDER, tools))
-        .catch((error: unknown) => {
-          opened = undefined;
-          throw error;
-        });
-      return opened;
-    };
-    const hasFolder = tools !== undefined && (await host.disk.list(FOLDER)).length > 0;
-    const mayHaveAny = (): boolean =>
-      tools !== undefined && (shared !== undefined || hasFolder || opened !== undefined);
-    const showAlerts = alertsOf(host);
-    const look = async (): Promise<void> => {
-      const list = parseList(await (shared ?? (await open()).store).get(LIST_KEY));
-      if (isClosed) return;
-      showAlerts(list);
-      if (list.some(isOpen)) (await open()).driver.wake();
-    };
-    // A store that does not answer has its own alert, and is asked again at the next tick.
-    const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
-    const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
-    const answers: RolloutService = {
-      firmware: async () =>
-        mayHaveAny() ? (await open()).requests.firmware() : { releases: [], rollouts: [] },
-      addRelease: async (file) => (await open()).requests.addRelease(file),
-      inspectRelease: async (id) => (await open()).requests.inspectRelease(id),
-      startRollout: async (...asked) => (await open()).requests.startRollout(...asked).finally(tick),
-      steerRollout: async (...asked) => (await open()).requests.steerRollout(...asked).finally(tick),
-    };
-    return {
-      name: "rollouts",
-      answers,
-      tick: () => {
-        tick();
-        if (mayHaveAny() && !isClosed) void traps?.tick();
-      },
-      brokerUp: tick,
-      ownershipGained: tick,
-      applied: (applied) => void (mayHaveAny() && traps?.applied(applied)),
-      updateStatus: (device, status) => traps?.updateStatus(device, status),
-      close: async () => {
-        isClosed = true;
-        await (await opened)?.close();
-      },
-    };
+export const rollouts: Feature<keyof RolloutService, { readonly releases?: ReleaseTools }> = async (host) => {
+  const { transactions: shared, releases: tools } = host;
+  let opened: Promise<OpenRollouts> | undefined;
+  let isClosed = false;
+  const open = async (): Promise<OpenRollouts> => {
+    if (tools === undefined || (host.ownership.isShared && shared === undefined))
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        "Rollouts need a gateway that is opened with the option `releases`, and also `transactions` if " +
+          "several gateways share devices.",
+      );
+    opened ??= import("./open-rollouts.ts")
+      .then(({ openRollouts }) => openRollouts(host, shared ?? FOLDER, tools))
+      .catch((error: unknown) => {
+        opened = undefined;
+        throw error;
+      });
+    return opened;
   };
-}
+  const hasFolder = tools !== undefined && (await host.disk.list(FOLDER)).length > 0;
+  const mayHaveAny = (): boolean =>
+    tools !== undefined && (shared !== undefined || hasFolder || opened !== undefined);
+  const showAlerts = alertsOf(host);
+  const look = async (): Promise<void> => {
+    const list = parseList(await (shared ?? (await open()).store).get(LIST_KEY));
+    if (isClosed) return;
+    showAlerts(list);
+    if (list.some(isOpen)) (await open()).driver.wake();
+  };
+  // A store that does not answer has its own alert, and is asked again at the next tick.
+  const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
+  const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
+  const answers: RolloutService = {
+    firmware: async () =>
+      mayHaveAny() ? (await open()).requests.firmware() : { releases: [], rollouts: [] },
+    addRelease: async (file) => (await open()).requests.addRelease(file),
+    inspectRelease: async (id) => (await open()).requests.inspectRelease(id),
+    startRollout: async (...asked) => (await open()).requests.startRollout(...asked).finally(tick),
+    steerRollout: async (...asked) => (await open()).requests.steerRollout(...asked).finally(tick),
+  };
+  return {
+    name: "rollouts",
+    answers,
+    tick: () => {
+      tick();
+      if (mayHaveAny() && !isClosed) void traps?.tick();
+    },
+    brokerUp: tick,
+    ownershipGained: tick,
+    applied: (applied) => void (mayHaveAny() && traps?.applied(applied)),
+    updateStatus: (device, status) => traps?.updateStatus(device, status),
+    close: async () => {
+      isClosed = true;
+      await (await opened)?.close();
+    },
+  };
+};
 
 /**
  * A stopped rollout has an alert for a day, or until the same devices get another rollout. Every node raises

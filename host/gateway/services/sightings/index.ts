@@ -1,20 +1,19 @@
 /** Sightings: gateways of different sites tell each other by gossip where they heard each device. */
 
+import type { Static } from "typebox";
 import { Type } from "typebox";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
+import type { Feature } from "../../feature-api/feature.ts";
 import { checkGossip, GossipSection } from "./config.ts";
+
+export interface GossipMachine {
+  joinGossip(config: Static<typeof GossipSection>, node: string | undefined): Promise<Feature>;
+}
 
 export const sightings = declareFeature({
   sections: { gossip: configSection({ schema: Type.Optional(GossipSection), check: checkGossip }) },
-  start: async ({ settings, site, node, machine, logger, closers }) => {
+  start: async ({ settings, node }, machine: GossipMachine) => {
     const config = settings().gossip;
-    return (
-      config &&
-      (await import("../../../library/gossip/join-group.ts")).joinGroup(config, site, {
-        logger,
-        closers,
-        box: node ?? machine.name,
-      })
-    );
+    return config && machine.joinGossip(config, node);
   },
 });

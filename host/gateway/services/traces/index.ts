@@ -1,13 +1,23 @@
 /** Traces: where messages spend their time between a board and the state. */
 
+import type { Static } from "typebox";
 import { Type } from "typebox";
 import { counter, duration } from "../../../io/metric-rows.ts";
+import type { TracingOptions } from "../../data/tracing/tracer.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
+import type { Feature } from "../../feature-api/feature.ts";
 import { Tracing } from "./config.ts";
 import { OPERATIONS } from "./operations.ts";
 import { isTraced, Otlp } from "./otlp-config.ts";
 
+export interface OtlpMachine {
+  exportOtlp(
+    config: Static<typeof Otlp>,
+  ): Promise<{ readonly feature: Feature } & Pick<TracingOptions, "onSpans">>;
+}
+
 export const traces = declareFeature({
+  load: async () => (await import("./traces.ts")).traces,
   operations: OPERATIONS,
   sections: {
     tracing: configSection({ schema: Type.Optional(Tracing) }),
@@ -19,8 +29,7 @@ export const traces = declareFeature({
       "reason",
     ]),
   ],
-  isBuiltIn: true,
-  start: async ({ settings, machine, ...parts }) => {
+  start: async ({ settings, ...parts }, machine: OtlpMachine) => {
     const { tracing, otlp } = settings();
     const exporter = otlp && (await machine.exportOtlp(otlp));
     return {

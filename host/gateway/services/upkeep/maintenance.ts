@@ -33,33 +33,33 @@ const MERGE_SHARE = 0.8;
 const MIGRATION_SHARE = 0.1;
 const FILING_SHARE = 0.3;
 
-export function maintenance(
-  { logBytesMax, historyBytesMax }: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">,
-  { historyFiles, space }: Pick<MaintenanceOptions, "historyFiles" | "space">,
-): Feature {
-  return (host) => {
-    const { clock, time, log, state, history, projection, appender, monitor, broker } = host;
-    const open = new Maintenance({
-      clock,
-      log,
-      state,
-      history,
-      logBytesMax,
-      historyBytesMax,
-      historyFiles,
-      space,
-      ...upkeepNotices(host),
-      mayPack: () => appender.format.isCompact(),
-      mayUseFiles: () => appender.format.isNewest(),
-      applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
-      firstClock: () => projection.firstClock,
-      saveThrough: (offset) => projection.saveThrough(offset),
-      clockIsKnown: () => time.isSettled(),
-      onError: (error) => reportError(monitor, "maintenance", error),
-    });
-    return { name: "maintenance", close: () => open.close() };
-  };
-}
+type UpkeepOptions = Pick<MaintenanceOptions, "historyFiles" | "space"> & {
+  readonly limits: Pick<MaintenanceOptions, "logBytesMax" | "historyBytesMax">;
+};
+
+export const maintenance: Feature<never, UpkeepOptions> = (host) => {
+  const { limits, historyFiles, space } = host;
+  const { clock, time, log, state, history, projection, appender, monitor, broker } = host;
+  const open = new Maintenance({
+    clock,
+    log,
+    state,
+    history,
+    logBytesMax: limits.logBytesMax,
+    historyBytesMax: limits.historyBytesMax,
+    historyFiles,
+    space,
+    ...upkeepNotices(host),
+    mayPack: () => appender.format.isCompact(),
+    mayUseFiles: () => appender.format.isNewest(),
+    applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
+    firstClock: () => projection.firstClock,
+    saveThrough: (offset) => projection.saveThrough(offset),
+    clockIsKnown: () => time.isSettled(),
+    onError: (error) => reportError(monitor, "maintenance", error),
+  });
+  return { name: "maintenance", close: () => open.close() };
+};
 
 export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly history: History;

@@ -2,7 +2,6 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { KvClient } from "../../../cluster/client/kv-client.ts";
-import { openNodes } from "../../../cluster/client/open-client.ts";
 import type { Coordination } from "../../../cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../../cluster/coordination/kv-coordination.ts";
 import {
@@ -18,6 +17,7 @@ import { openCore } from "../../../core/core.ts";
 import { readCoreBytes } from "../../../core/core-bytes.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { systemRandom } from "../../../io/random.ts";
+import { openNodes } from "../../../library/pbft/open-nodes.ts";
 import type { Progress } from "../../../terminal/output.ts";
 import type { Edit } from "../../settings/edit.ts";
 import { recordAgreements } from "../../settings/file-edits.ts";

@@ -13,6 +13,7 @@ import { ReportedFailure } from "../../../../boards/toolchain/reported-failure.t
 import { virtualTrapText } from "../../../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../../../core/policy/options.ts";
+import { loadBuiltIns } from "../../../gateway/assembly/feature-list.ts";
 import { openGatewayWith } from "../../../gateway/assembly/gateway.ts";
 import type { Applied } from "../../../gateway/data/state/apply-message.ts";
 import { SimulatedBroker } from "../../machine/broker.ts";
@@ -157,6 +158,7 @@ async function start(
   const applied = (all: readonly Applied[]): void => {
     isCatchingUp ||= all.some((one) => "isBacklog" in one && one.isBacklog);
   };
+  await loadBuiltIns();
   const opening = openGatewayWith(
     {
       ...{ ...SILENT, ...target.gatewayOptions, site: SITE, clock, broker, random, onFatal: fail },

@@ -5,7 +5,7 @@
 import { workerData } from "node:worker_threads";
 import { UnoMachine } from "../../../../boards/simulators/uno/machine.ts";
 import { runInRealTime } from "../../../../boards/simulators/uno/real-time.ts";
-import { attach } from "../../../exports/lockfree.ts";
+import { attach } from "../../../concurrency/structures.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { receiveUno, UnoSender, type UnoWires } from "./uno-wires.ts";
 

@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Config } from "../../../config/load.ts";
 import type { InputOf, OutputOf, Verb } from "../../../gateway/assembly/operation-table.ts";
+import { OPERATIONS } from "../../../gateway/assembly/operation-table.ts";
 import type { Gateway } from "../../../gateway/assembly/options.ts";
 import { checkedRequest } from "../../../gateway/services/bridge/requests.ts";
 import type { Dispose } from "../../../io/seams.ts";
@@ -174,7 +175,7 @@ export class SimulatedSite implements Site, FaultySite {
   request<V extends Verb>(verb: V, input: InputOf<V>, node?: SiteNode): Promise<OutputOf<V>>;
   request<Answer>(verb: string, input: object, node?: SiteNode): Promise<Answer>;
   async request(verb: string, input: object, node?: SiteNode): Promise<unknown> {
-    const { operation, input: checked } = checkedRequest(verb, JSON.parse(JSON.stringify(input)));
+    const { operation, input: checked } = checkedRequest(OPERATIONS, verb, JSON.parse(JSON.stringify(input)));
     const { gateway, process, name } = this.nodes.find((one) => one === node) ?? this.node;
     if (operation.role !== "viewer")
       this.world.note(`An operator asks ${this.name}: ${verb} ${JSON.stringify(input).slice(0, 120)}`);

@@ -1,6 +1,6 @@
 /** `tardi start --drill` injects faults into a simulated site, and then simulates a week without any. */
 import { writeFileSync } from "node:fs";
-import { duration } from "../../../gateway/alerts/wording.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { green, print, printJson, progress, red, table } from "../../../terminal/output.ts";
 import { seededRandom } from "../../machine/random.ts";
 import { World } from "../../tools/site/world.ts";

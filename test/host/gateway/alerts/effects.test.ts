@@ -1,9 +1,8 @@
 /** A condition that another one explains is its effect, and gets no alert of its own. */
 import { expect, test } from "vitest";
-import type { Finding } from "../../../../host/gateway/alerts/findings.ts";
 import { incidentsOf } from "../../../../host/gateway/alerts/grouping.ts";
 import { reportsWatch } from "../../../../host/gateway/alerts/watches/reports.ts";
-import type { Condition } from "../../../../host/model/alerts/records.ts";
+import type { Condition, Finding } from "../../../../host/model/alerts/records.ts";
 
 function condition(id: string, follows: readonly string[] = []): [string, Condition] {
   return [id, { id, group: id, code: id, severity: "error", summary: id, sinceMs: 0, foundMs: 0, follows }];

@@ -1,6 +1,6 @@
 /** How an alert words the inputs of its condition. */
 import { expect, test } from "vitest";
-import { shownInputs } from "../../../../host/gateway/alerts/rules/checks.ts";
+import { shownInputs } from "../../../../host/model/wording/inputs.ts";
 
 test("times of day are shown as on a clock", () => {
   expect(shownInputs({ "hour()": 8 + 17 / 60, "sunset()": 24, level: 8.5 })).toBe(

@@ -1,11 +1,11 @@
 /** When a device counts as silent. Only the watch and the presence board run here, so hours are cheap. */
 import { expect, test } from "vitest";
-import type { Finding } from "../../../../host/gateway/alerts/findings.ts";
 import { silenceWatch } from "../../../../host/gateway/alerts/watches/silence.ts";
 import type { WatchParts } from "../../../../host/gateway/alerts/watches/watch.ts";
 import { PresenceBoard } from "../../../../host/gateway/data/presence/presence.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { every } from "../../../../host/io/every.ts";
+import type { Finding } from "../../../../host/model/alerts/records.ts";
 import { SimulatedClock } from "../../../../host/simulation/machine/clock.ts";
 
 const MINUTE = 60_000;

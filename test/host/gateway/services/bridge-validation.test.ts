@@ -1,7 +1,12 @@
 /** Requests over MQTT are checked before anything is done, for every verb. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { READING_VERBS, VERBS, type Verb } from "../../../../host/gateway/assembly/operation-table.ts";
+import {
+  OPERATIONS,
+  READING_VERBS,
+  VERBS,
+  type Verb,
+} from "../../../../host/gateway/assembly/operation-table.ts";
 import {
   checkedRequest,
   findOperation,
@@ -110,7 +115,7 @@ async function started() {
 }
 
 test.each(VERBS)("%s takes the fields that version 0.2.0 sends", (verb) => {
-  const { operation, input } = checkedRequest(verb, { ...exampleOf(verb), transaction: "t" });
+  const { operation, input } = checkedRequest(OPERATIONS, verb, { ...exampleOf(verb), transaction: "t" });
   // A device that only chooses the node is no input, and MQTT returns at most 100 log entries.
   const chosen = "device" in operation.input.properties ? {} : { device: undefined };
   expect(input).toEqual({ ...exampleOf(verb), ...chosen, ...(verb === "logs" && { limit: 100 }) });
@@ -121,7 +126,9 @@ test("every verb refuses an unknown condition, and each of its fields with a wro
   for (const verb of VERBS)
     for (const field of [
       "ifOnline",
-      ...Object.keys(requestSchema(findOperation(verb, exampleOf(verb)) as ListedOperation).properties),
+      ...Object.keys(
+        requestSchema(findOperation(OPERATIONS, verb, exampleOf(verb)) as ListedOperation).properties,
+      ),
     ]) {
       const right = exampleOf(verb)[field] ?? "";
       // The preview has gained fields since the examples' version, and none of them takes a list.
@@ -170,7 +177,7 @@ test.each([
   ["shadow/set", { tag: "all", desired: {}, ifVersion: 1 }, /^"ifVersion" works only with "device"/],
   ["shadow/set", { device, desired: { a: {} } }, /^request\/desired\/a: must be [^;]*\. The fields/],
 ])("%s with %j names the real problem", (verb, request, message) => {
-  expect(() => checkedRequest(verb, request)).toThrow(message);
+  expect(() => checkedRequest(OPERATIONS, verb, request)).toThrow(message);
 });
 
 test("null stands for the default of a time, a limit or a level", async () => {

@@ -2,6 +2,7 @@
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ANONYMOUS } from "../../../../host/access/principal.ts";
+import { loadBuiltIns } from "../../../../host/gateway/assembly/feature-list.ts";
 import { type Gateway, openGateway } from "../../../../host/gateway/assembly/gateway.ts";
 import { OPERATIONS } from "../../../../host/gateway/assembly/operation-table.ts";
 import { VALID_MS } from "../../../../host/gateway/devices/site-presence.ts";
@@ -15,6 +16,8 @@ import type { DeviceModel } from "../../../support/gateway/device-model.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 import { ShareTable } from "../../../support/gateway/share-table.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";
+
+await loadBuiltIns();
 
 let world: GatewayWorld;
 let table: ShareTable;

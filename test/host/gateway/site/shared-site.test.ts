@@ -3,6 +3,7 @@
  * it in shared-site-processes.test.ts.
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { loadBuiltIns } from "../../../../host/gateway/assembly/feature-list.ts";
 import { type Gateway, openGateway } from "../../../../host/gateway/assembly/gateway.ts";
 import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
@@ -11,6 +12,8 @@ import { memoryState } from "../../../../host/store/memory-state.ts";
 import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 import { ShareTable } from "../../../support/gateway/share-table.ts";
 import { quietLogger, RecordingMeter } from "../../../support/quiet.ts";
+
+await loadBuiltIns();
 
 let world: GatewayWorld;
 let table: ShareTable;

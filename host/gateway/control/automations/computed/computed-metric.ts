@@ -8,13 +8,13 @@
 
 import type { Steps } from "../../../../core/steps.ts";
 import type { Computed, Formulas } from "../../../../model/service/automations.ts";
-import { CATCH_UP_MS } from "../../../alerts/watches/rules.ts";
 import { isOld } from "../../../data/old-values.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../data/state/device-row.ts";
 import { editsOf } from "../../../data/state/edited-series.ts";
 import { LATE_MS, type LateData } from "../../../data/state/late-data.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import type { Formula } from "../../expressions/formula.ts";
+import { CATCH_UP_MS } from "../../expressions/report-lag.ts";
 import type { Source } from "../../expressions/source.ts";
 import { outputOf } from "./entry.ts";
 import { computePage, cursorBefore, oldestResultMs } from "./past-pages.ts";

@@ -3,8 +3,8 @@
 import type { Dispose } from "../../../../io/seams.ts";
 import { codeOf, reportError } from "../../../../model/ports.ts";
 import { type Computed, DEFAULTS, INSTANCES_MAX } from "../../../../model/service/automations.ts";
-import type { WatchParts } from "../../../alerts/watches/watch.ts";
 import type { TakeStep } from "../../../data/time/gateway-time.ts";
+import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
 import { declaredMetricsOf } from "../../expressions/source.ts";
 import { VIRTUAL_APP } from "../../expressions/sources.ts";
@@ -33,7 +33,7 @@ const SOON_MS = 1000;
 export class ComputedValues {
   /** The default virtual device has the site's variables, so it must exist. */
   hasSiteVariables = false;
-  readonly #parts: WatchParts;
+  readonly #parts: AlertParts;
   readonly #writer: ReadingWriter;
   readonly #blindSpots: BlindSpots;
   readonly #nullResults: NullResults;
@@ -52,7 +52,7 @@ export class ComputedValues {
   #stopRecomputing: Dispose | undefined;
   #stopWaiting: Dispose | undefined;
 
-  constructor(parts: WatchParts) {
+  constructor(parts: AlertParts) {
     this.#parts = parts;
     this.#writer = new ReadingWriter(parts.host);
     this.#blindSpots = new BlindSpots(parts, "computed value");

@@ -13,8 +13,8 @@ import {
   type AutomationSettings,
   INSTANCES_MAX,
 } from "../../../../model/service/automations.ts";
-import type { WatchParts } from "../../../alerts/watches/watch.ts";
 import { isVariable } from "../../../data/state/variables.ts";
+import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
@@ -44,7 +44,7 @@ export class Conditions implements ConditionParts {
   readonly #due = new Set<Watcher>();
   readonly #alarms = new Map<Watcher, Dispose>();
 
-  constructor(parts: WatchParts, reconciler: Reconciler, isPaused: (name: string) => boolean) {
+  constructor(parts: AlertParts, reconciler: Reconciler, isPaused: (name: string) => boolean) {
     this.sources = parts.sources;
     this.reconciler = reconciler;
     this.live = new LiveStates(parts.host);

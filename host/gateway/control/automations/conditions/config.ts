@@ -1,7 +1,7 @@
 /** The sections `outputs` and `interlocks` of tardigrade.yaml. */
 import { Type } from "typebox";
 import { closed, text } from "../../../../io/yaml/schema-parts.ts";
-import { MaxAgeSeconds } from "../../../alerts/config.ts";
+import { MaxAgeSeconds } from "../../expressions/config.ts";
 import {
   choice,
   count,

@@ -14,7 +14,7 @@ import type { Automation, RunView, Step, StepView, Values } from "../../../../mo
 import type { CommandTicket } from "../../../../model/service/commands.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import type { TriggerScope } from "../triggers/settings.ts";
-import type { Firing, Memory, Slot } from "../triggers/trigger.ts";
+import type { Fired, Memory, Slot } from "../triggers/trigger.ts";
 
 export interface StepRecord {
   readonly step: Step;
@@ -64,9 +64,6 @@ export interface RunAlert {
   readonly receiver?: string | undefined;
   readonly notice?: NoticeDetails | undefined;
 }
-
-/** A firing with the device that its trigger watches. */
-export type Fired = Firing & { readonly device: string; readonly scope: TriggerScope };
 
 export interface Queued extends Fired {
   /** When it was last seen waiting behind a run that was going as planned. */

@@ -4,7 +4,7 @@
  */
 import { isIgnored } from "../../../../model/alerts/match.ts";
 import { isNotice, isOpen } from "../../../../model/alerts/records.ts";
-import type { WatchParts } from "../../../alerts/watches/watch.ts";
+import type { AlertParts } from "../../alert-parts.ts";
 import { isWithdrawn, stepOf } from "./notices.ts";
 import type { RunAlert, StateRecord } from "./records.ts";
 import { PROBLEM, type Runner } from "./runner.ts";
@@ -24,14 +24,14 @@ interface Shown {
 }
 
 export class RunAlerts {
-  readonly #parts: WatchParts;
+  readonly #parts: AlertParts;
   /** By the key of the condition. */
   readonly #shown = new Map<string, Shown>();
   #isReleasing = false;
   /** A notice may have been withdrawn while others were being released. */
   #isReleaseDue = false;
 
-  constructor(parts: WatchParts) {
+  constructor(parts: AlertParts) {
     this.#parts = parts;
   }
 

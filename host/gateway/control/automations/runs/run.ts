@@ -16,7 +16,7 @@ import {
   type Step,
 } from "../../../../model/service/automations.ts";
 import { isSetTime, passedMs } from "../../../../model/wall-clock.ts";
-import { duration } from "../../../alerts/wording.ts";
+import { duration } from "../../../../model/wording/amounts.ts";
 import type { TakeStep } from "../../../data/time/gateway-time.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import { stepText, unknownText } from "../wording.ts";

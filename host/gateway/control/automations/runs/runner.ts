@@ -11,12 +11,11 @@ import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { triggersOf } from "../triggers/settings.ts";
-import type { Slot } from "../triggers/trigger.ts";
+import type { Fired, Slot } from "../triggers/trigger.ts";
 import { unknownText } from "../wording.ts";
 import { Cooldown } from "./cooldown.ts";
 import { addNotice } from "./notices.ts";
 import {
-  type Fired,
   REPLACED,
   type Records,
   type RunAlert,

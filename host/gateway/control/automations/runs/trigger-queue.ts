@@ -1,5 +1,7 @@
 /** Keeps the triggers that wait for a run's end in the runner's record, for `whileRunning: queue`. */
-import type { Fired, StateRecord } from "./records.ts";
+
+import type { Fired } from "../triggers/trigger.ts";
+import type { StateRecord } from "./records.ts";
 
 /** A record's size is limited. */
 const QUEUED_MAX = { triggers: 10, bytes: 8000 };

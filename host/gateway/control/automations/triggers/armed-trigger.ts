@@ -8,7 +8,6 @@ import { compile } from "../../expressions/expression.ts";
 import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { DAY_SECONDS } from "../config.ts";
-import type { Runner } from "../runs/runner.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { ChangeTrigger } from "./change.ts";
 import { ConditionTrigger } from "./condition.ts";
@@ -16,7 +15,7 @@ import { EventTrigger } from "./event.ts";
 import { openStartTrigger } from "./gateway-start.ts";
 import { ScheduleTrigger } from "./schedule.ts";
 import { scopeOf, triggersOf } from "./settings.ts";
-import type { Memory, Slot, Trigger, TriggerParts } from "./trigger.ts";
+import type { Memory, Slot, Trigger, Triggered, TriggerParts } from "./trigger.ts";
 
 export const LOOK_BACK_MS_MAX = 7 * 86_400_000;
 
@@ -35,7 +34,7 @@ export interface Arming {
 
 /** Returns a trigger for each of the settings' triggers. `onChange` gets its position. */
 export function armTriggers(
-  runner: Runner,
+  runner: Triggered,
   settings: Automation,
   arming: Arming,
   sources: Sources,
@@ -101,7 +100,7 @@ export function armTriggers(
   return all.map((parts) => openTrigger(parts, runner));
 }
 
-function openTrigger(parts: TriggerParts, runner: Runner): Trigger {
+function openTrigger(parts: TriggerParts, runner: Triggered): Trigger {
   if (parts.settings.gateway !== undefined) return openStartTrigger(parts, runner);
   if (isSchedule(parts.settings)) return new ScheduleTrigger(parts);
   if (parts.settings.when !== undefined) return new ConditionTrigger(parts);

@@ -5,11 +5,10 @@
 
 import { finish } from "../../../../core/steps.ts";
 import type { Sample } from "../../../../model/sample.ts";
-import { CATCH_UP_MS } from "../../../alerts/watches/rules.ts";
 import { isOld, OLD_MS } from "../../../data/old-values.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
-import { extraMs } from "../../expressions/report-lag.ts";
+import { CATCH_UP_MS, extraMs } from "../../expressions/report-lag.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { triggerText } from "../wording.ts";

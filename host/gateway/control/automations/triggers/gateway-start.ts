@@ -1,9 +1,12 @@
 /** Fires once after a start or a failover. The runner remembers that, because triggers are armed often. */
-import type { Runner } from "../runs/runner.ts";
-import { triggerText } from "../wording.ts";
-import type { Trigger, TriggerParts } from "./trigger.ts";
 
-export function openStartTrigger({ sources, settings, memory, emit }: TriggerParts, runner: Runner): Trigger {
+import { triggerText } from "../wording.ts";
+import type { Trigger, Triggered, TriggerParts } from "./trigger.ts";
+
+export function openStartTrigger(
+  { sources, settings, memory, emit }: TriggerParts,
+  runner: Triggered,
+): Trigger {
   return {
     formulas: [],
     look: () => {

@@ -1,11 +1,12 @@
 /** What all kinds of trigger have in common. */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { RunView, Start, Values } from "../../../../model/service/automations.ts";
+import type { Automation, RunView, Start, Values } from "../../../../model/service/automations.ts";
 import type { Applied } from "../../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { LATE_MS } from "../../../data/state/late-data.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { TriggerScope } from "./settings.ts";
 
 /** What a trigger must remember so that it never fires twice. It is stored together with the run. */
 export interface Memory {
@@ -89,4 +90,19 @@ export function oldestSince(fromMs: number, rows: readonly (DeviceRow | undefine
 
 export function withId(memory: Memory, id: string): Memory {
   return { ...memory, ids: [...(memory.ids ?? []), id].slice(-IDS_MAX) };
+}
+
+/** A firing with the device that its trigger watches. */
+export type Fired = Firing & { readonly device: string; readonly scope: TriggerScope };
+
+/** The part of a runner (runs/runner.ts) that its triggers use. */
+export interface Triggered {
+  readonly device: string;
+  readonly automation: Automation | undefined;
+  readonly record: { readonly run?: object | undefined; readonly lastStartMs?: number | undefined };
+  readonly slots: readonly Slot[];
+  isStartDue: boolean;
+  tell(slots: readonly Slot[], at?: number, firing?: Fired): void;
+  reportTrigger(cause: string): void;
+  touch(): void;
 }

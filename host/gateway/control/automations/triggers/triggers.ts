@@ -7,11 +7,10 @@ import type { Applied } from "../../../data/state/apply-message.ts";
 import type { TakeStep } from "../../../data/time/gateway-time.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
-import type { Runner } from "../runs/runner.ts";
 import { type Arming, armTriggers } from "./armed-trigger.ts";
 import { eventKey } from "./event.ts";
 import { triggersOf } from "./settings.ts";
-import type { Trigger } from "./trigger.ts";
+import type { Trigger, Triggered } from "./trigger.ts";
 
 /**
  * Triggers rest for this long after a start, a step of a clock or an outage of the broker. In that time a
@@ -45,8 +44,8 @@ interface Armed {
 
 export class Triggers {
   readonly #sources: Sources;
-  readonly #runners: () => Iterable<Runner>;
-  readonly #armed = new Map<Runner, readonly Armed[]>();
+  readonly #runners: () => Iterable<Triggered>;
+  readonly #armed = new Map<Triggered, readonly Armed[]>();
   /** The triggers that watch the events or the presence of each device. */
   readonly #ofDevices = new Map<string, Set<Armed>>();
   readonly #due = new Set<Armed>();
@@ -54,7 +53,7 @@ export class Triggers {
   #rest: Rest | undefined;
   #stopSlice: Dispose | undefined;
 
-  constructor(sources: Sources, runners: () => Iterable<Runner>) {
+  constructor(sources: Sources, runners: () => Iterable<Triggered>) {
     this.#sources = sources;
     this.#runners = runners;
     this.#takeStep = sources.host.time.follow();
@@ -64,12 +63,12 @@ export class Triggers {
     return this.#rest !== undefined;
   }
 
-  formulasOf(runner: Runner): readonly Formula[] {
+  formulasOf(runner: Triggered): readonly Formula[] {
     return this.#armed.get(runner)?.flatMap(({ trigger }) => trigger.formulas) ?? [];
   }
 
   /** Gives a runner the triggers of its present settings, or none. */
-  arm(runner: Runner, arming: Arming): void {
+  arm(runner: Triggered, arming: Arming): void {
     this.#disarm(runner);
     if (runner.automation === undefined || this.#rest !== undefined) return;
     const all: Armed[] = [];
@@ -196,7 +195,7 @@ export class Triggers {
     armed.alarm = { atMs, stop: clock.alarm(Math.max(inMs, 1), ring, { background: true }) };
   }
 
-  #disarm(runner: Runner): void {
+  #disarm(runner: Triggered): void {
     for (const armed of this.#armed.get(runner) ?? []) {
       armed.alarm?.stop();
       for (const formula of armed.trigger.formulas) formula.close();

@@ -4,10 +4,10 @@ import { hasSelector, matches } from "../../../../model/alerts/match.ts";
 import { codeOf } from "../../../../model/ports.ts";
 import { DEFAULTS, type Variable } from "../../../../model/service/automations.ts";
 import type { Declaration } from "../../../../model/variable-values.ts";
-import type { WatchParts } from "../../../alerts/watches/watch.ts";
 import type { Applied } from "../../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { ownEntries } from "../../../data/state/variables.ts";
+import type { AlertParts } from "../../alert-parts.ts";
 import { declaredMetricsOf } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { keyOfName } from "../../expressions/translation.ts";
@@ -23,7 +23,7 @@ export class Declarations {
   /** It is -1 while some device has to be looked at again. */
   #generation = -1;
 
-  constructor(parts: WatchParts) {
+  constructor(parts: AlertParts) {
     this.#sources = parts.sources;
     this.#blindSpots = new BlindSpots(parts, "variable");
   }

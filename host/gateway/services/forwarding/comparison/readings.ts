@@ -4,12 +4,12 @@
  * that differs. It never deletes, because the server rightly has more after a restore of the site.
  */
 
+import type { ClockCorrection } from "../../../../model/wall-clock.ts";
 import { lackedOf, withoutCommon } from "../../../../store/history/difference.ts";
 import { type RawPoint, SeriesReader } from "../../../../store/history/read.ts";
 import { replacedOf } from "../../../../store/history/replaced.ts";
 import type { Series } from "../../../../store/history/series.ts";
 import { HOUR_MS, type Span, seriesKey } from "../../../../store/history/streams.ts";
-import type { ClockCorrection } from "../../../data/state/clock-moves.ts";
 import { isTimeEstimated } from "../../../data/state/estimated-times.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import type { Conversation } from "./conversation.ts";

@@ -3,7 +3,7 @@ import { TardigradeError } from "../../../../../protocols/error.ts";
 import { TICKET_MS } from "../../../../../protocols/uplink.ts";
 import { type Audit, audited, auditOf } from "../../../../access/audit.ts";
 import { reported } from "../../../../model/group-report.ts";
-import type { ListedOperation } from "../../../../model/operations/operation.ts";
+import type { ListedOperation, OperationTable } from "../../../../model/operations/operation.ts";
 import { codeOf, reportError } from "../../../../model/ports.ts";
 import type { GroupRun } from "../../../../model/service/groups.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
@@ -17,6 +17,7 @@ const UPLOAD = "release/part";
 const CALLER_CHARS_MAX = 64;
 
 export interface RequestOptions {
+  readonly table: OperationTable;
   readonly role: "viewer" | "operator";
   /** The upstream broker, without credentials. */
   readonly target: string;
@@ -47,7 +48,7 @@ export class UplinkRequests {
       request = given;
       // A broker does not say who has published a message.
       if (typeof caller === "string") by = `uplink for ${caller.slice(0, CALLER_CHARS_MAX)} (unverified)`;
-      const { operation, input } = checkedRequest(verb, request);
+      const { operation, input } = checkedRequest(this.#options.table, verb, request);
       const { transaction } = request;
       this.#mustAllow(operation, request);
       if (operation.role !== "viewer" && verb !== UPLOAD) {
@@ -146,7 +147,7 @@ export class UplinkRequests {
     const caller = { sender, address };
     if (verb === UPLOAD)
       return (end) => void (end.outcome !== "ok" && audit?.add({ ...auditOf(caller, verb, ""), ...end }));
-    if (findOperation(verb, request)?.role === "viewer")
+    if (findOperation(this.#options.table, verb, request)?.role === "viewer")
       return (end) => audit?.add({ ...auditOf(caller, `read ${verb}`, ""), ...end });
     return audited(audit, this.#host.clock, auditEntryOf(caller, verb, request));
   }

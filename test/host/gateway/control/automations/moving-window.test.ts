@@ -1,7 +1,7 @@
 // @module-tag slow
 /** A moving window keeps running sums, which must not outlast the samples that they were made from. */
 import { expect, test } from "vitest";
-import type { WatchParts } from "../../../../../host/gateway/alerts/watches/watch.ts";
+import type { AlertParts } from "../../../../../host/gateway/control/alert-parts.ts";
 import { compile } from "../../../../../host/gateway/control/expressions/expression.ts";
 import { Formula } from "../../../../../host/gateway/control/expressions/formula.ts";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
@@ -27,7 +27,7 @@ test.each([
     await clock.advance(pauseMs);
   };
   for (let count = 0; count < 20; count += 1) await send(1);
-  const { sources } = host.serviceOf("alerts") as WatchParts;
+  const { sources } = host.serviceOf("alerts") as AlertParts;
   using formula = new Formula(sources, compile(`movingMax(power, ${span})`, "any"), {
     device: "zigbee2mqtt-plug",
   });

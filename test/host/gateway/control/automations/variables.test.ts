@@ -1,7 +1,7 @@
 // @module-tag slow
 /** Variables on a simulated gateway or site. */
 import { expect, test } from "vitest";
-import type { WatchParts } from "../../../../../host/gateway/alerts/watches/watch.ts";
+import type { AlertParts } from "../../../../../host/gateway/control/alert-parts.ts";
 import { ChangeTrigger } from "../../../../../host/gateway/control/automations/triggers/change.ts";
 import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
@@ -65,7 +65,7 @@ test("a device's own state hides a variable of its name, and an alert says so", 
 
 test("a node that lacks the last change does not take the older value for a change back", async () => {
   const site = await new AutomatedSite({ variables: [COUNT] }).open();
-  const parts = site.node.host?.serviceOf("alerts") as WatchParts;
+  const parts = site.node.host?.serviceOf("alerts") as AlertParts;
   const { sources } = parts;
   const fired: unknown[] = [];
   const trigger = new ChangeTrigger({

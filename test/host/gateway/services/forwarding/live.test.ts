@@ -1,6 +1,7 @@
 /** Requests and status messages in simulated time. The test plays the upstream broker. */
 import { expect, test } from "vitest";
 import { Audit } from "../../../../../host/access/audit.ts";
+import { OPERATIONS } from "../../../../../host/gateway/assembly/operation-table.ts";
 import { nativeFormat } from "../../../../../host/gateway/services/forwarding/format.ts";
 import type { ForwardingOptions } from "../../../../../host/gateway/services/forwarding/forwarding.ts";
 import {
@@ -27,6 +28,7 @@ async function started(role: LiveOptions["role"]) {
     }),
     openLive: (host) => {
       live = new UplinkLive(host, {
+        table: OPERATIONS,
         target,
         role,
         audit,

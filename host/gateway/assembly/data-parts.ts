@@ -1,0 +1,160 @@
+import type { Clock } from "../../io/seams.ts";
+import { History } from "../../store/history/history.ts";
+import { RecentReadings } from "../../store/history/recent.ts";
+import { Copies } from "../data/copies/copies.ts";
+import { COMPACT_RECORDS_VERSION, HISTORY_FILES_VERSION } from "../data/copies/versions.ts";
+import type { Ingest } from "../data/ingest/ingest.ts";
+import { LogAppender } from "../data/ingest/log-appender.ts";
+import { LogFormat } from "../data/ingest/log-format.ts";
+import type { PresenceBoard } from "../data/presence/presence.ts";
+import type { Applied } from "../data/state/apply-message.ts";
+import type { DeviceRow } from "../data/state/device-row.ts";
+import { EventHub } from "../data/state/events.ts";
+import { Introductions } from "../data/state/introductions.ts";
+import { Meanings } from "../data/state/meanings.ts";
+import { Projection } from "../data/state/projection.ts";
+import { StampFloors } from "../data/state/stamp-floors.ts";
+import { GatewayTime } from "../data/time/gateway-time.ts";
+import type { SiteClock } from "../data/time/site-clock.ts";
+import { Tracer } from "../data/tracing/tracer.ts";
+import type { CommonParts } from "./common-parts.ts";
+import type { Storage } from "./open-storage.ts";
+import type { GatewayOptions } from "./options.ts";
+
+/** Older readings that arrive from another node are history, which alert rules must not take for news. */
+const CURRENT_MS = 60_000;
+
+/** What these parts ask of those in device-parts.ts, which are made after them. */
+type Devices = () => {
+  readonly ingest: Pick<Ingest, "duplicatesOf" | "clockSet">;
+  readonly presence: Pick<PresenceBoard, "leave">;
+  isProxied(device: string): boolean;
+};
+
+export type DataParts = ReturnType<typeof dataParts>;
+
+/** `siteClock` is `options.clock` as well, where the nodes of a site copy their logs. */
+export function dataParts(
+  options: GatewayOptions,
+  parts: CommonParts & Storage,
+  siteClock: SiteClock | undefined,
+  devices: Devices,
+) {
+  const { site, clock, meter, logger, random } = options;
+  const { log, stamps, limits, monitor, storageAlerts, failed, ended } = parts;
+  const history = new History({ retentionMs: { ...options.retentionMs } });
+  const { retentionMs } = history;
+  const row = (device: string): DeviceRow | undefined => projection.rows.get(device);
+  const dispatch = dispatcherOf(clock, parts, devices);
+  const projection: Projection = new Projection({
+    log,
+    history,
+    clock,
+    meter,
+    logger,
+    store: options.state,
+    recent: new RecentReadings(),
+    checkpointMs: limits.checkpointMs,
+    onFull: (full) => storageAlerts.full("state", full),
+    onApplied: (applied: readonly Applied[]) => {
+      for (const { type, row } of applied)
+        if (type === "edited" && row.isRemoved) devices().presence.leave(row.id);
+      dispatch(applied, true);
+    },
+    onCopied: (applied) => dispatch(applied, false),
+    onBehind: (behind) => {
+      appender.hold = behind;
+    },
+    onFailed: ended,
+    duplicatesOf: (device) => devices().ingest.duplicatesOf(device),
+  });
+  const time: GatewayTime = new GatewayTime(clock, {
+    moves: projection.interpreter.moves,
+    isSettled: () => appender.clockIsKnown(projection.applied),
+  });
+  const appender: LogAppender = new LogAppender({
+    log,
+    stamps,
+    clock,
+    time,
+    introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
+    format: new LogFormat(
+      stamps,
+      (format) =>
+        copies === undefined ||
+        copies.siteVersion >= (format === "compact" ? COMPACT_RECORDS_VERSION : HISTORY_FILES_VERSION),
+    ),
+    syncDelayMs: limits.syncDelayMs,
+    floors: new StampFloors(row, random),
+    onStep: (stepMs) => {
+      logger.warn(
+        "the system clock was changed; unless drift explains that, the readings that it has timed are adjusted to match",
+        { stepMs },
+      );
+      devices().ingest.clockSet(stepMs);
+    },
+  });
+  const tracer =
+    options.tracing &&
+    new Tracer(options.tracing, {
+      site,
+      clock,
+      meter,
+      logger,
+      box: options.copies?.gateway,
+      originMs: (device, boot) => row(device)?.boots.find((one) => one.boot === boot)?.originMs,
+    });
+  const { state } = projection;
+  if (tracer !== undefined) {
+    appender.onDurable((entries) => tracer.synced(entries));
+    if (options.copies !== undefined) appender.onSafe((entries) => tracer.covered(entries));
+  }
+  appender.onDurable((entries) => projection.push(entries));
+  const copies =
+    options.copies === undefined || siteClock === undefined
+      ? undefined
+      : new Copies(options.copies, {
+          clock: siteClock,
+          history,
+          logger,
+          meter,
+          random,
+          log,
+          state,
+          appender,
+          runs: projection.runs,
+          monitor,
+          projection,
+          retentionMs,
+          onError: (error) => failed("copies", error),
+        });
+  const events = new EventHub({
+    log,
+    row,
+    runs: projection.runs,
+    interpreter: projection.interpreter,
+    onError: (error) => failed("events", error),
+  });
+  const meanings = new Meanings(options.meanings);
+  return { history, retentionMs, row, projection, state, time, appender, tracer, copies, events, meanings };
+}
+
+/** Tells the features of applied records. The owner of a third-party device acts on its readings, whoever stored them. */
+function dispatcherOf(
+  clock: Clock,
+  { features, ownership }: CommonParts,
+  devices: Devices,
+): (all: readonly Applied[], isOwn: boolean) => void {
+  return (all, isOwn) => {
+    features.stored(all);
+    if (!ownership.isShared) return isOwn ? features.applied(all) : features.copied(all);
+    const oldestMs = clock.wallMs() - CURRENT_MS;
+    const isActedOn = (one: Applied): boolean =>
+      one.type === "readings" && devices().isProxied(one.row.id)
+        ? ownership.serves(one.row.id) && (isOwn || (one.readings.at(-1)?.timeMs ?? 0) > oldestMs)
+        : isOwn;
+    const [acted, watched] = [all.filter(isActedOn), all.filter((one) => !isActedOn(one))];
+    if (isOwn || acted.length > 0) features.applied(acted);
+    if (watched.length > 0) features.copied(watched);
+  };
+}
