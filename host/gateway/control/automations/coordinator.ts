@@ -5,7 +5,7 @@ import type { Store } from "../../../cluster/records/store.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { codeOf } from "../../../model/ports.ts";
 import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
-import { SiteRecord } from "../../feature-api/site-record.ts";
+import { SmallRecords } from "../../feature-api/small-records.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { moveRecords, Records } from "./runs/records.ts";
 import { Term } from "./term.ts";
@@ -20,7 +20,7 @@ export class Coordinator {
   readonly #parts: AlertParts;
   readonly #shared: Store | undefined;
   /** The names of the paused automations. Unlike the runs, they are part of a backup. */
-  readonly #pauses: SiteRecord;
+  readonly #pauses: SmallRecords;
   readonly #stopBroker: Dispose;
   #folder: Promise<FolderStore> | undefined;
   #paused: ReadonlySet<string> = new Set();
@@ -44,7 +44,7 @@ export class Coordinator {
     const { host } = parts;
     this.#parts = parts;
     this.#shared = shared;
-    this.#pauses = new SiteRecord("paused-automations", host, shared);
+    this.#pauses = new SmallRecords("paused-automations", host, shared);
     this.#changedMs = host.clock.monotonicMs();
     this.#tickedMs = this.#changedMs;
     this.#stopBroker = host.broker.onState((isUp) => {

@@ -5,7 +5,7 @@ import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import { problemsOf } from "../../../model/dashboards/layout.ts";
 import type { Dashboard, DashboardEdit, DashboardService } from "../../../model/dashboards/schemas.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
-import { SiteRecord } from "../../feature-api/site-record.ts";
+import { SmallRecords } from "../../feature-api/small-records.ts";
 
 /** The name of the folder, and the key of the one record that has all dashboards. */
 const NAME = "dashboards";
@@ -13,7 +13,7 @@ const COPY_EVERY_MS = 60_000;
 
 export function openDashboards(shared: Store | undefined): Serving<DashboardService> {
   return (host) => {
-    const record = new SiteRecord(NAME, host, shared);
+    const record = new SmallRecords(NAME, host, shared);
     const service = new Dashboards(record);
     let dueMs = 0;
     return {
@@ -31,9 +31,9 @@ export function openDashboards(shared: Store | undefined): Serving<DashboardServ
 }
 
 export class Dashboards implements DashboardService {
-  readonly #record: Pick<SiteRecord, "read" | "change">;
+  readonly #record: Pick<SmallRecords, "read" | "change">;
 
-  constructor(record: Pick<SiteRecord, "read" | "change">) {
+  constructor(record: Pick<SmallRecords, "read" | "change">) {
     this.#record = record;
   }
 

@@ -10,7 +10,7 @@ import type { DashboardService } from "../../../model/dashboards/schemas.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { SiteRecord } from "../../feature-api/site-record.ts";
+import { SmallRecords } from "../../feature-api/small-records.ts";
 import type { Declarations } from "./config.ts";
 import {
   conflictAlert,
@@ -60,9 +60,9 @@ export function openDeclared(
 class Declared implements DeclaredService {
   readonly #host: GatewayHost;
   readonly #settings: () => Declarations;
-  readonly #baseline: SiteRecord;
+  readonly #baseline: SmallRecords;
   /** The ids of the declared dashboards that the site has had. A new node must not bring them back. */
-  readonly #created: SiteRecord;
+  readonly #created: SmallRecords;
   /** The settings of which nothing is left to merge. */
   #merged: Declarations | undefined;
   #turn: Promise<unknown> = Promise.resolve();
@@ -72,8 +72,8 @@ class Declared implements DeclaredService {
   constructor(host: GatewayHost, settings: () => Declarations, shared: Store | undefined) {
     this.#host = host;
     this.#settings = settings;
-    this.#baseline = new SiteRecord(NAME, host, undefined);
-    this.#created = new SiteRecord("declared-dashboards", host, shared);
+    this.#baseline = new SmallRecords(NAME, host, undefined);
+    this.#created = new SmallRecords("declared-dashboards", host, shared);
   }
 
   async differences(): Promise<readonly DeclaredDifference[]> {

@@ -7,7 +7,7 @@ import { type Generation, isGeneration } from "../../../../protocols/uplink.ts";
 import { reportError } from "../../../model/ports.ts";
 import { type FleetGenerationService, READ_EVERY_MS } from "../../../model/service/fleet-rules.ts";
 import type { Feature } from "../../feature-api/feature.ts";
-import { SiteRecord } from "../../feature-api/site-record.ts";
+import { SmallRecords } from "../../feature-api/small-records.ts";
 
 const NAME = "fleet-generation";
 
@@ -15,7 +15,7 @@ export const fleetGeneration: Feature<keyof FleetGenerationService, { readonly f
   host,
 ) => {
   const { transactions: shared, forwarder } = host;
-  const record = new SiteRecord(NAME, host, shared);
+  const record = new SmallRecords(NAME, host, shared);
   let present: Generation | null = null;
   const load = async (reading: Promise<string | undefined>): Promise<void> => {
     try {

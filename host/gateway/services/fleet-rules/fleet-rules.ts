@@ -11,7 +11,7 @@ import {
 } from "../../../model/service/fleet-rules.ts";
 import { tagOf } from "../../../model/tags.ts";
 import type { Feature } from "../../feature-api/feature.ts";
-import { SiteRecord } from "../../feature-api/site-record.ts";
+import { SmallRecords } from "../../feature-api/small-records.ts";
 
 const NAME = "fleet-rules";
 
@@ -28,7 +28,7 @@ export const fleetRules: Feature<
       last = { own, stored, inForce: acceptsFleetRules ? merged(own, stored) : { rules: own ?? [] } };
     return last.inForce;
   };
-  const record = new SiteRecord(NAME, host, shared);
+  const record = new SmallRecords(NAME, host, shared);
   const load = async (reading: Promise<string | undefined>): Promise<void> => {
     try {
       stored = await reading;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Store } from "../../../../host/cluster/records/store.ts";
-import { SiteRecord } from "../../../../host/gateway/feature-api/site-record.ts";
+import { SmallRecords } from "../../../../host/gateway/feature-api/small-records.ts";
 import { Dashboards } from "../../../../host/gateway/services/dashboards/dashboards.ts";
 import type { Card } from "../../../../host/model/dashboards/schemas.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
@@ -22,8 +22,8 @@ function siteStore(): Store & { isDown: boolean } {
   };
 }
 
-function open(parts: ConstructorParameters<typeof SiteRecord>[1], store: Store | undefined) {
-  const record = new SiteRecord("dashboards", parts, store);
+function open(parts: ConstructorParameters<typeof SmallRecords>[1], store: Store | undefined) {
+  const record = new SmallRecords("dashboards", parts, store);
   return Object.assign(new Dashboards(record), { close: () => record.close() });
 }
 
