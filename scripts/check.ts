@@ -11,7 +11,7 @@ const TSC = ["node_modules/typescript-native/bin/tsc", "--checkers", availablePa
 
 export const CHECKS: readonly Step[] = [
   {
-    name: "format, lint and layers (Biome)",
+    name: "format and lint (Biome)",
     args: ["node_modules/@biomejs/biome/bin/biome", "check", "--error-on-warnings"],
     // Otherwise Biome creates an empty folder in the user's home.
     env: { XDG_CACHE_HOME: join(ROOT, "build") },
@@ -30,7 +30,7 @@ export const CHECKS: readonly Step[] = [
   },
   { name: "generated files", args: ["scripts/generate.ts", "--check"] },
   {
-    name: "rules of the repository, and the manual's text",
+    name: "layers, rules of the repository, and the manual's text",
     args: [
       "node_modules/vitest/vitest.mjs",
       "run",

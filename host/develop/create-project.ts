@@ -1,6 +1,6 @@
 /** Writes a new project. It overwrites nothing, and adds to a package.json that is there. */
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
 import { packageRoot, requireCompiler } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
@@ -8,8 +8,9 @@ import { LIMITS } from "../../protocols/table.ts";
 import { DRIVER_PACKAGE, driverFiles } from "./driver-template.ts";
 import type { ExampleName } from "./example-names.ts";
 import { exampleTemplate } from "./example-template.ts";
+import { writeMissingFiles } from "./missing-files.ts";
 import { isInstalledFor, packUnlessLinkable } from "./own-package.ts";
-import { appFiles, type Files, SCRIPTS, surroundings, type Template } from "./project-template.ts";
+import { appFiles, SCRIPTS, surroundings, type Template } from "./project-template.ts";
 
 type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
 
@@ -84,16 +85,6 @@ function chooseTemplate(name: string, { isDriver, board = "pico", example }: Pro
   if (example !== undefined) return exampleTemplate(example);
   const own = isDriver ? driverFiles(name) : appFiles(name, board);
   return { own, surroundings: surroundings(board), scripts: SCRIPTS };
-}
-
-/** Writes those of the files that do not exist yet, and returns their paths. */
-export function writeMissingFiles(folder: string, files: Files): string[] {
-  const missing = Object.entries(files).filter(([file]) => !existsSync(join(folder, file)));
-  for (const [file, text] of missing) {
-    mkdirSync(dirname(join(folder, file)), { recursive: true });
-    writeFileSync(join(folder, file), text);
-  }
-  return missing.map(([file]) => file);
 }
 
 /** The folder's name, as far as an app may have it. */

@@ -1,8 +1,7 @@
 /** The files of a new project. Its tests need no package but this one. */
 import { wifiBoard } from "../../boards/definitions/targets.ts";
+import type { Files } from "./missing-files.ts";
 import { vendorFiles } from "./vendor/project-files.ts";
-
-export type Files = Readonly<Record<string, string | Uint8Array>>;
 
 export interface Template {
   /** A folder that has one of these files is refused. */

@@ -10,7 +10,7 @@ import { hash } from "node:crypto";
 import { arrayOf, type Query } from "./database.ts";
 
 const RANGE = 64;
-/** The form is device/boot/number/checksum.life (gateway/features/forwarding/forwarder-message.ts). */
+/** The form is device/boot/number/checksum.life (gateway/services/forwarding/forwarder-message.ts). */
 const NUMBERED = /^([a-z0-9-]+\/\d+)\/(0|[1-9]\d{0,14})\/([0-9a-z]{1,7})(\.[0-9a-z]+)?$/;
 
 export interface MessageId {

@@ -1,6 +1,6 @@
 /**
  * The four seams: everything that can fail or differ between two runs stands behind one of these interfaces.
- * The real ones live beside this file, the simulated ones in host/simulation/workloads. Rooms that a world runs (store,
+ * The real ones live beside this file, the simulated ones in host/simulation/machine. Rooms that a world runs (store,
  * gateway, observe) take them by constructor, so one seed replays a run.
  */
 

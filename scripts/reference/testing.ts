@@ -19,7 +19,7 @@ export function testingPage(): string {
   const types = Object.entries(PART_TYPES) as [PartTypeName, PartType][];
   const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
   const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
-  return page("host/simulation/tools/firmware", "Tests of firmware", [
+  return page("host/simulation/tools", "Tests of firmware", [
     "[Test firmware without hardware](../guides/firmware-tests.md) shows how to use what this page lists.",
     "## wiring.yaml",
     WIRING,

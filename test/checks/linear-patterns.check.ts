@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { ROOT } from "../support/processes.ts";
 
 /** These folders have tools that a person runs on their own files. */
-const TOOLS = /^host.(?:ui|cli|demo|develop|testing|world)\b/;
+const TOOLS = /^host.(?:ui|cli|develop|simulation)\b/;
 
 function slowPatternsIn(source: string): string[] {
   const found: string[] = [];

@@ -26,9 +26,10 @@ const ENTRY_POINTS = new Set([
 const TABLES = new Set(["protocols/table.ts", "test/support/gateway/plain-payloads.ts"]);
 /** Where the real clock, dice, timers and processes may be touched. */
 const SEAMS =
-  /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;
+  /^host\/(io|cli|client|config|develop|exports|server|terminal|simulation\/(tools\/live-boards|workloads\/(demo|seeds)))\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;
 const MAY_HAVE_CYCLES = /^(firmware\/typescript|test\/fixtures)\//;
-const NODE_FREE = /^(host\/(store|cluster|transactions|library|gateway|observe|world)|protocols)\//;
+const NODE_FREE =
+  /^(host\/(store|cluster|concurrency|insight|transactions|library(?!\/proxy)|access|model|gateway|observe|simulation\/(machine|workloads\/(cluster|linearizability)))|protocols)\//;
 
 const code = repositoryFiles().filter(
   (path) => /\.(ts|mjs|tsx|c|h)$/.test(path) && !/\.generated\.ts$|\.d\.ts$/.test(path),
@@ -60,21 +61,13 @@ describe("seams", () => {
       ),
     ).toEqual([]);
   });
-  test("rooms that a world runs import nothing of Node", () => {
+  test("the folders that run in simulations import nothing of Node.js", () => {
     expect(
       offenders(
         hosts.filter((path) => NODE_FREE.test(path)),
         /from "node:|import\("node:|\bprocess\.[a-z]|\bBuffer\b/,
       ),
     ).toEqual([]);
-  });
-  test("only the public entry points import host/library", () => {
-    const others = hosts.filter((path) => !/^host\/(library|exports)\//.test(path));
-    expect(offenders(others, /(from |import\()"[./]+\/library\//)).toEqual([]);
-  });
-  test("the fleet server imports neither host/simulation/workloads/demo nor host/server", () => {
-    const own = hosts.filter((path) => path.startsWith("host/fleet/"));
-    expect(offenders(own, /(from |import\()"[./]+\/(demo|server)\//)).toEqual([]);
   });
   test("the example installations are simulated through the public entry points only", () => {
     const own = code.filter((path) => path.startsWith("test/support/installations/"));

@@ -1,6 +1,6 @@
 /**
  * What the driver needs of a consensus protocol: a machine without IO, and the way in which it keeps its
- * promises in the durable log. host/cluster/driver/ has one file a protocol.
+ * promises in the durable log. Raft is in raft.ts, and the others are in host/library.
  */
 import type { Core } from "../../core/core.ts";
 import type { Raft, RaftMember, RaftOptions } from "../../core/raft.ts";

@@ -1,3 +1,4 @@
+/** What all parts of a gateway share: its limits, its reports of errors, the devices that it owns, and its features. */
 import { codeOf, reportError } from "../../model/ports.ts";
 import { DEFAULT_THRESHOLDS, ErrorMonitor } from "../data/errors/error-monitor.ts";
 import { RecoveryLog } from "../data/errors/recovery-log.ts";

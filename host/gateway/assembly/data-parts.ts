@@ -1,3 +1,7 @@
+/**
+ * The way from the log onwards. The appender writes records, the projection makes state of them, the other nodes
+ * copy them, and the features hear what was applied.
+ */
 import type { Clock } from "../../io/seams.ts";
 import { History } from "../../store/history/history.ts";
 import { RecentReadings } from "../../store/history/recent.ts";

@@ -1,5 +1,5 @@
 /**
- * Checks and restores the small files of a data folder by their spare copies (io/machine/spare-copies.ts).
+ * Checks and restores the small files of a data folder by their spare copies (io/spare-copies.ts).
  */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";

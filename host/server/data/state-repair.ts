@@ -4,7 +4,7 @@
  *   1. the intact entries of the damaged database;
  *   2. a second state that is made from the log, up to the same record;
  *   3. earlier copies of lost entries in the damaged file;
- *   4. in a site, the other nodes, once the gateway runs (gateway/copies/backfill.ts).
+ *   4. in a site, the other nodes, once the gateway runs (gateway/data/copies/backfill.ts).
  */
 
 import { APPLIED_KEY, appliedEnd } from "../../gateway/data/state/checkpoint.ts";

@@ -1,6 +1,6 @@
 /**
  * Gives each node of a site a slot number that no other node has; the boot numbers of third-party devices are
- * made from it (gateway/ingest/adapter-boots.ts). The node claims the slot in the replicated store and notes
+ * made from it (gateway/data/ingest/adapter-boots.ts). The node claims the slot in the replicated store and notes
  * it in its data folder, because it must know its slot when it starts without a majority.
  */
 import { join } from "node:path";

@@ -3,10 +3,10 @@ import { createHmac } from "node:crypto";
 import type { BatchOptions } from "../../gateway/services/forwarding/batch.ts";
 import type { ForwardConfig } from "../../gateway/services/forwarding/config.ts";
 import { nativeFormat, type UplinkFormat } from "../../gateway/services/forwarding/format.ts";
-import { iotHubFormat } from "../../gateway/services/forwarding/presets/azure-iot-hub.ts";
-import { countPoints, thingsboardFormat } from "../../gateway/services/forwarding/presets/thingsboard.ts";
 import type { ForwardLinkOptions } from "../../io/mqtt/forward-connection.ts";
 import type { Probe } from "../../io/mqtt/raw-connection.ts";
+import { iotHubFormat } from "./presets/azure-iot-hub.ts";
+import { countPoints, thingsboardFormat } from "./presets/thingsboard.ts";
 
 const KB = 1024;
 const BATCH: BatchOptions = { bytes: 32 * KB, waitMs: 1000 };

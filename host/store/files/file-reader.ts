@@ -2,9 +2,10 @@
 import { isTardigradeError, type TardigradeError } from "../../../protocols/error.ts";
 import type { Disk } from "../../io/seams.ts";
 import { historyDamaged } from "../history/damage.ts";
+import type { Pointer } from "../history/periods.ts";
 import { describePeriod, MARKS, nameOf, type PeriodFile } from "../history/periods.ts";
 import { type Block, decodeBlock, type Entry } from "./file-block.ts";
-import { entriesBelow, type Pointer } from "./sorted-file.ts";
+import { entriesBelow } from "./sorted-file.ts";
 
 /** The folder of the files, within that of the database. */
 export const HISTORY_FOLDER = "history";

@@ -6,6 +6,7 @@
  * Each block can also be recognised by itself, so a damaged index costs no entries in a repair.
  */
 import type { DiskFile } from "../../io/seams.ts";
+import type { Pointer } from "../history/periods.ts";
 import { ValueReader, writeVarint } from "../history/values.ts";
 import { compareKeys } from "../ordered-map.ts";
 import {
@@ -18,8 +19,6 @@ import {
   type Entry,
   encodeBlock,
 } from "./file-block.ts";
-
-export type Pointer = readonly [offset: number, bytes: number, checksum: number];
 
 /** A block ends when its keys and values have this size. */
 const BLOCK_BYTES = 6 * 1024;

@@ -7,7 +7,6 @@
  *   2027-01-01.r000g2k.3             the name of its third file
  */
 
-import type { Pointer } from "../files/sorted-file.ts";
 import type { StateReader } from "../state-store.ts";
 import { endOf, placeOf, ROOT, type Span, type Stream } from "./streams.ts";
 
@@ -88,3 +87,5 @@ export function describePeriod(period: string, series?: string): string {
 function dayOf(timeMs: number): string {
   return new Date(timeMs).toJSON()?.split("T")[0] ?? "0";
 }
+
+export type Pointer = readonly [offset: number, bytes: number, checksum: number];

@@ -7,8 +7,8 @@ import { counted, dateTimeText } from "../format.ts";
 import type { FieldProps } from "../forms/field.tsx";
 import { Form, type FormProps } from "../forms/form.tsx";
 import type { Problems, Schema, Values } from "../forms/values.ts";
+import { useTagsOf } from "../pages/dashboards/surroundings.tsx";
 import { ask } from "../store.ts";
-import { useTagsOf } from "../surroundings.tsx";
 import { RuleField } from "./rule-field.tsx";
 import { draftOf, readStep, StepFields, TRIGGER_KEYS } from "./step-fields.tsx";
 

@@ -1,16 +1,7 @@
 // @module-tag hunt
 /** Follows docs/internals/add-a-feature.md in a copy of the source, and asks the gateway that results. */
 import { spawn } from "node:child_process";
-import {
-  appendFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { connectAsync } from "mqtt";
@@ -30,21 +21,22 @@ function copyWithFeature(): string {
   for (const name of ["node_modules", "build", "assembly", "firmware", "scripts"])
     symlinkSync(join(ROOT, name), join(root, name));
   const page = readFileSync(join(ROOT, "docs/internals/add-a-feature.md"), "utf8");
-  const steps = [...page.matchAll(/<!-- (file|append): (\S+) -->\n```ts\n([\s\S]*?)```/g)];
-  for (const [, , path = "", code = ""] of steps) {
+  const steps = [...page.matchAll(/<!-- (file|list): (\S+) -->\n```ts\n([\s\S]*?)```/g)];
+  for (const [, how, path = "", code = ""] of steps) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
-    appendFileSync(join(root, path), code);
+    const rest = how === "list" ? readFileSync(join(root, path), "utf8") : "";
+    writeFileSync(join(root, path), code + rest.replace("FEATURES = {", "$& greetings,"));
   }
   const changes = steps.map(([, how, path = "", code = ""]) =>
     how === "file" ? dirname(path) : `${code.trim().split("\n").length} line of ${path}`,
   );
   expect(new Set(changes)).toEqual(
-    new Set(["host/gateway/features/greetings", "1 line of host/gateway/assembly/feature-list.ts"]),
+    new Set(["host/gateway/services/greetings", "1 line of host/gateway/assembly/feature-list.ts"]),
   );
   return root;
 }
 
-test("one folder and one line give an operation over HTTP and MQTT, a live setting and a metric", async () => {
+test("one folder and its place in the list give an operation over HTTP and MQTT, a live setting and a metric", async () => {
   const cwd = copyWithFeature();
   const [mqtt, http] = [await freePort(), await freePort()];
   writeFileSync(
@@ -108,9 +100,9 @@ if (IS_HUNT)
       }),
     );
     expect((await compile()).stdout).toBe("");
-    edit("host/gateway/features/greetings/index.ts", "start:", "begin:");
-    edit("host/gateway/assembly/core-features.ts", "    shadows,\n", "");
+    edit("host/gateway/services/greetings/index.ts", "start:", "begin:");
+    edit("host/gateway/assembly/feature-list.ts", "  shadows,\n", "");
     const { stdout } = await compile();
     expect(stdout).toMatch(/greetings\/index\.ts.*error/);
-    expect(stdout).toMatch(/gateway\/gateway\.ts.*error.*\n.*'shadow'/);
+    expect(stdout).toMatch(/assembly\/gateway\.ts.*error.*\n.*'shadow'/);
   });

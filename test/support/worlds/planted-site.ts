@@ -17,9 +17,9 @@ export const LINKED_SITE = {
 };
 
 const edit = (file: string, from: string, to: string) => ({ file: `host/${file}.ts`, from, to });
-const PLAIN = "gateway/links/plain/plain-source";
-const DEVICES = "gateway/links/plain/plain-devices";
-const STORING = "gateway/storing/storing";
+const PLAIN = "gateway/devices/plain/plain-source";
+const DEVICES = "gateway/devices/plain/plain-devices";
+const STORING = "gateway/data/storing/storing";
 
 export const PLANTED_SITE: readonly PlantedBug[] = [
   {
@@ -30,7 +30,7 @@ export const PLANTED_SITE: readonly PlantedBug[] = [
     name: "a third-party device's boot is the last one in the local log plus one",
     edits: [
       edit(
-        "gateway/links/proxies",
+        "gateway/devices/links/proxies",
         "nextAdapterBoot(highest, { slot: slot(), wallMs: clock.wallMs(), random })",
         "highest + 1",
       ),
@@ -55,7 +55,11 @@ export const PLANTED_SITE: readonly PlantedBug[] = [
   {
     name: "a removed node stops before the others have its log",
     edits: [
-      edit("gateway/gateway", "const lackedBytes = uncopiedBytes + secondBytes;", "const lackedBytes = 0;"),
+      edit(
+        "gateway/assembly/gateway",
+        "const lackedBytes = uncopiedBytes + secondBytes;",
+        "const lackedBytes = 0;",
+      ),
     ],
   },
   {
@@ -71,7 +75,7 @@ export const PLANTED_SITE: readonly PlantedBug[] = [
   },
   {
     name: "a restored node forwards its whole log again",
-    edits: [edit("gateway/features/forwarding/forwarding", "(await followsSite(options, host))", "false")],
+    edits: [edit("gateway/services/forwarding/forwarding", "(await followsSite(options, host))", "false")],
   },
 ];
 

@@ -6,7 +6,7 @@
  *   2  records of unknown types are copied as bytes; history older than the log; shadows merge by key
  *   3  nodes store without a lease, and compare their histories and their clocks
  *   4  records have the compact format; once a site writes it, no node can go back (ingest/log-format.ts)
- *   5  the node that a third-party device is connected to stores its states (links/plain/stored-states.ts);
+ *   5  the node that a third-party device is connected to stores its states (host/gateway/devices/plain/stored-states.ts);
  *      closed periods of the history are files, its ranges can be replaced, and no node can go back
  */
 import type { StateStore } from "../../../store/state-store.ts";

@@ -1,7 +1,7 @@
 /**
  * Each kind of message, and how a gateway takes it. What a numbered kind does to the state and what is
  * forwarded of it stand in tables by the same kinds (state/apply-message.ts,
- * features/forwarding/forwarder-message.ts), so a new kind does not compile before each of them knows it.
+ * host/gateway/services/forwarding/forwarder-message.ts), so a new kind does not compile before each of them knows it.
  */
 import type { Message } from "../../../../protocols/messages.generated.ts";
 

@@ -1,5 +1,5 @@
 /**
- * The hops of one message, as one box sees them; features/traces/types.ts draws how they follow each other.
+ * The hops of one message, as one box sees them; host/model/service/traces.ts draws how they follow each other.
  */
 import { type MessageId, spanIdOf, traceIdOf } from "../../../../protocols/trace.ts";
 import type { Hop, KeepReason, Span, Trace, TraceSummary } from "../../../model/service/traces.ts";

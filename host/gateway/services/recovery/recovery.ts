@@ -4,7 +4,7 @@
  *   kind      done by                         its limit                             default
  *   app       app-restarts.ts                 three tries a day                     off
  *   link      links/reopening.ts              back-off up to 10 s                   on
- *   plugin    links/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
+ *   plugin    host/gateway/devices/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
  *   takeover  host/cluster/ownership          not before the box's lease has ended  always
  */
 import { TardigradeError } from "../../../../protocols/error.ts";

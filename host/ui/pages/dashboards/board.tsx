@@ -6,10 +6,10 @@ import { counted } from "../../format.ts";
 import { useAnswer } from "../../forms/parts.tsx";
 import { useRoute } from "../../route.ts";
 import { useStore } from "../../store.ts";
-import { Surroundings, useTagsOf } from "../../surroundings.tsx";
 import { automaticDashboard } from "./automatic.ts";
 import { CardView } from "./card.tsx";
 import { Directory } from "./directory.ts";
+import { Surroundings, useTagsOf } from "./surroundings.tsx";
 
 export const PATH = "api/dashboards";
 /** A card repeats this often, and a button adds as many again. Nobody can press one on a wall. */

@@ -6,12 +6,12 @@ import { useAction } from "../../action.ts";
 import { Choice, DeviceField, Failure } from "../../components/fields.tsx";
 import { wordsOf } from "../../format.ts";
 import { store } from "../../store.ts";
-import { useTagsOf } from "../../surroundings.tsx";
 import { automaticItems, itemKey } from "./automatic.ts";
 import { absenceText } from "./board.tsx";
 import { CardView, hoursText, labelOfItem } from "./card.tsx";
 import type { Directory } from "./directory.ts";
 import { offersFor, sourceText } from "./offers.ts";
+import { useTagsOf } from "./surroundings.tsx";
 
 const HOURS = [1, 6, 24, 96, 168, 336, 720];
 const ONE_DEVICE = "one device";

@@ -8,11 +8,11 @@ import { counted } from "../../format.ts";
 import { Form } from "../../forms/form.tsx";
 import { Remove } from "../../forms/parts.tsx";
 import type { Schema } from "../../forms/values.ts";
-import { Surroundings } from "../../surroundings.tsx";
 import { withKeys } from "./board.tsx";
 import { CardForm, movedUp } from "./card-form.tsx";
 import type { Directory } from "./directory.ts";
 import { sourceText } from "./offers.ts";
+import { Surroundings } from "./surroundings.tsx";
 import { titleOf } from "./tile.tsx";
 import { TileForm } from "./tile-form.tsx";
 

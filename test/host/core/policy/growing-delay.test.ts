@@ -51,7 +51,7 @@ test("the host doubles no delay by hand", () => {
     );
   expect(found.sort(), "Use growingDelayMs() or createBackoff() from host/core/policy.").toEqual([
     // This is the length of a range of the history, and no delay.
-    "gateway/features/expressions/stored-samples.ts: if (piece.points.length < PIECE.fewPoints) pieceMs *= PIECE.growth;",
+    "gateway/control/expressions/stored-samples.ts: if (piece.points.length < PIECE.fewPoints) pieceMs *= PIECE.growth;",
     // This is a limit on how long a computation runs, and nothing waits for it.
     "io/deadline.ts: for (let timeout = Math.ceil(cpuMs / 2); ; timeout *= 2) {",
   ]);

@@ -6,10 +6,10 @@ import { loadConfig } from "../../../../../host/config/load.ts";
 import { nativeFormat, type UplinkFormat } from "../../../../../host/gateway/services/forwarding/format.ts";
 import { uplinkMessage } from "../../../../../host/gateway/services/forwarding/forwarder-message.ts";
 import { ResponseQueue } from "../../../../../host/gateway/services/forwarding/live/response-queue.ts";
-import { thingsboardFormat } from "../../../../../host/gateway/services/forwarding/presets/thingsboard.ts";
 import { divided } from "../../../../../host/gateway/services/forwarding/shared-forwarder.ts";
 import { AnswerWatch } from "../../../../../host/io/mqtt/answer-watch.ts";
 import { Pacer } from "../../../../../host/io/mqtt/pacer.ts";
+import { thingsboardFormat } from "../../../../../host/server/uplink/presets/thingsboard.ts";
 import { SimulatedClock } from "../../../../../host/simulation/machine/clock.ts";
 
 const parsed = (payload: Uint8Array) => JSON.parse(new TextDecoder().decode(payload));

@@ -2,10 +2,16 @@
  * ThingsBoard's gateway API (https://thingsboard.io/docs/reference/gateway-mqtt-api). ThingsBoard identifies
  * a value by its device, key and time, so a repeated message changes nothing there.
  */
-import { parseObject } from "../../../../model/outside-values.ts";
-import type { AlertView } from "../../../../model/service/alerts.ts";
-import { halves, type IncomingRequest, type Publish, type UplinkFormat } from "../format.ts";
-import type { UplinkMessage } from "../forwarder-message.ts";
+
+import {
+  halves,
+  type IncomingRequest,
+  type Publish,
+  type UplinkFormat,
+} from "../../../gateway/services/forwarding/format.ts";
+import type { UplinkMessage } from "../../../gateway/services/forwarding/forwarder-message.ts";
+import { parseObject } from "../../../model/outside-values.ts";
+import type { AlertView } from "../../../model/service/alerts.ts";
 
 const TELEMETRY = "v1/gateway/telemetry";
 const OWN_TELEMETRY = "v1/devices/me/telemetry";

@@ -1,9 +1,9 @@
 /** What a dashboard needs to know about the page that shows it. */
 import { createContext } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
-import type { Card } from "../model/dashboards/schemas.ts";
-import { every } from "./clock.ts";
-import { TileView } from "./pages/dashboards/tile.tsx";
+import type { Card } from "../../../model/dashboards/schemas.ts";
+import { every } from "../../clock.ts";
+import { TileView } from "./tile.tsx";
 
 const READ_AGAIN_MS = 15_000;
 

@@ -3,7 +3,7 @@
  * behind it, and requests are direct methods
  * (https://learn.microsoft.com/azure/iot/iot-mqtt-connect-to-iot-hub).
  */
-import { nativeFormat, type UplinkFormat } from "../format.ts";
+import { nativeFormat, type UplinkFormat } from "../../../gateway/services/forwarding/format.ts";
 
 const METHOD = /^\$iothub\/methods\/POST\/([^/]+)\/\?\$rid=([^&/+#]+)/;
 
