@@ -2,9 +2,11 @@
  * An instance's /metrics. Those about sites and alerts come from the database, so all instances show the
  * same.
  */
+
+import type { ProcessProbe } from "../io/machine/process-probe.ts";
 import { counter, gauge, type MetricRow } from "../io/metric-rows.ts";
 import { METRICS } from "../observe/metric-table.ts";
-import { createMetrics, type Metrics, type ProcessProbe } from "../observe/metrics.ts";
+import { createMetrics, type Metrics } from "../observe/metrics.ts";
 import type { Query } from "./database.ts";
 import { IS_SILENT } from "./site-watch.ts";
 

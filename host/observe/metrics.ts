@@ -12,6 +12,7 @@
 import { Counter, Gauge, Histogram, Registry, type Summary } from "prom-client";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Core } from "../core/core.ts";
+import type { ProcessProbe } from "../io/machine/process-probe.ts";
 import type { MetricKind, MetricRow } from "../io/metric-rows.ts";
 import type { Clock, Dispose, Meter } from "../io/seams.ts";
 import { LatencyWindow } from "./latency-window.ts";
@@ -26,22 +27,6 @@ const SHARES = [0.5, 0.9, 0.99];
 const BUCKETS_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 30];
 
 type Labels = Readonly<Record<string, string>>;
-
-/** What a process tells about itself; host/io has the real one. */
-export interface ProcessProbe {
-  /** Called once a scrape; delay and utilization are those since the call before. */
-  sample(): {
-    readonly residentBytes: number;
-    readonly heapUsedBytes: number;
-    /** Processor time since the process began. */
-    readonly cpuSeconds: number;
-    readonly eventLoopUtilization: number;
-    readonly eventLoopDelayP99Seconds: number;
-    /** Absent where the system does not tell. */
-    readonly openFiles?: number;
-    readonly openFilesMax?: number;
-  };
-}
 
 /** One series of a summary: quantiles of values that were counted elsewhere. */
 export interface SummarySample {

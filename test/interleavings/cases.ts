@@ -7,13 +7,8 @@ import {
   describeVerdict,
   type Model,
 } from "../../host/simulation/workloads/linearizability/checker.ts";
-import {
-  type MapInput,
-  mapModel,
-  type QueueInput,
-  sequenceModel,
-} from "../../host/simulation/workloads/linearizability/models.ts";
 import { ERRORS } from "../../protocols/table.ts";
+import { type MapInput, mapModel, type QueueInput, sequenceModel } from "../support/lockfree/models.ts";
 import type { Value } from "./arithmetic.ts";
 import type { Call, Outcome, Search } from "./explore.ts";
 import type { Program, Step } from "./thread.ts";

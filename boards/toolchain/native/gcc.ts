@@ -1,22 +1,16 @@
-/**
- * Images by way of C and arm-none-eabi-gcc: bases, which users get prebuilt, and apps as a second opinion on
- * our own compiler. Same input, same bytes.
- */
+/** Builds the bases, which users get prebuilt, with arm-none-eabi-gcc. The same input gives the same bytes. */
 
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import type { BuiltApp, BuiltSystem } from "../build.ts";
+import type { BuiltSystem } from "../build.ts";
 import { cached, digestOf } from "../cache.ts";
 import { TOOLCHAIN_DIGEST } from "../own-digest.ts";
 import { chipFlags, sealBoot2 } from "./chip.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
 import {
-  type AbiEntry,
   abiEntries,
   type BaseKind,
-  baseKindOf,
   isExtended,
   isUpdatable,
   portFolder,
@@ -31,15 +25,7 @@ import {
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
 } from "./module.ts";
-import {
-  baseAddresses,
-  baseRegion,
-  dataDefines,
-  type NativeImage,
-  placeOf,
-  sealApp,
-  updateDefines,
-} from "./slot.ts";
+import { baseRegion, dataDefines, type NativeImage, placeOf, updateDefines } from "./slot.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools, type CrossTools, run } from "./tools.ts";
 
@@ -67,7 +53,7 @@ export const LDFLAGS = [
 /** Rings of UART1, where it is the console. */
 const CONSOLE = { CONSOLE_IN_BYTES: 32, CONSOLE_OUT_BYTES: 128 };
 /** Small, seldom used functions that each image has itself; the base's jump table has the rest. */
-const ROUNDING = ["float-pack.c", "float-round.c"];
+export const ROUNDING = ["float-pack.c", "float-round.c"];
 export const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "integer.c"];
 /** Offset in RAM of what every updatable base retains. */
 const RETAINED_AT = 0xc000;
@@ -171,114 +157,6 @@ export async function buildBase(
     ramBytes: ramBytes(nm, symbols.RAM_ADDRESS, "ram_end") + (takesUpdates ? arenaBytes : 0),
     sizes,
   };
-}
-
-export async function buildAppWithGcc(board: NativeDefinition, app: BuiltApp): Promise<NativeImage> {
-  const tools = await armTools();
-  const { ram } = board;
-  const place = placeOf(board);
-  const defines = {
-    ABI_ENTRIES: abiEntries(baseKindOf(app.wasm)).length,
-    APP_ARENA_BYTES: app.arenaBytes,
-    APP_CAPABILITIES: app.capabilities,
-    APP_NAME: JSON.stringify(app.manifest.name),
-    APP_VERSION: JSON.stringify(app.manifest.version),
-  };
-  const key = digestOf([
-    "app",
-    tools.version,
-    JSON.stringify([CFLAGS, LDFLAGS, defines, place.symbols]),
-    app.wasm,
-    TOOLCHAIN_DIGEST,
-    ...sources(["common", "cortex-m0plus", "wasm", board.port]),
-  ]);
-  const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {
-    await translated(folder, app.wasm, {
-      module: "app",
-      arenaBytes: app.arenaBytes,
-      arenaSection: ".noinit.app",
-      clearedBytes: app.arenaBytes,
-      checked: true,
-    });
-    await writeAbi(board, folder, abiEntries());
-    const arithmetic = ROUNDING.map((name) => join(portFolder(), "cortex-m0plus", name));
-    await linkApp(board, tools, folder, ["app.c", ...arithmetic], defines);
-  })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];
-  return {
-    offset: place.slot.offset,
-    bytes: bin,
-    flashBytes: bin.length,
-    ramBytes: ramBytes(nm, place.symbols.RAM_ADDRESS, "ram_end"),
-    sizes: sizesOf(new TextDecoder().decode(nm), "app", app.names, ram),
-  };
-}
-
-/** Names of the base's functions at the addresses of its jump table. */
-async function writeAbi(
-  board: NativeDefinition,
-  folder: string,
-  entries: readonly AbiEntry[],
-): Promise<void> {
-  const addresses = baseAddresses(board);
-  const lines = entries.flatMap(({ name }) => [
-    `.global ${name}`,
-    `.type ${name}, %function`,
-    `.thumb_set ${name}, 0x${addresses.get(name)?.toString(16)} + 1`,
-  ]);
-  await writeFile(join(folder, "abi.s"), `.syntax unified\n.thumb\n${lines.join("\n")}\n`);
-}
-
-/** Links an app's image with its header, and writes length and CRC into it. */
-async function linkApp(
-  board: NativeDefinition,
-  tools: CrossTools,
-  folder: string,
-  inputs: readonly string[],
-  defines: Readonly<Record<string, string | number>>,
-  flags: readonly string[] = [],
-): Promise<void> {
-  const all = [...inputs, "abi.s", join(portFolder(), "common/app-image.c")];
-  const script = join(portFolder(), "cortex-m0plus/app.ld");
-  await link(tools, folder, all, script, defines, placeOf(board).symbols, flags);
-  const image = await readFile(join(folder, "image.bin"));
-  sealApp(image);
-  await writeFile(join(folder, "image.bin"), image);
-}
-
-/**
- * An app written in C: an image as any other, without a sandbox and with the compiler's own arithmetic. What
- * our code is measured beside; users' apps are never built so.
- */
-export async function buildPeer(
-  board: NativeDefinition,
-  options: {
-    readonly source: string;
-    readonly arenaBytes: number;
-    readonly capabilities: number;
-    readonly flags: readonly string[];
-  },
-): Promise<NativeImage> {
-  const tools = await armTools();
-  const folder = await mkdtemp(join(tmpdir(), "tardigrade-peer-"));
-  try {
-    await writeAbi(
-      board,
-      folder,
-      abiEntries("small").filter(({ name }) => name.startsWith("tardi_") || name === "app_trap"),
-    );
-    const defines = {
-      ABI_ENTRIES: abiEntries("small").length,
-      APP_ARENA_BYTES: options.arenaBytes,
-      APP_CAPABILITIES: options.capabilities,
-      APP_NAME: '"peer"',
-      APP_VERSION: '"1.0.0"',
-    };
-    await linkApp(board, tools, folder, [options.source], defines, options.flags);
-    const bytes = Uint8Array.from(await readFile(join(folder, "image.bin")));
-    return { offset: placeOf(board).slot.offset, bytes, flashBytes: bytes.length, ramBytes: 0, sizes: [] };
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
 }
 
 /** Compiles and links `inputs` to image.elf and image.bin, and lists its symbols in nm.txt. */

@@ -4,7 +4,7 @@ import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { dataRegions, type FlashRegion, type NativeDefinition } from "../../definitions/definition.ts";
 import type { SpareStack } from "../compiler/thumb/compile.ts";
-import { CHIPS, jumpTableAt } from "./chip.ts";
+import { jumpTableAt } from "./chip.ts";
 import { abiEntries, type BaseKind, isExtended, isUpdatable } from "./module.ts";
 import type { SymbolSize } from "./stats.ts";
 
@@ -19,9 +19,6 @@ export interface NativeImage {
 }
 
 export type FlashPart = Pick<NativeImage, "offset" | "bytes">;
-
-/** Offset of a Pico's base behind boot2. */
-export const IMAGE_AT = CHIPS.rp2040.boot2Bytes;
 /** Bytes of one entry of the jump table (jump-table.h). */
 export const ENTRY_BYTES = 12;
 /** The four instructions with which every entry begins. */

@@ -6,7 +6,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { CallScope, ExecuteOptions, Work } from "./call.ts";
 import { contextOfNow } from "./context.ts";
 import { type Observable, Reporter } from "./events.ts";
-import { Latency, SPAN_MS_MAX, span } from "./latency.ts";
+import { Latency, span } from "./latency.ts";
 import { COMMON, checkOptions, type Kinds } from "./options.ts";
 import {
   argument,
@@ -19,8 +19,6 @@ import {
   type PolicySeams,
 } from "./policy.ts";
 import { type PolicyTimers, timersOf } from "./timers.ts";
-
-export const TIMEOUT_MS_MAX = SPAN_MS_MAX;
 
 export interface AdaptiveTimeout {
   /** The latency quantile on which the timeout is based, from 0.001 to 0.999. Default 0.99. */

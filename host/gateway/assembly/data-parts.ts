@@ -150,15 +150,15 @@ function dispatcherOf(
   devices: Devices,
 ): (all: readonly Applied[], isOwn: boolean) => void {
   return (all, isOwn) => {
-    features.stored(all);
-    if (!ownership.isShared) return isOwn ? features.applied(all) : features.copied(all);
+    features.tell("stored", all);
+    if (!ownership.isShared) return isOwn ? features.tell("applied", all) : features.tell("copied", all);
     const oldestMs = clock.wallMs() - CURRENT_MS;
     const isActedOn = (one: Applied): boolean =>
       one.type === "readings" && devices().isProxied(one.row.id)
         ? ownership.serves(one.row.id) && (isOwn || (one.readings.at(-1)?.timeMs ?? 0) > oldestMs)
         : isOwn;
     const [acted, watched] = [all.filter(isActedOn), all.filter((one) => !isActedOn(one))];
-    if (isOwn || acted.length > 0) features.applied(acted);
-    if (watched.length > 0) features.copied(watched);
+    if (isOwn || acted.length > 0) features.tell("applied", acted);
+    if (watched.length > 0) features.tell("copied", watched);
   };
 }

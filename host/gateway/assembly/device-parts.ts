@@ -60,7 +60,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     onOverdue: (device) => ingest.askForSignOfLife(device),
     onChange: (device, deviceState) => {
       meter.gauge("tardigrade_devices_online", presence.onlineCount);
-      features.presence(device, deviceState);
+      features.tell("presence", device, deviceState);
     },
   });
   const links: DeviceLinks = serialLinks(options.serial, {
@@ -93,7 +93,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),
-    onObserved: (device, observation) => features.observed(device, observation),
+    onObserved: (device, observation) => features.tell("observed", device, observation),
     onError: (error) => failed("proxies", error),
   });
   const all: DeviceParts = {
@@ -209,10 +209,10 @@ function ingestOf(
     alive: (device) => devices().presence.alive(device),
     sampling: (device) => tracer?.sampling(device),
     opened: (device) => {
-      if (ownership.serves(device)) features.greeted(device);
+      if (ownership.serves(device)) features.tell("greeted", device);
     },
-    unwelcomed: (device, hello) => features.unwelcomed(device, hello),
-    notify: (device, message) => features.message(device, message),
+    unwelcomed: (device, hello) => features.tell("unwelcomed", device, hello),
+    notify: (device, message) => features.tell(message.kind, device, message as never),
     isFirmwareNews: (device, status) => isFirmwareNews(row(device), status),
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,

@@ -33,6 +33,6 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     failureOf: (device, commandId) => links.failureOf(device, commandId),
     write: (device, write) => proxies.write(device, write),
     isCabled: (device) => links.isCabled(device),
-    commanded: (device, name) => features.commanded(device, name),
+    commanded: (device, name) => features.tell("commanded", device, name),
   } satisfies GatewayHost & Record<string, unknown>;
 }

@@ -130,7 +130,7 @@ async function start(
     takeSessions();
   };
   const { version, machine } = options;
-  const sitePresence = new SitePresence(clock, (device) => features.presenceElsewhere(device));
+  const sitePresence = new SitePresence(clock, (device) => features.tell("presenceElsewhere", device));
   const queries = new Queries({ ...parts, site, clock, version, machine, sitePresence });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
@@ -149,10 +149,10 @@ async function start(
     onGained: () => {
       storing.tick();
       proxies.gained();
-      features.ownershipGained();
+      features.tell("ownershipGained");
     },
     ...(copies === undefined ? {} : { level: () => level() }),
-    onHandedOver: (device, error) => features.handedOver(device, error),
+    onHandedOver: (device, error) => features.tell("handedOver", device, error),
   });
   const host = featureHost(options, parts, queries, operations);
   const builtIns = await loadBuiltIns();
@@ -166,7 +166,7 @@ async function start(
     log.onState((state) => storageAlerts.full("log", state === "full")),
     log.onFatal(parts.ended),
     () => queries.longReads.close(),
-    every(TICK_MS, clock, () => features.tick()),
+    every(TICK_MS, clock, () => features.tell("tick")),
   );
   storageAlerts.full("log", log.state === "full");
   await storageAlerts.damage(log, savedEnd);
@@ -238,7 +238,7 @@ async function close(parts: Parts, disposers: readonly Dispose[]): Promise<void>
   await log.close();
   await stamps.close();
   await projection.close();
-  parts.features.closed();
+  parts.features.tell("closed");
   parts.life.isOver = true;
   parts.discards.close();
   monitor.close();

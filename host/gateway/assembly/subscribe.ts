@@ -14,14 +14,14 @@ export async function subscribe(
   const inbox = new Inbox({
     ...{ site, clock, monitor, audit, isProxied },
     receive: (device, payload) =>
-      isWifiAnswer(payload) ? features.wifiAnswered(device, payload) : receive(device, payload),
+      isWifiAnswer(payload) ? features.tell("wifiAnswered", device, payload) : receive(device, payload),
     serves: (device) => ownership.serves(device),
     takes: (device, delivery) => storing.takesFromBoard(device, delivery),
     isShedding: () => storing.isShedding,
     availability: (device, word) => presence.hint(device, word),
     patch: (device, patch, by) => queries.answers.setDesired(device, patch, { by }),
-    get: (device) => features.stateWanted(device),
-    request: (delivery) => features.request(delivery),
+    get: (device) => features.tell("stateWanted", device),
+    request: (delivery) => features.tell("request", delivery),
     refused: () => {
       ingest.totals.refused += 1;
     },
@@ -37,7 +37,7 @@ export async function subscribe(
       return monitor.raise("broker", { code: "BROKER_UNREACHABLE", message });
     }
     monitor.clear("broker");
-    features.brokerUp();
+    features.tell("brokerUp");
     ingest.askHellos((device) => ownership.serves(device));
   };
   let isKnown = false;

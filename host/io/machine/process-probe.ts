@@ -5,20 +5,22 @@ import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 /** Finer resolutions wake the process more often: 20 times a second costs 0.1 % of a core. */
 const DELAY_RESOLUTION_MS = 100;
 
-export interface SystemProbe {
+export interface ProcessProbe {
+  /** Called once a scrape; delay and utilization are those since the call before. */
   sample(): {
     readonly residentBytes: number;
     readonly heapUsedBytes: number;
+    /** Processor time since the process began. */
     readonly cpuSeconds: number;
     readonly eventLoopUtilization: number;
     readonly eventLoopDelayP99Seconds: number;
+    /** Absent where the system does not tell. */
     readonly openFiles?: number;
     readonly openFilesMax?: number;
   };
-  close(): void;
 }
 
-export function systemProbe(): SystemProbe {
+export function systemProbe(): ProcessProbe & { close(): void } {
   const delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
   let before = performance.eventLoopUtilization();
   return {

@@ -4,8 +4,6 @@ import type { OddOne } from "../../insight/outliers/odd-ones.ts";
 import type { Point } from "../../insight/outliers/points.ts";
 import type { KnobValue, Trial } from "../../insight/tuner.ts";
 
-/** From what depends on others to what others depend on. */
-export const PART_KINDS = ["device", "place", "link", "box", "service"] as const;
 export const PART_STATES = ["ok", "unknown", "degraded", "failed"] as const;
 
 export interface Part {

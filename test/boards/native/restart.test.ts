@@ -6,8 +6,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { buildPeer } from "../../../boards/toolchain/native/gcc.ts";
 import { CAPABILITIES, ERRORS, RESET_REASONS } from "../../../protocols/table.ts";
+import { buildPeer } from "../../support/boards/gcc-apps.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { posixTarget } from "../../support/boards/posix-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";

@@ -7,10 +7,11 @@ import { type FlashOperation, NorFlash } from "../../../boards/simulators/pico/f
 import { buildSystem } from "../../../boards/toolchain/build.ts";
 import { buildBase } from "../../../boards/toolchain/native/gcc.ts";
 import { baseImage } from "../../../boards/toolchain/native/image.ts";
-import { IMAGE_AT, updateRegions } from "../../../boards/toolchain/native/slot.ts";
+import { updateRegions } from "../../../boards/toolchain/native/slot.ts";
 import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
+import { IMAGE_AT } from "../../support/boards/gcc-apps.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/gateway/serial-world.ts";
 import { byTier, drawVariants, IS_HUNT, seedOr } from "../../support/tier.ts";

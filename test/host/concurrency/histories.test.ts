@@ -13,7 +13,7 @@ import {
   type Model,
   type Operation,
 } from "../../../host/simulation/workloads/linearizability/checker.ts";
-import { mapModel, sequenceModel } from "../../../host/simulation/workloads/linearizability/models.ts";
+import { mapModel, sequenceModel } from "../../support/lockfree/models.ts";
 import { PAIR } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
 import { byTier, seedOr } from "../../support/tier.ts";

@@ -3,7 +3,6 @@ import { EventEmitter } from "node:events";
 import { threadId } from "node:worker_threads";
 import { describe, expect, test } from "vitest";
 import { attach, channel, select, sharedChannels, trySelect } from "../../../host/exports/channels.ts";
-import { sequenceModel } from "../../../host/simulation/workloads/linearizability/models.ts";
 import { JOBS } from "../../support/concurrency/jobs.ts";
 import {
   code,
@@ -14,6 +13,7 @@ import {
   sharedWords,
   startJob,
 } from "../../support/concurrency/rig.ts";
+import { sequenceModel } from "../../support/lockfree/models.ts";
 import { settle } from "../../support/manual-clock.ts";
 
 const shared = (capacity = 0) =>

@@ -17,8 +17,9 @@ import { compileThumb } from "../../../boards/toolchain/compiler/thumb/compile.t
 import { compilePlacedThumb2, type PlacedCode } from "../../../boards/toolchain/compiler/thumb2/placed.ts";
 import { INSTANTIATE } from "../../../boards/toolchain/compiler/units.ts";
 import { baseImage } from "../../../boards/toolchain/native/image.ts";
-import { baseAddresses, IMAGE_AT, placeOf } from "../../../boards/toolchain/native/slot.ts";
+import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
 import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
+import { IMAGE_AT } from "../boards/gcc-apps.ts";
 import type { Loaded, LoadModule } from "./loaded.ts";
 
 const PICO = boardNamed("pico") as NativeDefinition;

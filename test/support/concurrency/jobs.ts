@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { attach as attachChannels, type SharedChannels } from "../../../host/exports/channels.ts";
 import { attach, type SharedVariables, type Variable } from "../../../host/exports/stm.ts";
 import type { Operation } from "../../../host/simulation/workloads/linearizability/checker.ts";
-import type { QueueInput, QueueOutput } from "../../../host/simulation/workloads/linearizability/models.ts";
+import type { QueueInput, QueueOutput } from "../lockfree/models.ts";
 
 type Cells = SharedVariables<{ cells: number[] }>["handle"];
 type Pipes = SharedChannels<{ there: number; back: number }>["handle"];

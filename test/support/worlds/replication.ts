@@ -10,11 +10,7 @@ import {
   checkLinearizability,
   type Operation,
 } from "../../../host/simulation/workloads/linearizability/checker.ts";
-import {
-  type RegisterInput,
-  type RegisterOutput,
-  registerModel,
-} from "../../../host/simulation/workloads/linearizability/models.ts";
+import { type RegisterInput, type RegisterOutput, registerModel } from "../lockfree/models.ts";
 import { Cluster, type Machine, type Member, MODES, type Mode } from "../replication/cluster.ts";
 
 type Value = number | readonly number[];

@@ -78,9 +78,6 @@ export function shownStamp(own: bigint | undefined, ofRecord: bigint): ShownStam
 
 const HEAD_BYTES = 20;
 const COMPACT_HEAD_BYTES = 12;
-/** A hello can report two gaps: what a power cut took, and what is missing before the oldest message. */
-export const HELLO_GAPS_MAX = 2;
-
 const NOTHING = new Uint8Array(0);
 const writer = new CompactWriter();
 const decoder = new TextDecoder("utf-8", { fatal: true });

@@ -34,7 +34,7 @@ export interface StateRange {
 }
 
 export interface StateChanges {
-  /** The value just before the range, or null if it is unknown. stateAt() says since when it has held. */
+  /** The value just before the range, or null if it is unknown. */
   readonly initial: Value | null;
   /** The oldest is first. */
   readonly changes: readonly StateChange[];
@@ -61,17 +61,6 @@ export function stateChanges(
       .map(({ timeMs, value }) => ({ timeMs, value: decode(value) })),
     ...(nextMs !== undefined && { nextMs }),
   };
-}
-
-/** Returns the value that a state had at a time, and when it changed to that value. */
-export function stateAt(
-  source: StateHistorySource,
-  row: RecordedDevice,
-  state: string,
-  timeMs: number,
-): StateChange | undefined {
-  const [newest] = changesBefore(source, row, state, Math.floor(timeMs) + 1);
-  return newest;
 }
 
 /** Returns the newest changes in a range, and the one that holds at its start. */

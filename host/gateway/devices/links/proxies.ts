@@ -4,11 +4,9 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkDeviceId } from "../../../../protocols/topic.ts";
-import type { Broker, Clock, Logger, Meter, Random } from "../../../io/seams.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
-import type { ErrorReports, Ownership, PresenceSink, VirtualPort } from "../../../model/ports.ts";
+import type { Ownership, PresenceSink, VirtualPort } from "../../../model/ports.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
-import type { Supervisor } from "../../../model/service/recovery.ts";
 import { nextAdapterBoot } from "../../data/ingest/adapter-boots.ts";
 import type { Ingest } from "../../data/ingest/ingest.ts";
 import type { LogAppender } from "../../data/ingest/log-appender.ts";
@@ -48,23 +46,14 @@ interface StoredDevice {
   readonly reported: { readonly version: number; readonly entries: NonNullable<KnownDevice["reported"]> };
 }
 
-export interface ProxiesOptions {
-  readonly site: string;
-  readonly broker: Broker;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly monitor: ErrorReports;
-  readonly supervisor: Supervisor;
-  readonly meter: Meter;
-  readonly logger: Logger;
+type Passed = "site" | "broker" | "clock" | "random" | "monitor" | "supervisor" | "meter" | "logger";
+
+export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "history" | "time"> {
   readonly links: DeviceLinks;
   readonly ingest: Ingest;
   readonly presence: PresenceSink;
   readonly ownership: Ownership;
   readonly storing: Storing;
-  readonly discards: ProxyHost["discards"];
-  readonly history: ProxyHost["history"];
-  readonly time: ProxyHost["time"];
   /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
   readonly slot: () => number;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */

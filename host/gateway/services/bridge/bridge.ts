@@ -6,20 +6,18 @@
 
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
-import { type Audit, audited } from "../../../access/audit.ts";
+import { audited } from "../../../access/audit.ts";
 import { NODES_ONLY } from "../../../access/principal.ts";
 import { heartbeatDue } from "../../../io/heartbeat-clock.ts";
-import type { Broker, Clock, Delivery, Dispose } from "../../../io/seams.ts";
+import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { reported } from "../../../model/group-report.ts";
 import type { ListedOperation } from "../../../model/operations/operation.ts";
 import { type OperationTable, verbsOf } from "../../../model/operations/operation.ts";
 import { codeOf } from "../../../model/ports.ts";
 import type { GroupRun } from "../../../model/service/groups.ts";
-import type { GatewayService } from "../../../model/service/service.ts";
-import type { ErrorMonitor } from "../../data/errors/error-monitor.ts";
 import type { OwnershipGate } from "../../data/storing/ownership-gate.ts";
-import type { Dispatcher, Forwarded } from "../../feature-api/dispatcher.ts";
-import type { Feature } from "../../feature-api/feature.ts";
+import type { Forwarded } from "../../feature-api/dispatcher.ts";
+import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
 import { StateTopics } from "../devices/state-topics.ts";
 import { withoutHarmlessFields } from "./ignored-fields.ts";
 import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
@@ -71,59 +69,43 @@ export const bridge: Feature<
   };
 };
 
+type BridgeParts = Pick<
+  GatewayHost,
+  "site" | "clock" | "broker" | "queries" | "operations" | "monitor" | "audit"
+> & {
+  readonly table: OperationTable;
+  readonly refusesAdminRequests?: boolean;
+  readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
+};
+
 export class Bridge {
-  readonly #site: string;
-  readonly #clock: Clock;
-  readonly #broker: Broker;
-  readonly #queries: GatewayService;
-  readonly #monitor: ErrorMonitor;
-  readonly #audit: Pick<Audit, "add"> | undefined;
-  readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
-  readonly #operations: Dispatcher;
-  readonly #table: OperationTable;
-  readonly #refusesAdminRequests: boolean;
+  readonly #parts: BridgeParts;
   #running = 0;
 
-  constructor(options: {
-    readonly site: string;
-    readonly clock: Clock;
-    readonly broker: Broker;
-    readonly queries: GatewayService;
-    readonly operations: Dispatcher;
-    readonly table: OperationTable;
-    readonly monitor: ErrorMonitor;
-    readonly refusesAdminRequests?: boolean;
-    readonly audit?: Pick<Audit, "add"> | undefined;
-    readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
-  }) {
-    this.#ownership = options.ownership;
-    this.#audit = options.audit;
-    this.#refusesAdminRequests = options.refusesAdminRequests ?? false;
-    this.#site = options.site;
-    this.#clock = options.clock;
-    this.#broker = options.broker;
-    this.#queries = options.queries;
-    this.#operations = options.operations;
-    this.#table = options.table;
-    this.#monitor = options.monitor;
+  constructor(parts: BridgeParts) {
+    this.#parts = parts;
   }
 
   /** A publish on bridge/request/<verb>. Never throws. */
   request(delivery: Delivery): void {
     const { topic, payload } = delivery;
     if (!this.#isAsked(payload)) return;
-    const verb = topic.slice(bridgeTopic(this.#site, "request/").length);
+    const verb = topic.slice(bridgeTopic(this.#parts.site, "request/").length);
     if (!VERB_PATTERN.test(verb)) {
-      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${verbsOf(this.#table).join(", ")}.`;
-      this.#monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
+      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${verbsOf(this.#parts.table).join(", ")}.`;
+      this.#parts.monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
       return;
     }
     // The embedded broker names the sender of every message that does not come from a node.
     const respond = (response: Response): void =>
-      this.#broker.publish(bridgeTopic(this.#site, `response/${verb}`), JSON.stringify(response), {
-        qos: 1,
-        to: delivery.sender ?? NODES_ONLY,
-      });
+      this.#parts.broker.publish(
+        bridgeTopic(this.#parts.site, `response/${verb}`),
+        JSON.stringify(response),
+        {
+          qos: 1,
+          to: delivery.sender ?? NODES_ONLY,
+        },
+      );
     let transaction: unknown;
     let ended: (outcome: string) => void = () => undefined;
     const failed = (error: unknown): void => {
@@ -147,8 +129,8 @@ export class Bridge {
       } finally {
         ended = this.#audited(verb, request, delivery, forwarded);
       }
-      const { request: known, ignored } = withoutHarmlessFields(this.#table, verb, request);
-      const { operation, input: given } = checkedRequest(this.#table, verb, known);
+      const { request: known, ignored } = withoutHarmlessFields(this.#parts.table, verb, request);
+      const { operation, input: given } = checkedRequest(this.#parts.table, verb, known);
       const warning =
         ignored.length > 0 ? `These unknown fields were ignored: ${ignored.join(", ")}.` : undefined;
       const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
@@ -170,23 +152,23 @@ export class Bridge {
   }
 
   #run(operation: ListedOperation, input: Request, by: string, onProgress: (data: unknown) => void): unknown {
-    if (operation.role === "admin" && this.#refusesAdminRequests)
+    if (operation.role === "admin" && this.#parts.refusesAdminRequests)
       throw new TardigradeError(
         "FORBIDDEN",
         `The request "${operation.mqtt.verb}" needs the role admin, and an external broker does not say who sent it. ` +
           "Generate the broker's access list with `tardi device acl`, and then set mqtt.adminRequests to true.",
       );
-    if (!operation.isForGroup) return this.#operations.runHere(operation, input, { by });
+    if (!operation.isForGroup) return this.#parts.operations.runHere(operation, input, { by });
     return reported(
-      this.#clock,
-      (tell) => this.#operations.runHere(operation, input, { by, tell }) as GroupRun,
+      this.#parts.clock,
+      (tell) => this.#parts.operations.runHere(operation, input, { by, tell }) as GroupRun,
       onProgress,
     );
   }
 
   /** A broker can hold a request through a partition. By then its caller has been told that it failed. */
   #beforeDeadline({ role, atOwner }: ListedOperation, input: Request, { node, untilMs }: Forwarded): Request {
-    const lateMs = this.#clock.wallMs() - untilMs;
+    const lateMs = this.#parts.clock.wallMs() - untilMs;
     if (role === "viewer") return input;
     if (lateMs < 0) return atOwner?.within?.(input, -lateMs) ?? input;
     throw new TardigradeError(
@@ -198,25 +180,25 @@ export class Bridge {
 
   /** Requests for a device go to the gateway that serves it, others to the one that speaks for the site. */
   #isAsked(payload: Uint8Array): boolean {
-    if (!this.#ownership.isShared) return true;
+    if (!this.#parts.ownership.isShared) return true;
     try {
       const { device } = parse(payload);
-      if (typeof device === "string") return this.#ownership.serves(device);
+      if (typeof device === "string") return this.#parts.ownership.serves(device);
     } catch {
       // What cannot be read is answered by one.
     }
-    return this.#ownership.isSpokesman;
+    return this.#parts.ownership.isSpokesman;
   }
 
   announce(): void {
     this.#retain("state", "online");
-    this.#retain("info", JSON.stringify(this.#queries.info()));
+    this.#retain("info", JSON.stringify(this.#parts.queries.info()));
     this.devices();
     this.health();
   }
 
   devices(): void {
-    const devices = this.#queries
+    const devices = this.#parts.queries
       .devices({ withoutMetrics: true })
       .map(({ id, state, board, app, version }) => ({ id, state, board, app, version }));
     this.#retain("devices", JSON.stringify(devices));
@@ -227,26 +209,26 @@ export class Bridge {
    * ended: who speaks for the site says that it is not.
    */
   watchState(): Promise<Dispose> {
-    return this.#broker.subscribe(bridgeStateTopic(this.#site), ({ payload }) => {
+    return this.#parts.broker.subscribe(bridgeStateTopic(this.#parts.site), ({ payload }) => {
       if (new TextDecoder().decode(payload.subarray(0, 16)) !== "online") this.#retain("state", "online");
     });
   }
 
   health(): void {
-    this.#retain("health", JSON.stringify(this.#queries.health()));
+    this.#retain("health", JSON.stringify(this.#parts.queries.health()));
   }
 
   /** The last gateway of a site says it, whoever spoke for the site. */
   offline(): void {
-    if (this.#ownership.isLast) this.#publish("state", "offline");
+    if (this.#parts.ownership.isLast) this.#publish("state", "offline");
   }
 
   #retain(path: string, payload: string): void {
-    if (this.#ownership.isSpokesman) this.#publish(path, payload);
+    if (this.#parts.ownership.isSpokesman) this.#publish(path, payload);
   }
 
   #publish(path: string, payload: string): void {
-    this.#broker.publish(bridgeTopic(this.#site, path), payload, { retain: true, qos: 1 });
+    this.#parts.broker.publish(bridgeTopic(this.#parts.site, path), payload, { retain: true, qos: 1 });
   }
 
   /** Writes it down as soon as it is known how it ended. */
@@ -256,13 +238,13 @@ export class Bridge {
     delivery: Delivery,
     forwarded: Forwarded | undefined,
   ): (outcome: string) => void {
-    const { role, isStep } = findOperation(this.#table, verb, request) ?? {};
+    const { role, isStep } = findOperation(this.#parts.table, verb, request) ?? {};
     if (role === "viewer" || isStep) return () => undefined;
     const caller =
       forwarded === undefined
         ? delivery
         : { sender: forwarded.by, address: `${forwarded.from ?? "unknown"} through ${forwarded.node}` };
-    const end = audited(this.#audit, this.#clock, auditEntryOf(caller, verb, request));
+    const end = audited(this.#parts.audit, this.#parts.clock, auditEntryOf(caller, verb, request));
     return (outcome) => end({ outcome });
   }
 
@@ -276,7 +258,7 @@ export class Bridge {
       code === "QUEUE_FULL" ||
       code === "PAYLOAD_OVERSIZE"
     ) {
-      this.#monitor.report(code, { component: "bridge", message });
+      this.#parts.monitor.report(code, { component: "bridge", message });
     }
   }
 }

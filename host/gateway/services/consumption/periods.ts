@@ -15,11 +15,6 @@ const USUAL_COUNT: Readonly<Record<PeriodUnit, number>> = { hour: 24, day: 31, m
 type Zone = string | undefined;
 
 /** Returns the periods that a query names, without those in the future. Throws REQUEST_INVALID. */
-export function periodsOf(...query: Parameters<typeof eachPeriod>): readonly Period[] {
-  return [...eachPeriod(...query)];
-}
-
-/** Works like periodsOf(), one period at a time. */
 export function* eachPeriod(
   zone: Zone,
   { by = "day", from, to }: Pick<ConsumptionQuery, "by" | "from" | "to">,

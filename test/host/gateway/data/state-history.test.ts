@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Gateway } from "../../../../host/gateway/assembly/gateway.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { STATE_WORDS_MAX } from "../../../../host/gateway/data/state/state-codes.ts";
-import { stateAt, stateChanges } from "../../../../host/gateway/data/state/state-history.ts";
+import { changesBefore, stateChanges } from "../../../../host/gateway/data/state/state-history.ts";
 import { recordStates } from "../../../../host/gateway/data/state/state-recording.ts";
 import { History } from "../../../../host/store/history/history.ts";
 import type { DeviceReadings } from "../../../../host/store/history/recent.ts";
@@ -97,8 +97,11 @@ test("changes outlive raw readings, and a state that never changes outlives the 
       { timeMs: 110 * DAY_MS + 5_000, value: false },
     ],
   });
-  expect(stateAt(source, row, "door", 90 * DAY_MS)).toBeUndefined();
-  expect(stateAt(source, row, "mode", 200 * DAY_MS)).toEqual({ timeMs: 121 * DAY_MS, value: "eco" });
+  expect(changesBefore(source, row, "door", 90 * DAY_MS).next().value).toBeUndefined();
+  expect(changesBefore(source, row, "mode", 200 * DAY_MS).next().value).toEqual({
+    timeMs: 121 * DAY_MS,
+    value: "eco",
+  });
   expect(stateChanges(source, row, { state: "mode", fromMs: 130 * DAY_MS, toMs: 200 * DAY_MS })).toEqual({
     initial: "eco",
     changes: [],

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { finish } from "../../../../host/core/steps.ts";
 import { consumptionOf } from "../../../../host/gateway/services/consumption/calculation.ts";
-import { periodsOf } from "../../../../host/gateway/services/consumption/periods.ts";
+import { eachPeriod } from "../../../../host/gateway/services/consumption/periods.ts";
 import type { Clock } from "../../../../host/io/seams.ts";
 import type { MetricMeaning } from "../../../../host/model/device-model.ts";
 import { type ConsumptionQuery, remarksOf } from "../../../../host/model/service/consumption.ts";
@@ -16,6 +16,7 @@ import { GatewayWorld, SITE } from "../../../support/gateway/gateway-world.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
 import { seedsByTier } from "../../../support/tier.ts";
 
+const periodsOf = (...query: Parameters<typeof eachPeriod>) => [...eachPeriod(...query)];
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
 /** With seed 109, a counter wraps in the first hour of a day. */

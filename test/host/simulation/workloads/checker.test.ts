@@ -16,7 +16,7 @@ import {
   type RegisterOutput,
   registerModel,
   sequenceModel,
-} from "../../../../host/simulation/workloads/linearizability/models.ts";
+} from "../../../support/lockfree/models.ts";
 import { publicData } from "../../../support/public-data.ts";
 
 type History = Operation<RegisterInput, RegisterOutput>[];
