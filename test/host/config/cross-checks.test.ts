@@ -183,7 +183,10 @@ test.each([
 });
 
 test("an error names the place of its first problem, and is about authentication only if all are", () => {
-  const errorOf = (text: string) => Promise.try(() => loadConfig(text, "f")).catch((error: unknown) => error);
+  const errorOf = (text: string) =>
+    Promise.resolve()
+      .then(() => loadConfig(text, "f"))
+      .catch((error: unknown) => error);
   return expect(
     Promise.all(["http: { host: a }", "\nhttp: { host: a, port: 1883 }"].map(errorOf)),
   ).resolves.toMatchObject([

@@ -19,9 +19,10 @@ async function searching(families: Family[] = []) {
       if (topicMatches(filter, topic))
         listener(standIn({ topic, payload: Buffer.from(text), retain: false }));
   };
-  const names = async () =>
-    (await clock.settle()) ??
-    [...found].flatMap(([family, all]) => [...all].map((name) => `${family} ${name}`));
+  const names = async () => {
+    await clock.settle();
+    return [...found].flatMap(([family, all]) => [...all].map((name) => `${family} ${name}`));
+  };
   return { clock, search, listeners, publish, names };
 }
 

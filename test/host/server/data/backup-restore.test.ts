@@ -124,9 +124,10 @@ test("a snapshot copies files of any length, except those that are skipped", asy
 test("a mark can be set and removed repeatedly", () => {
   const data = folderWith();
   expect(
-    [true, true, false, false].map(
-      (isSet) => setMark(data, "ran-alone", isSet) ?? hasMark(data, "ran-alone"),
-    ),
+    [true, true, false, false].map((isSet) => {
+      setMark(data, "ran-alone", isSet);
+      return hasMark(data, "ran-alone");
+    }),
   ).toEqual([true, true, false, false]);
 });
 

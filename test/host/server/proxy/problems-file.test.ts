@@ -19,7 +19,10 @@ test("a proxy's problems count once its file is seen to change, and end with the
   const clock = new SimulatedClock();
   const read = problemReader(data, clock);
   const stop = publishProblems(data, () => [PROBLEM], { clock, logger });
-  const after = (ms: number) => clock.advanceSync(ms) ?? read();
+  const after = (ms: number) => {
+    clock.advanceSync(ms);
+    return read();
+  };
   expect([0, 29_999, 1].map(after)).toEqual([undefined, undefined, [PROBLEM]]);
   stop();
   expect([after(2000), readdirSync(data)]).toEqual([[], ["proxy-key.json"]]);
@@ -31,11 +34,12 @@ test.each([
 ])("a file with %j that stays the same for 90 s means %j", (text, ids) => {
   const clock = new SimulatedClock({ startMs: 5 });
   const read = problemReader(folderWith({ [OLD]: text }), clock);
-  expect([0, 89_999, 1].map((ms) => clock.advanceSync(ms) ?? read()?.map(({ id }) => id))).toEqual([
-    undefined,
-    undefined,
-    ids,
-  ]);
+  expect(
+    [0, 89_999, 1].map((ms) => {
+      clock.advanceSync(ms);
+      return read()?.map(({ id }) => id);
+    }),
+  ).toEqual([undefined, undefined, ids]);
 });
 
 test("a proxy writes its file again within a second, and spares that of a later proxy", () => {
@@ -50,7 +54,10 @@ test("a proxy writes its file again within a second, and spares that of a later 
 test("a canary's verdict outlasts a restart, until its canary is gone", async () => {
   const data = folderWith();
   const verdicts = openVerdicts(data, logger);
-  const saved = async () => (await verdicts.written()) ?? ["a", "b"].map(openVerdicts(data, logger).get);
+  const saved = async () => {
+    await verdicts.written();
+    return ["a", "b"].map(openVerdicts(data, logger).get);
+  };
   for (const key of ["a", "b"]) verdicts.set(key, "errors");
   expect(await saved()).toEqual(["errors", "errors"]);
   verdicts.keep(["b"]);

@@ -26,8 +26,10 @@ const [A, B, W] = [member("a"), member("b"), member("w", { isWitness: true })];
 function streamSaying(line: object, heard: string[]) {
   return {
     write: (bytes: Uint8Array) => heard.push(Buffer.from(bytes).toString().trim()),
-    onData: (listener: (bytes: Uint8Array) => void) =>
-      listener(Buffer.from(`${JSON.stringify(line)}\n`)) ?? (() => {}),
+    onData: (listener: (bytes: Uint8Array) => void) => {
+      listener(Buffer.from(`${JSON.stringify(line)}\n`));
+      return () => {};
+    },
     onClose: () => () => {},
     close: () => heard.push("closed"),
   };
@@ -38,7 +40,10 @@ async function site({ files = {}, isRemoved = false } = {}) {
   const clock = new SimulatedClock();
   const store = new MemorySite(clock);
   const coordination = new MemoryCoordination(store, clock);
-  const done = async <T>(work: Promise<T>): Promise<T> => (await clock.advance(50)) ?? work;
+  const done = async <T>(work: Promise<T>): Promise<T> => {
+    await clock.advance(50);
+    return work;
+  };
   await done(Promise.all([A, B, W].map((one) => addMember(coordination, one))));
   const [asked, answer] = [[] as string[], { isRemoved }];
   const port = {

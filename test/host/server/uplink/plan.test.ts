@@ -100,11 +100,12 @@ test("a hub's direct method is a request", () => {
 
 describe("ThingsBoard", () => {
   const format = thingsboardFormat("farm");
+  const SIZE = standIn<Parameters<typeof format.split>[1]>({});
   const message = (body: { type: string } & Record<string, unknown>) =>
     standIn<UplinkMessage>({ type: body.type, device: "d", json: JSON.stringify(body) });
   const json = (payload: Uint8Array) => JSON.parse(Buffer.from(payload).toString());
   const live = (body: Parameters<typeof message>[0]) =>
-    format.live([message(body)]).map(({ topic, payload }) => [topic, json(payload)]);
+    format.live([message(body)], false).map(({ topic, payload }) => [topic, json(payload)]);
 
   test("gets readings by their time, without those that it would refuse", () => {
     const readings = [
@@ -131,9 +132,9 @@ describe("ThingsBoard", () => {
       countPoints("other", payload),
       countPoints(topic, Buffer.from('{"a":[],"b":1}')),
     ]).toEqual([4, 1, 0]);
-    const [half = payload] = format.split(payload) ?? [];
-    const quarters = format.split(half) ?? [];
-    expect(quarters.map((one) => [countPoints(topic, one), format.split(one)])).toEqual([
+    const [half = payload] = format.split(payload, SIZE) ?? [];
+    const quarters = format.split(half, SIZE) ?? [];
+    expect(quarters.map((one) => [countPoints(topic, one), format.split(one, SIZE)])).toEqual([
       [1, undefined],
       [1, undefined],
     ]);

@@ -22,7 +22,12 @@ function site(kinds: readonly SiteFault[], draws: readonly number[], more: objec
     (what: string) =>
     (...args: unknown[]) =>
       void calls.push([what, ...args.map(words)].join(" "));
-  const state = (what: string) => ({ begin: () => say(`${what} begins`)() ?? say(`${what} ends`) });
+  const state = (what: string) => ({
+    begin: () => {
+      say(`${what} begins`)();
+      return say(`${what} ends`);
+    },
+  });
   const nodes = ["n1", "n2"].map((name, at) => ({
     name,
     address: name,

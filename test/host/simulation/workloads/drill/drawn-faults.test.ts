@@ -60,7 +60,10 @@ test.each([1, 2, 3])(
 test("a setting warms the freezer some minutes later", () => {
   const { site, clock, calls, inject } = drillSite();
   const repair = inject("a setting warms the freezer", drawnFaults(loadedDice(0.25)));
-  const after = (ms: number) => clock.advanceSync(ms) ?? site.boards.freezer.shows(4);
+  const after = (ms: number) => {
+    clock.advanceSync(ms);
+    return site.boards.freezer.shows(4);
+  };
   expect([calls, after(MINUTE_MS - 1), after(1)]).toEqual([['desire freezer {"target":250}'], 4, 14]);
   repair();
   expect(after(0)).toBe(4);
@@ -80,8 +83,10 @@ test("a setting makes an app trap, until the board restarts with a corrected app
 test("a neighbour warms in five bursts, and the freezer follows", () => {
   const { site, clock, inject } = drillSite();
   const repair = inject("a neighbour warms the freezer", drawnFaults(loadedDice(0.75)));
-  const after = (ms: number) =>
-    clock.advanceSync(ms) ?? [site.boards["shelf-2"].shows(4), site.boards.freezer.shows(4)];
+  const after = (ms: number) => {
+    clock.advanceSync(ms);
+    return [site.boards["shelf-2"].shows(4), site.boards.freezer.shows(4)];
+  };
   expect([67_500, 1, 149_999, 1, 20 * MINUTE_MS].map(after)).toEqual([
     [4, 4],
     [7, 4],
@@ -139,7 +144,10 @@ test.each([
 ] as const)("with the fault %s, %s shows 5 °C as %j in three minutes", (name, id, shown) => {
   const { site, clock, inject } = drillSite();
   const repair = inject(name);
-  const after = (ms: number) => clock.advanceSync(ms) ?? site.boards[id].shows(5);
+  const after = (ms: number) => {
+    clock.advanceSync(ms);
+    return site.boards[id].shows(5);
+  };
   expect([0, MINUTE_MS, MINUTE_MS].map(after)).toEqual(shown);
   repair();
   expect(after(0)).toBe(5);
