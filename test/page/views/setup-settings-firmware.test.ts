@@ -1,0 +1,462 @@
+// @module-tag own-process
+/** What admins and operators manage: the setup, the settings and the firmware. */
+import "../../support/page/window.ts";
+import { beforeEach, describe, expect, test } from "vitest";
+import { Firmware } from "../../../host/ui/pages/firmware/firmware.tsx";
+import { WaitingBoards } from "../../../host/ui/pages/firmware/waiting-boards.tsx";
+import { Settings } from "../../../host/ui/pages/settings/settings.tsx";
+import { Setup } from "../../../host/ui/pages/setup/setup.tsx";
+import { click, download, fill, go, has, lacks, offered, shows } from "../../support/page/screen.ts";
+import { device, given, inFleet, logInAs, metric, openApi, setStore, show } from "../../support/page/view.ts";
+import {
+  browser,
+  HOUR,
+  hold,
+  isReadEvery,
+  NOW_MS,
+  reads,
+  refusal,
+  SECOND,
+  serve,
+  unreachable,
+  writes,
+} from "../../support/page/window.ts";
+
+const schemaOf = (names: string) => ({
+  properties: Object.fromEntries(names.split(" ").map((name) => [name, {}])),
+});
+const SAVED = { unconfirmed: [] };
+
+async function setup(part: string): Promise<void> {
+  serve({
+    "openapi.json": openApi({
+      "post api/users": schemaOf("name password role sites"),
+      "patch api/users/{id}": schemaOf("role"),
+      "post api/tokens": schemaOf("name"),
+      "post api/site": schemaOf("name"),
+    }),
+  });
+  await go(`#/setup?part=${part}`);
+  await show(Setup);
+}
+
+describe("connecting a device", () => {
+  const discovery = (more: object) =>
+    serve({ "api/discovery": { listeners: [], families: [], refused: [], ...more } });
+
+  test("names the host and the ports that devices can use", async () => {
+    const listener = (port: number, protocol: string, hasTls: boolean, allow = ["devices"]) => ({
+      port,
+      protocol,
+      hasTls,
+      allow,
+    });
+    discovery({
+      broker: { host: "0.0.0.0", port: 8883, hasTls: true },
+      listeners: [
+        listener(1, "mqtt", false, []),
+        listener(2, "mqtt", true),
+        listener(3, "http", false),
+        listener(4, "mqtt", false),
+      ],
+    });
+    await setup("");
+    has("Setup (pressed)[Devices] [Alert rules]");
+    has(`Connect a device Create a password<#/setup?part=access> for the device. In the device's MQTT settings, enter that log-in,
+      the host gateway.test and the port 8883, with TLS. Another vendor's device that has no TLS can use the port 4. The port 3 takes readings by HTTP. A Tardigrade`);
+    has("A device is listed here");
+    lacks("turned away");
+    discovery({ broker: { host: "127.0.0.1", port: 1883 } });
+    await setStore({ session: { role: "admin", authentication: false } });
+    expect(await isReadEvery(2 * SECOND, "api/discovery")).toBe(true);
+    has(
+      "Until then, everybody on this machine is an admin. The broker accepts connections only from this machine.",
+    );
+    has("the host 127.0.0.1 and the port 1883. A Tardigrade");
+    await logInAs("operator");
+    shows("Setup This needs the role admin Ask an admin of this site to make the change.");
+  });
+
+  test("lists refused clients, and reads a family although the restart cuts the answer off", async () => {
+    const families = [
+      { family: "shelly", unread: ["plug"] },
+      { family: "homie", unread: [] },
+      { family: "ttn", unread: [], isRead: true },
+    ];
+    discovery({
+      families,
+      refused: [
+        {
+          address: "h",
+          port: 1,
+          clientId: "c",
+          cause: "No password.",
+          advice: "Run `add`.",
+          count: 2,
+          lastMs: NOW_MS,
+        },
+      ],
+    });
+    await setup("devices");
+    has("Connect a device Connect the device to the external broker");
+    shows(
+      `Shelly Found: plug (primary)[Read] Homie [Read] The Things Stack (good) being read
+      A client at h: No password. Run add. 2 attempts on port 1, last at 2026-03-01 12:00:00, with the client id c`,
+      ".rows, .status",
+    );
+    shows("add", ".rows code");
+    serve({ "POST api/config/families": refusal("X", "Not now.") });
+    await click("Read Homie");
+    shows("Not now.", ".status, .failure");
+    serve({ "POST api/config/families": unreachable });
+    await click("Read Shelly");
+    shows("Waiting for the gateway to restart …", ".status, .failure");
+    expect(writes()[1]).toEqual(["POST api/config/families", { family: "shelly" }]);
+  });
+});
+
+describe("the lists of the configuration", () => {
+  const ROUTE = "PATCH api/config/alerts";
+  const lists = (entries: Record<string, object[]>, names = "name") =>
+    serve({
+      [ROUTE]: SAVED,
+      "api/config/alerts": Object.fromEntries(
+        Object.entries(entries).map(([list, all]) => [list, { schema: schemaOf(names), entries: all }]),
+      ),
+    });
+
+  test("add an entry under a free name, edit one and remove one", async () => {
+    await given({ devices: [device("a", { place: "barn" }), device("b")] });
+    lists({ maintenance: [{ name: "rule", fromTime: "02:00" }] }, "name fromTime place");
+    await setup("maintenance");
+    has("1 window [Add a window] rule From time: 02:00 [Edit] [Remove] Nobody");
+    await click("Add a window");
+    expect([offered("Place"), offered("Name")]).toEqual([["barn"], []]);
+    await click("Save");
+    has("[Add a window] rule From time: 02:00 [Edit] [Remove] The change is saved.");
+    await click("Edit rule");
+    await fill({ Name: "night" });
+    await click("Save");
+    hold(ROUTE);
+    await click("Remove the window rule");
+    lacks("is saved");
+    expect(writes().map(([, body]) => body)).toEqual([
+      { list: "maintenance", entry: { name: "rule-2" } },
+      { list: "maintenance", replaces: "rule", entry: { name: "night", fromTime: "02:00" } },
+      { list: "maintenance", replaces: "rule" },
+    ]);
+    expect(reads("api/config")).toHaveLength(3);
+  });
+
+  test("tell an output from an interlock, and suggest a device's values for a formula", async () => {
+    await given({ devices: [device("a", { metrics: [metric("air-temp", 1)], reported: { fan: true } })] });
+    const holder = [{ name: "x", state: "fan", while: "1 + 1 > 1" }];
+    lists(
+      { automations: [], outputs: holder, interlocks: holder, computed: [], variables: [] },
+      "device formula initial min choices",
+    );
+    await setup("automations");
+    shows(
+      "0 automations [Add an automation] 1 controlled output [Add a controlled output] While 1 + 1 > 1, set fan to on. 1 interlock [Add an interlock] While 1 + 1 > 1, force fan to off.",
+      ".heading, small",
+    );
+    await click("Computed values");
+    await click("Add a computed value");
+    await fill({ Device: "a" });
+    expect([offered("Device"), offered("Formula")]).toEqual([["a"], ["fan", "air_temp"]]);
+    await click("Variables");
+    await click("Add a variable");
+    await fill({ Initial: "5" });
+    shows("Formula Choices", "details label");
+  });
+
+  test("send a test to all receivers", async () => {
+    lists({ receivers: [] });
+    await setup("receivers");
+    for (const [receivers, shown] of [
+      [[], "Add a receiver first."],
+      [
+        [
+          { receiver: "a", ok: true },
+          { receiver: "b", reason: "Refused." },
+        ],
+        "(good) a accepted the test. (bad) b did not get the test: Refused.",
+      ],
+    ] as const) {
+      const answer = hold("POST api/receivers/test");
+      await click("Send a test to all receivers");
+      shows("", '[role="status"]');
+      await answer({ receivers });
+      shows(shown, '[role="status"]');
+    }
+  });
+});
+
+describe("access", () => {
+  const users = [
+    { name: "ann", role: "admin", shownTo: "anonymous" },
+    { name: "b/c", role: "viewer", sites: ["s"], shownTo: "ann" },
+  ];
+  const tokens = [undefined, NOW_MS, NOW_MS + 1].map((expiresMs, at) => ({
+    id: `t${at}`,
+    name: "ci",
+    role: "viewer",
+    expiresMs,
+  }));
+
+  test("begins with the first admin, who is then logged in", async () => {
+    serve({ "POST api/users": {}, "POST api/session": {} });
+    await inFleet(true);
+    await setStore({ session: { role: "admin", authentication: false } });
+    await setup("access");
+    has("for the dashboard and the API. Name {} Password {} (primary)[Create and log in]");
+    await fill({ Name: "ann", Password: "secret" });
+    await click("Create and log in");
+    expect([writes(), reads("fleet")]).toEqual([
+      [
+        ["POST api/users", { name: "ann", password: "secret", role: "admin" }],
+        ["POST api/session", { user: "ann", password: "secret" }],
+      ],
+      ["the whole fleet"],
+    ]);
+  });
+
+  test("lists users, tokens and device passwords, and at a fleet server the users of its file", async () => {
+    serve({
+      "api/access": {
+        users,
+        tokens,
+        devices: [{ id: "d", topics: ["x", "y"] }],
+        suspended: "Paused.",
+        configured: [users[0]],
+      },
+    });
+    await setup("access");
+    has(`Paused. 2 users [Add a user] ann admin [Edit] [Revoke] b/c viewer of s · set by ann [Edit] [Revoke]
+      3 tokens [Add a token] ci viewer · t0 · never expires [Revoke] ci viewer · t1 · expired 2026-03-01 12:00:00 [Revoke]
+      ci viewer · t2 · expires 2026-03-01 12:00:00 [Revoke] 1 device password [Add a device password] d x, y [Revoke]`);
+    await inFleet(true);
+    shows("2 users 3 tokens 1 user in fleet.yaml", "h2");
+  });
+
+  test("shows a new token once, changes a user and revokes one", async () => {
+    serve({
+      "api/access": { users, tokens: [], devices: [] },
+      "POST api/tokens": { ...SAVED, secret: "s3" },
+      "PATCH api/users/b%2Fc": SAVED,
+    });
+    await setup("access");
+    await click("Add a token");
+    await fill({ Name: "ci" });
+    await click("Save");
+    has("[Add a token] The change is saved. Copy the token now. It is not shown again. {s3}");
+    await click("Edit b/c");
+    shows("Role {viewer} (primary)[Save] [Cancel]", "form");
+    await click("Save");
+    await click("Revoke the user ann");
+    has("[Add a user] ann");
+    expect(writes()).toEqual([
+      ["POST api/tokens", { name: "ci" }],
+      ["PATCH api/users/b%2Fc", { role: "viewer" }],
+      ["DELETE api/users/ann", undefined],
+    ]);
+    expect(reads("api/access")).toHaveLength(3);
+  });
+});
+
+test("a backup is saved under the site's name, and a gateway becomes a node that invites others", async () => {
+  serve({
+    "POST api/backups": new Blob(["data"]),
+    "POST api/site": {},
+    "POST api/site/invitations": { command: "tardi join x" },
+  });
+  await given({ info: { site: "home" } });
+  await setup("site");
+  expect(await download("Download a backup")).toEqual(["home-2026-03-01-12-00-00.tar.gz", "data"]);
+  shows("home-2026-03-01-12-00-00.tar.gz has 4 B.", ".status");
+  await click("Make this the first node");
+  has("Waiting for the gateway to restart …");
+  await given({ info: { shared: {} } });
+  await click("Invite a node");
+  has("within a day. {tardi join x}");
+});
+
+describe("the settings", () => {
+  const version = (number: number, state: string, more = {}) => ({
+    number,
+    state,
+    who: "ann",
+    timeMs: NOW_MS,
+    changes: [],
+    ...more,
+  });
+  const versions = (...all: object[]) => serve({ "api/config/versions": { version: 1, versions: all } });
+  beforeEach(() =>
+    serve({
+      "api/config": {
+        settings: [
+          { key: "site", value: "home", from: "file" },
+          { key: "tags", value: ["a"], from: "set" },
+        ],
+      },
+    }),
+  );
+
+  test("have their origins, their history and their differences from the file", async () => {
+    versions(
+      version(2, "taken back", { backTo: 0, reason: { message: "It failed." } }),
+      version(1, "kept", { changes: [{ key: "port", after: 1 }] }),
+    );
+    serve({
+      "api/differences": {
+        differences: [
+          { key: "a", changed: "gateway" },
+          { key: "b", changed: "both" },
+        ],
+      },
+    });
+    await show(Settings);
+    shows(
+      `2 2026-03-01 12:00:00 ann (warned) rolled back rolled back to version 0; It failed. [Roll back to 2]
+      1 2026-03-01 12:00:00 ann current port – → 1 a was changed on the gateway. (warned) b was changed on both sides.
+      site home tardigrade.yaml tags ["a"] set here`,
+      ".status, tbody, ul",
+    );
+    await click("Roll back to 2");
+    await click("Roll back to the configuration file");
+    expect(writes()).toEqual([2, 0].map((one) => ["POST api/config/rollback", { version: one }]));
+  });
+
+  test.each(["waiting", "trial"])(
+    "are set, and read each second while a version is in the state %s",
+    async (state) => {
+      versions();
+      serve({ "PATCH api/config": refusal("X", "Unknown key.") });
+      await show(Settings);
+      shows("Current settings", "h2");
+      has("No setting has been changed yet");
+      await fill({ Key: " port ", Value: "1884" });
+      await click("Set");
+      has("Unknown key.");
+      const answer = hold("PATCH api/config");
+      await fill({ Value: "debug" });
+      await click("Set");
+      shows("", ".status");
+      versions(version(2, state));
+      await answer({});
+      has("The gateway is trying the new settings");
+      expect(writes().map(([, body]) => body)).toEqual([{ set: { port: 1884 } }, { set: { port: "debug" } }]);
+      expect(await isReadEvery(SECOND, "versions")).toBe(true);
+    },
+  );
+});
+
+describe("the firmware", () => {
+  const rollout = (id: number, state: string, more = {}) => ({
+    id,
+    state,
+    firmware: "app 2",
+    target: "tag:t",
+    by: "ann",
+    startedMs: NOW_MS,
+    sinceMs: NOW_MS,
+    watchMs: HOUR,
+    waves: [],
+    problems: [],
+    ...more,
+  });
+
+  test("has open rollouts on top, each with its waves", async () => {
+    const waves = {
+      wave: 1,
+      waves: [{ updated: 1 }, { waiting: 2, failed: 1, trial: 0 }, { untouched: 1 }],
+      waveDevices: [["a"], ["b"]],
+    };
+    const more = {
+      ...waves,
+      reason: "Why.",
+      comparison: { before: "app 1", changes: ["uses GP2"] },
+      problems: [{ device: "b", problem: "Crashed." }],
+    };
+    serve({
+      "api/firmware": {
+        releases: [],
+        rollouts: [rollout(1, "done", { wave: 0, waves: [{}] }), rollout(2, "watching", more)],
+      },
+      "PATCH api/rollouts/2": {},
+    });
+    await show(Firmware);
+    shows(
+      `app 2 to tag:t watching Rollout 2, started 12:00 by ann; this wave is evaluated at 13:00 Why. Compared with app 1, app 2 uses GP2
+      Canary 1 updated a<#/device/a> (current) Wave 2 1 failed, 2 waiting b<#/device/b> and 2 more Wave 3 1 untouched
+      b<#/device/b> Crashed. [pause] [revert] app 2 to tag:t (good) done Rollout 1, started 12:00 by ann Canary [revert]`,
+      ".rollout",
+    );
+    has("No release yet");
+    browser.agrees = false;
+    await click("revert");
+    await click("pause");
+    browser.agrees = true;
+    await click("revert");
+    expect([writes().map(([, body]) => body), reads("api/firmware").length]).toEqual([
+      [{ action: "pause" }, { action: "revert" }],
+      3,
+    ]);
+    expect(await isReadEvery(2 * SECOND, "api/firmware")).toBe(true);
+  });
+
+  test("is uploaded, and rolled out to devices that can be updated", async () => {
+    await given({ devices: [device("a", { firmware: {}, tags: ["t"] }), device("b", { tags: ["u"] })] });
+    const releases = ["1", "2"].map((version) => ({
+      id: `r${version}`,
+      name: "app",
+      version,
+      devices: 1,
+      boards: ["pico"],
+    }));
+    serve({
+      "api/firmware": { releases, rollouts: [] },
+      "POST api/releases": { id: "r2" },
+      "POST api/rollouts": {},
+    });
+    await show(Firmware);
+    has("Releases app 1 runs on 1 device r1, for pico");
+    has(
+      "Add a release {} Release {app 1} To {choose} Watch each wave {10 min} (primary)(disabled)[Roll out]",
+    );
+    expect(offered("To")).toEqual(["choose", "tag:t", "a"]);
+    const file = new Blob(["wasm"]);
+    await fill({ "Add a release": file, To: "tag:t" });
+    await click("Roll out");
+    expect([writes(), reads("api/firmware").length]).toEqual([
+      [
+        ["POST api/releases", file],
+        ["POST api/rollouts", { release: "r2", target: "tag:t", watchMs: 600_000 }],
+      ],
+      3,
+    ]);
+    await logInAs("viewer");
+    has("(disabled)[Roll out] Your role");
+  });
+
+  test("has new boards accepted or refused", async () => {
+    const board = (id: string, standing: string) => ({
+      device: id,
+      standing,
+      key: `${id}0123456789abcdefgh`,
+    });
+    serve({
+      "api/enrolment": { boards: [board("a", "waiting"), board("b", "waiting"), board("b", "accepted")] },
+      "PATCH api/enrolment": {},
+    });
+    await show(WaitingBoards);
+    shows(
+      "a key a0123456789abcde [Accept] [Refuse] b key b0123456789abcde would replace the existing board with that name [Accept] [Refuse]",
+      "li",
+    );
+    serve({ "api/enrolment": { boards: [] } });
+    await click("Refuse a");
+    expect(writes()).toEqual([["PATCH api/enrolment", board("a", "revoked")]]);
+    shows("");
+  });
+});
