@@ -243,6 +243,12 @@ test.each([
   ]);
 });
 
+test("a closed sender sends nothing", () => {
+  const { publish, flows } = sender();
+  flows.close();
+  expect(publish(1)).toBe("");
+});
+
 test("a sender that is acquitted forgets which size was refused", () => {
   const { publish, rec, flows } = sender();
   expect([publish(9), rec(1, 0x95)]).toEqual(["P1", "empty"]);

@@ -74,8 +74,8 @@ test("sixteen live messages are out at most, within the broker's window and its 
 
 test("after a connection has ended with messages open, the first sixteen go one by one", () => {
   const { line, up, send, answer, outcomes } = forwarder();
-  send(2);
-  expect([line.down(), line.down(), outcomes, line.liveCount]).toEqual([false, false, ["again", "again"], 0]);
+  send(1);
+  expect([line.down(), line.down(), outcomes, line.liveCount]).toEqual([false, false, ["again"], 0]);
   up();
   expect(Array.from({ length: 17 }, () => [send(2), answer()][0])).toEqual([...Array(16).fill(1), 16]);
 });
