@@ -125,6 +125,8 @@ function checkInput(input: Input, { site, match, triggers, advise, reportFor }: 
   if (unit === undefined && !each && rows.some(hasBoth))
     report(bothText(text.slice(aggregate.length + 1, -1)));
   if (each === undefined) return;
+  // Only all() needs a word from each device.
+  const choices = aggregate !== "all" && [...new Set(models.flatMap((one) => one.choices ?? []))];
   for (const model of models) {
     programOf(
       each,
@@ -135,7 +137,7 @@ function checkInput(input: Input, { site, match, triggers, advise, reportFor }: 
     new Comparisons(
       each,
       {
-        model: () => model,
+        model: () => (choices ? { ...model, choices } : model),
         word: () => undefined,
         suitsAny: (_, value) => models.some((one) => canBe(one, value)),
       },
