@@ -1,0 +1,130 @@
+/** What gives way when the log, the history or the disk is too full, and what people are told. */
+import { expect, test, vi } from "vitest";
+import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
+import { type BudgetOptions, Budgets } from "../../../../host/gateway/services/upkeep/budgets.ts";
+import { upkeepNotices } from "../../../../host/gateway/services/upkeep/notices.ts";
+import { fake, fakeLogger, fakeMonitor } from "../../../support/small-fakes.ts";
+
+/** The disk has 1,000 bytes, so its reserve is 250, and the log and the history each keep 100. */
+function open(
+  given: Partial<{
+    free: number;
+    reusable: number;
+    logEnd: number;
+    used: number;
+    days: number;
+    applied: number;
+    historyBytesMax: number;
+  }>,
+) {
+  const disk = { free: 900, reusable: 0, logEnd: 0, used: 0, days: 9, applied: 999, ...given };
+  const said: string[] = [];
+  const log = {
+    start: 0,
+    end: disk.logEnd,
+    startOfNewest: (bytes: number) => disk.logEnd - bytes,
+    removeBefore: async (offset: number) => {
+      said.push(`remove ${offset}`);
+      disk.free += offset - log.start;
+      log.start = offset;
+    },
+  };
+  const keepStartReserve = vi.fn(async () => {});
+  const options = fake<BudgetOptions>({
+    log,
+    logBytesMax: 300,
+    historyBytesMax: given.historyBytesMax,
+    state: {
+      get: () => undefined,
+      range: () => [],
+      usedBytes: () => disk.used,
+      flush: async () => void said.push("flush"),
+    },
+    space: {
+      measure: async () => ({ totalBytes: 1000, freeBytes: disk.free, reusableBytes: disk.reusable }),
+      keepStartReserve,
+    },
+    applied: () => disk.applied,
+    saveThrough: async (offset) => void said.push(`save ${offset}`),
+    onBudget: (isMet) => void said.push(`met ${isMet}`),
+    onShortened: (parts) => void said.push(`shortened ${[...parts]}`),
+  });
+  const budgets = new Budgets(options, async () => {
+    if (disk.days-- <= 0) return false;
+    disk.used -= 50;
+    disk.free += 50;
+    return said.push("day") > 0;
+  });
+  return { budgets, said, disk, keepStartReserve };
+}
+
+test.each([
+  [{ logEnd: 300 }, []],
+  [{ logEnd: 400 }, ["save 100", "remove 100"]],
+  [{ logEnd: 400, applied: 30 }, ["save 30", "remove 30"]],
+])("the log %j loses only what is applied and saved", async (given, wanted) => {
+  const { budgets, said } = open(given);
+  await budgets.trimLog();
+  expect(said).toEqual(wanted);
+});
+
+test.each([
+  [{ used: 900 }, []],
+  [{ used: 100, historyBytesMax: 100 }, []],
+  [{ used: 200, historyBytesMax: 100 }, ["flush", "day", "day", "met true"]],
+  [{ used: 200, historyBytesMax: 100, days: 1 }, ["flush", "day", "met false"]],
+])("the history %j loses days until it fits", async (given, wanted) => {
+  const { budgets, said } = open(given);
+  await budgets.limitHistory();
+  expect(said).toEqual(wanted);
+});
+
+test.each([
+  [{ free: 250, logEnd: 500 }, []],
+  [{ free: 240, logEnd: 500, used: 400 }, ["save 41.25", "remove 41.25", "shortened log"]],
+  [{ free: 100, logEnd: 150, used: 400 }, ["save 50", "remove 50", "day", "day", "shortened log,history"]],
+  [{ free: 0, used: 150 }, ["day", "shortened history"]],
+  [{ free: 0, used: 100, logEnd: 100 }, []],
+  [{ free: 0, used: 400, reusable: 250 }, []],
+])("on the disk %j the log gives way first", async (given, wanted) => {
+  const { budgets, said } = open(given);
+  expect([await budgets.keepReserve(), said]).toEqual([wanted.length > 0, wanted]);
+});
+
+test("the shortening ends when twice the reserve is free, and the start's reserve needs half of it", async () => {
+  const { budgets, said, disk, keepStartReserve } = open({ free: 125, used: 150 });
+  await budgets.keepReserve();
+  expect(keepStartReserve).not.toHaveBeenCalled();
+  for (const [free, news] of [
+    [126, []],
+    [500, []],
+    [501, ["shortened "]],
+    [501, []],
+  ] as const) {
+    said.length = 0;
+    disk.free = free;
+    await budgets.keepReserve();
+    expect(said).toEqual(news);
+  }
+  expect(keepStartReserve).toHaveBeenCalledTimes(4);
+});
+
+test("the notices say what is left", () => {
+  const [monitor, logger] = [fakeMonitor(), fakeLogger()];
+  const history = { retentionMs: { raw: 86_400_000, minute: 3.5 * 86_400_000 } };
+  const notices = upkeepNotices(
+    fake<GatewayHost>({ monitor, logger, history, log: { start: 2 ** 20, end: 5.5 * 2 ** 20 } }),
+  );
+  notices.onBudget?.(true);
+  expect(monitor.report).not.toHaveBeenCalled();
+  notices.onBudget?.(false);
+  expect(monitor.report.mock.calls).toMatchObject([
+    ["CONFIG_INVALID", { message: expect.stringContaining("at most 3 days") }],
+  ]);
+  for (const parts of [["log"], ["history"], []] as const) notices.onShortened?.(new Set(parts));
+  expect(monitor.raise.mock.calls.map(([, { message }]) => message.split(". ")[0])).toEqual([
+    "The disk is nearly full, so the log is cut to 5 MB",
+    "The disk is nearly full, so single readings and minutes are kept for at most 3 days",
+  ]);
+  expect(monitor.clear.mock.calls).toEqual([["history-shortened"]]);
+});
