@@ -25,7 +25,7 @@ export async function idleUs(): Promise<number> {
     const feature = await openAutomations({ settings: () => settings, store: undefined })(host);
     const [{ sources }, before] = [host.serviceOf("alerts") as WatchParts, process.cpuUsage()];
     for (let count = 0; count < MESSAGES; count += 1) {
-      sources.applied(batch);
+      sources.applied(batch, true);
       feature.applied?.(batch);
     }
     spentUs = process.cpuUsage(before).user;

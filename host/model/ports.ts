@@ -74,6 +74,7 @@ export interface PresenceSink {
   hint(device: string, word: string): void;
   /** The last that is known of one that has not been heard. */
   wasGone(device: string): void;
+  isGone(device: string): boolean;
   bridged(device: string, isUp: boolean): void;
   /** Its silence means something only after so long. */
   setSilence(device: string, silenceMs: number): void;
@@ -101,3 +102,5 @@ export interface Ownership {
 
 /** A restore leaves this empty file in the data folder, and the next start of the gateway removes it. */
 export const RESTORED_MARK = "just-restored";
+/** This file in the data folder takes the decisions that a full disk has no room for. */
+export const CONTROL_RESERVE = "control-reserve";

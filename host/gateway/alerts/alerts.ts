@@ -111,7 +111,7 @@ export const alerts: Feature<
   return {
     name: "alerts",
     service: parts,
-    stored: (applied) => sources.applied(applied),
+    stored: (applied, isOwn) => sources.applied(applied, isOwn),
     applied: (applied) => {
       for (const watch of watches) watch.applied?.(applied);
       deviceErrors.applied(applied);

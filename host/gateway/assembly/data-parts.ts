@@ -150,7 +150,7 @@ function dispatcherOf(
   devices: Devices,
 ): (all: readonly Applied[], isOwn: boolean) => void {
   return (all, isOwn) => {
-    features.tell("stored", all);
+    features.tell("stored", all, isOwn);
     if (!ownership.isShared) return isOwn ? features.tell("applied", all) : features.tell("copied", all);
     const oldestMs = clock.wallMs() - CURRENT_MS;
     const isActedOn = (one: Applied): boolean =>

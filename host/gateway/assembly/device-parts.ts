@@ -93,6 +93,8 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),
+    onMeasured: (device, metric, value) => features.tell("measured", device, metric, value),
+    onCutOff: (device) => features.tell("cutOff", device),
     onObserved: (device, observation) => features.tell("observed", device, observation),
     onError: (error) => failed("proxies", error),
   });

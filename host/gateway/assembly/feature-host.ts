@@ -31,6 +31,7 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     session: (device) => (ownership.serves(device) ? openSession(device) : undefined),
     readOnly: (device) => [...new Set([...links.readOnly(device), ...meanings.readOnlyOf(row(device))])],
     failureOf: (device, commandId) => links.failureOf(device, commandId),
+    ask: (device, states) => proxies.ask(device, states),
     write: (device, write) => proxies.write(device, write),
     isCabled: (device) => links.isCabled(device),
     commanded: (device, name) => features.tell("commanded", device, name),

@@ -6,6 +6,7 @@ import { alerts } from "../alerts/index.ts";
 import { rulePreview } from "../alerts/rule-preview.ts";
 import { automations } from "../control/automations/index.ts";
 import { commands } from "../control/commands/index.ts";
+import { gaps } from "../control/index.ts";
 import { outputs } from "../control/outputs/index.ts";
 import { shadows } from "../control/shadows/index.ts";
 import { enrolment } from "../devices/enrolment/index.ts";
@@ -46,6 +47,7 @@ export const FEATURES = {
   fleetGeneration,
   alerts,
   outputs,
+  gaps,
   shadows,
   commands,
   updates,

@@ -102,6 +102,8 @@ export interface GatewayHost {
   failureOf(device: string, commandId: number): string | undefined;
   /** Has a device's adapter write a value once. Returns undefined if the device has no adapter here. */
   write(device: string, write: Write): Promise<WriteOutcome> | undefined;
+  /** Asks a third-party device to report these states, if its family has a way to ask. */
+  ask(device: string, states: readonly string[]): void;
   /** The one way back to a device. Takes the message or drops it. */
   send(device: string, message: Message): void;
 }
@@ -137,7 +139,7 @@ export interface OpenFeature extends Subscriptions {
   /** For messages about its faults. */
   readonly name: string;
   /** Gets a whole batch of records before applied() and copied() share it, which may split a payload. */
-  stored?(applied: readonly Applied[]): void;
+  stored?(applied: readonly Applied[], isOwn: boolean): void;
   /**
    * Records that are on the disk and in the state, and that this node acts on: those that it wrote. Readings
    * of a third-party device are the exception. They come here at the device's owner, whoever stored them.
@@ -147,6 +149,10 @@ export interface OpenFeature extends Subscriptions {
   copied?(applied: readonly Applied[]): void;
   /** A third-party device has sent these states just now. They may not be stored yet. */
   observed?(device: string, observation: Observation): void;
+  /** A third-party device has measured this just now. It may not be stored yet. */
+  measured?(device: string, metric: string, value: number): void;
+  /** The bridge of a third-party device has gone offline. */
+  cutOff?(device: string): void;
   /** A device came or went. */
   presence?(device: string, state: DeviceState): void;
   /** The owner of a device, which is another node, has reported that it came or went. */

@@ -204,6 +204,13 @@ export const KINDS = {
     advice:
       "Set the output to the value that it should have, which ends this alert. If it follows a condition, the alert ends at its next switch, or after a day.",
   },
+  INPUT_UNCONFIRMED: {
+    severity: "info",
+    when: "an interlock or a followed condition reads a state that its device has not reported since a gap",
+    cause:
+      "The gateway may have missed a change, because it, its broker or a bridge was away. The last value holds until the device is overdue.",
+    advice: "Make the device report, for example with its button. Its next report ends this notice.",
+  },
   RULE_IDLE: {
     severity: "warning",
     when: "an alert rule, a computed value or an automation can match no metric, state or event of any device for ten minutes",

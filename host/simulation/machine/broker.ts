@@ -194,12 +194,16 @@ export class SimulatedClient implements Broker {
       throw new TardigradeError("BROKER_UNREACHABLE", "The connection to the broker is closed.");
     const subscription = { filter, handler };
     this.#subscriptions.add(subscription);
-    for (const message of this.#port.retainedFor(filter)) {
+    this.#sendRetained(subscription);
+    return () => this.#subscriptions.delete(subscription);
+  }
+
+  #sendRetained(subscription: { filter: string; handler: (delivery: Delivery) => void }): void {
+    const { filter, handler } = subscription;
+    for (const message of this.#port.retainedFor(filter))
       this.#port.later(() => {
         if (this.#up && this.#subscriptions.has(subscription)) handler(deliveryOf(message, true));
       });
-    }
-    return () => this.#subscriptions.delete(subscription);
   }
 
   onState(listener: (up: boolean) => void): Dispose {
@@ -230,6 +234,8 @@ export class SimulatedClient implements Broker {
     this.#incoming = [];
     for (const message of incoming) this.#port.later(() => this.take(message));
     for (const message of outgoing) this.#port.route(message);
+    // A client subscribes again after it has reconnected.
+    for (const subscription of this.#subscriptions) this.#sendRetained(subscription);
   }
 
   async close(): Promise<void> {

@@ -49,6 +49,8 @@ export class SimulatedDisk implements Disk {
   capacityBytes: number;
   /** As on Btrfs and ZFS, overwriting needs free space too, so space that a file has reserved is no help. */
   isCopyOnWrite = false;
+  /** These files are overwritten in place even so. */
+  readonly inPlace = new Set<string>();
   /** Called when crashAfter() has done its work: whoever runs the process sees it end. */
   onCrash: () => void = () => undefined;
 
@@ -233,7 +235,7 @@ export class SimulatedDisk implements Disk {
       write: (offset, bytes) => {
         check();
         const growth = Math.max(0, offset + bytes.length - file.sizeBytes);
-        const needed = this.isCopyOnWrite ? bytes.length : growth;
+        const needed = this.isCopyOnWrite && !this.inPlace.has(path) ? bytes.length : growth;
         if (needed > 0 && this.#usedBytes + needed > this.capacityBytes) {
           throw new TardigradeError("DISK_FULL", `No room left to write ${path}; free space on its disk.`);
         }

@@ -2,7 +2,7 @@
  * Judges an output at every change of its pin and once a second: it is as last decided, or one of a few named
  * allowances applies. The judge imports nothing from the product.
  */
-import { type Claim, findWinners } from "./claims.ts";
+import { CLOSE_MS, type Claim, findWinners, mayHold, RANK } from "./claims.ts";
 import type { Level, OutputLedger, SiteLedger } from "./ledger.ts";
 import { RETURN_MS, readClaims } from "./reading.ts";
 
@@ -10,6 +10,8 @@ import { RETURN_MS, readClaims } from "./reading.ts";
 const AT_ONCE_MS = 6000;
 /** The guide's 90 s, and the time in which the gateway looks at its alerts. */
 const ALERT_MS = 105_000;
+/** A device that has returned is heard within this time. */
+const HEARD_MS = 15_000;
 /** Of a change at a device that is offline, only the alert about its silence can tell. */
 const SILENCE_MS = 240_000;
 
@@ -17,13 +19,13 @@ const SILENCE_MS = 240_000;
  * How a moment can pass. "strict" means that one value was right, and the pin had it. "either" means that
  * the pin had one of several, because an outcome or an order is unknown. In the others the pin was not right.
  */
-export const GROUNDS = ["strict", "either", "no power", "no gateway", "delay", "alert"] as const;
+export const GROUNDS = ["strict", "either", "no power", "no gateway", "delay", "rest", "alert"] as const;
 export type Ground = (typeof GROUNDS)[number];
 
 export interface Failure {
   readonly output: string;
   readonly atMs: number;
-  readonly rule: "wrong" | "untold" | "overrun" | "revived";
+  readonly rule: "wrong" | "untold" | "overrun" | "revived" | "early";
   readonly text: string;
 }
 
@@ -52,7 +54,8 @@ export function judge(site: SiteLedger, output: OutputLedger, endMs: number): Ve
     if (value === undefined) ground = "no power";
     if (value === undefined || agreeing > 0) rightMs = nextMs;
     else ground = findAllowance(site, output, winners, rightMs, atMs);
-    const broken = timers.check(value, winners, atMs);
+    const broken =
+      timers.check(value, winners, atMs) ?? (startsEarly(site, output, claims, atMs) ? "early" : undefined);
     if (broken !== undefined || ground === undefined) {
       const rule = broken ?? (output.device.unreachable.find(atMs) ? "untold" : "wrong");
       const decided = winners.map(
@@ -72,7 +75,7 @@ export function formatTime(ms: number): string {
 
 function findAllowance(
   site: SiteLedger,
-  { device, pollMs, entries }: OutputLedger,
+  { device, pollMs, entries, pin, writers }: OutputLedger,
   winners: readonly Claim[],
   sinceMs: number,
   atMs: number,
@@ -81,6 +84,12 @@ function findAllowance(
   const askedMs = Math.max(sinceMs, ...winners.map(({ mayFromMs }) => mayFromMs));
   if (atMs - askedMs <= AT_ONCE_MS + pollMs) return "delay";
   if (site.down.find(atMs)) return "no gateway";
+  // A minimum time counts from when the gateway has heard of the relay's last change.
+  const changedMs = pin.findLast((change) => change.atMs <= atMs)?.atMs ?? 0;
+  const restedMs =
+    device.unreachable.clearAt(changedMs + pollMs, HEARD_MS) + writers.minimumMs + AT_ONCE_MS + pollMs;
+  if (writers.minimumMs > 0 && winners.some(({ rank }) => rank === RANK.condition) && atMs <= restedMs)
+    return "rest";
   const outage = device.unreachable.find(atMs);
   const isAway = outage !== undefined;
   const changes = entries.filter(({ kind }) => kind === "press" || kind === "default");
@@ -107,6 +116,27 @@ function findAllowance(
   return atMs - sinceMs <= (isUnseen ? SILENCE_MS : ALERT_MS) || site.changing.find(atMs - ALERT_MS, atMs)
     ? "delay"
     : undefined;
+}
+
+/** Returns whether the relay starts at that time, before its minimum off time is over, and no person has asked. */
+function startsEarly(
+  site: SiteLedger,
+  { pin, entries, writers, device, pollMs }: OutputLedger,
+  claims: readonly Claim[],
+  atMs: number,
+): boolean {
+  const at = writers.heating === "followed" ? pin.findIndex((change) => change.atMs === atMs) : -1;
+  const [before, stop, start] = pin.slice(Math.max(at - 2, 0), at + 1);
+  if (start?.value !== true || stop?.value !== false || before?.value !== true) return false;
+  const isAskedFor =
+    entries.some((entry) => entry.kind === "press" && Math.abs(entry.atMs - atMs) < 500) ||
+    claims.some((claim) => claim.rank === RANK.override && mayHold(claim, atMs - RETURN_MS, atMs));
+  // The gateway cannot count from a stop that it has not heard of, or that a backup lacks.
+  const wasSeen =
+    !device.unreachable.find(stop.atMs - pollMs, atMs) &&
+    atMs - stop.atMs > pollMs + CLOSE_MS &&
+    !site.losses.some(({ toMs }) => stop.atMs < toMs && toMs < atMs);
+  return !isAskedFor && wasSeen && atMs - stop.atMs < writers.minimumMs - CLOSE_MS;
 }
 
 /** The two rules that no alert excuses: a board ends a timed decision by itself, and nothing revives one. */

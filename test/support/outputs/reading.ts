@@ -16,6 +16,10 @@ export const RETURN_MS = 60_000;
 /** A device and its gateway have told each other their news within this time after an outage. */
 const GREETING_MS = 15_000;
 
+/** A gateway notices that a device has been away for this long. */
+const NOTICED_MS = 60_000;
+const LASTING: readonly string[] = ["set", "command", "enforce", "head office", "heat", "rest"];
+
 export function readClaims(site: SiteLedger, output: OutputLedger): readonly Claim[] {
   return new Reading(site, output).claims;
 }
@@ -62,7 +66,7 @@ class Reading {
         return void this.#paused.add(entry.automation);
       case "resume":
       case "rename":
-        this.#paused.delete(entry.automation);
+        if (entry.kind === "resume") this.#paused.delete(entry.automation);
         if (entry.automation === "heat" || entry.automation === "rest") this.#rearm(entry.atMs);
         return;
       case "press":
@@ -109,13 +113,12 @@ class Reading {
   }
 
   #readCondition(): void {
-    const { entries, writers } = this.#output;
+    const { entries } = this.#output;
     const readings = entries.filter((entry) => entry.kind === "temperature");
     this.#add("condition", false, 0, { rank: RANK.condition });
-    let switchedMs = 0;
     for (const [index, { value, atMs }] of readings.entries()) {
       if (value >= BAND.cold && value <= BAND.warm) continue;
-      switchedMs = this.#site.deaf.clearAt(Math.max(atMs, switchedMs + writers.minimumMs), writers.minimumMs);
+      const switchedMs = this.#site.deaf.clearAt(atMs);
       const hasLasted = (readings[index + 1]?.atMs ?? NEVER) > switchedMs + CLOSE_MS;
       this.#add("condition", value < BAND.cold, atMs, {
         rank: RANK.condition,
@@ -334,13 +337,26 @@ class Reading {
     const isCertain =
       !isOverwritten &&
       kind === "press" &&
+      (isBoard || heardMs === atMs) &&
       !isHidden &&
       !device.unpowered.find(...during) &&
       !before.some((claim) => this.#mayBeEnforced(claim)) &&
       !this.#isEnforcedByBackup(before, atMs) &&
       !holds.some((hold) => mayHold(hold, ...during));
     this.#endOverrides(atMs, isCertain ? heardMs : NEVER, earliestMs);
-    this.#add(kind, value, atMs, { earliestMs, latestMs, mustFromMs: isCertain ? atMs : NEVER });
+    // The gateway has noticed a long power cut, so it must undo the default if somebody has decided otherwise.
+    const isUndone =
+      kind === "default" &&
+      device.unpowered.find(atMs - NOTICED_MS) !== undefined &&
+      before.every(({ by }) => LASTING.includes(by)) &&
+      !this.#mayBeForgotten(before, heardMs + RETURN_MS) &&
+      !this.claims.some((claim) => claim.rank < RANK.ordinary && mayHold(claim, ...during));
+    this.#add(kind, value, atMs, {
+      earliestMs,
+      latestMs,
+      mustFromMs: isCertain ? atMs : NEVER,
+      mayUntilMs: isUndone ? heardMs : NEVER,
+    });
   }
 
   #mayBeEnforced({ isEnforced, isAutomatic, timerMs, value, earliestMs, latestMs }: Claim): boolean {

@@ -14,12 +14,12 @@ import {
   type Step,
 } from "../../../model/service/automations.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
-import { entriesOf } from "../../data/state/device-row.ts";
 import type { Serving, StartParts } from "../../feature-api/declaration.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { compile } from "../expressions/expression.ts";
 import { findSeries } from "../expressions/source.ts";
 import type { Sources } from "../expressions/sources.ts";
+import type { Gaps } from "../gaps.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
 import { ComputedValues } from "./computed/computed-values.ts";
@@ -49,6 +49,7 @@ export function openAutomations({
     const [computed, coordinator] = [new ComputedValues(parts), new Coordinator(parts, store)];
     const reconciler = host.serviceOf("outputs") as Reconciler;
     const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
+    (host.serviceOf("gaps") as Gaps).inputs = () => conditions.inputs();
     const declarations = new Declarations(parts);
     const presence = (device: string): void => coordinator.term?.triggers.presence(device);
     const blindSpots = new BlindSpots(parts, "automation");
@@ -75,23 +76,12 @@ export function openAutomations({
     };
     coordinator.configure(automationsOf(settings()), knownMs);
     reconciler.isLeftOver = (row, state, value) => isTimedValue(coordinator.automations, row, state, value);
-    // A message that the disk has just refused may be the one that must switch something off.
-    const stopListening = host.monitor.onAlert(({ id }) => {
-      if (id === "disk-full") queueMicrotask(() => isClosed || conditions.lookAtAll());
-    });
     return {
       name: NAME,
       declaredAs: NAME,
       service: serviceOf(parts, coordinator, followSettings),
       applied: follow,
-      copied: (applied) => {
-        for (const { type, row } of applied) if (type === "reported") conditions.live.forget(row.id);
-        follow(applied);
-      },
-      shadow: (device, { role, entries }) => {
-        if (role === 1 && !host.isProxied(device)) conditions.heard(device, () => entriesOf(entries));
-      },
-      observed: (device, { states }) => conditions.heard(device, () => states),
+      copied: follow,
       presence,
       presenceElsewhere: presence,
       ownershipGained: () => {
@@ -116,7 +106,6 @@ export function openAutomations({
       },
       close: () => {
         isClosed = true;
-        stopListening();
         computed.close();
         conditions.close();
         return coordinator.close();

@@ -118,8 +118,30 @@ export class BlindSpots {
           advice: `Correct or remove the ${kind}.`,
         });
     for (const { name, gives, owner, device, formula } of watched()) {
-      const missing = formula.missingAt(formula.presentMs());
-      if (missing.length === 0 || host.row(device)?.isOutOfService) continue;
+      if (host.row(device)?.isOutOfService) continue;
+      const presentMs = formula.presentMs();
+      const missing = formula.missingAt(presentMs);
+      const blind = {
+        code: "VALUE_UNKNOWN",
+        group: `blind ${kind} ${name}`,
+        summary: `The ${kind} ${name} has no result${device && ` for ${device}`}`,
+        ofMany: `give the ${kind} ${name} no result`,
+        ...(device && { device }),
+      } as const;
+      const id = `blind ${owner} ${kind} ${name} of ${device}`;
+      const { windowMs } = formula;
+      if (
+        missing.length === 0 &&
+        windowMs > 0 &&
+        formula.resultAt(presentMs) === undefined &&
+        formula.isFilling(presentMs)
+      )
+        found(
+          `${id} window`,
+          { ...blind, cause: "Its window has too few readings, and does not fill up." },
+          PATIENCE_MS + 2 * windowMs,
+        );
+      if (missing.length === 0) continue;
       // A tag may include devices that have nothing to do with the rule.
       const own = formula.sources.filter((one) => one.device === device);
       if (own.length > 0 && own.every(({ series }) => !series)) continue;
@@ -131,12 +153,9 @@ export class BlindSpots {
       ]);
       const patienceMs = Math.max(PATIENCE_MS, ...causes.map((one) => this.#arrivalMsOf(one.device)));
       found(
-        `blind ${owner} ${kind} ${name} of ${device}`,
+        id,
         {
-          code: "VALUE_UNKNOWN",
-          group: `blind ${kind} ${name}`,
-          summary: `The ${kind} ${name} has no result${device && ` for ${device}`}`,
-          ofMany: `give the ${kind} ${name} no result`,
+          ...blind,
           cause:
             formula.describeAmbiguity() ??
             `These values are missing or too old: ${unknown.map((one) => `${one.name} of ${one.device}`).join(", ")}.`,
@@ -144,7 +163,6 @@ export class BlindSpots {
             (key) => key !== `unknown ${device} ${gives}`,
           ),
           ...(gives && { explains: [`unknown ${device} ${gives}`] }),
-          ...(device && { device }),
         },
         patienceMs,
       );

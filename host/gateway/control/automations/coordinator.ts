@@ -7,6 +7,7 @@ import { codeOf } from "../../../model/ports.ts";
 import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
 import { SmallRecords } from "../../feature-api/small-records.ts";
 import type { AlertParts } from "../alert-parts.ts";
+import { type Pauses, pausesOf } from "./pauses.ts";
 import { moveRecords, Records } from "./runs/records.ts";
 import { Term } from "./term.ts";
 import { REST_MS } from "./triggers/triggers.ts";
@@ -23,7 +24,8 @@ export class Coordinator {
   readonly #pauses: SmallRecords;
   readonly #stopBroker: Dispose;
   #folder: Promise<FolderStore> | undefined;
-  #paused: ReadonlySet<string> = new Set();
+  /** The record of the pauses as this node has last read or written it, and what follows from it. */
+  #paused: Pauses = pausesOf(undefined, []);
   #term: Term | undefined;
   #beginning: Promise<void> | undefined;
   #stopRest: Dispose | undefined;
@@ -63,7 +65,10 @@ export class Coordinator {
 
   /** `changedMs` is the monotonic time at which the settings were last seen unchanged. */
   configure(automations: readonly Automation[], changedMs: number): void {
+    const before = this.#paused.text;
     this.automations = automations;
+    this.#paused = pausesOf(before, automations);
+    if (this.term && this.#paused.text !== before) this.#storePauses();
     this.#plan(changedMs);
     this.lead();
     // The store of a new site must have the pauses before another node becomes the coordinator.
@@ -124,19 +129,24 @@ export class Coordinator {
   #copyPauses(): void {
     if (this.automations.length === 0 || (this.#shared === undefined && this.term)) return;
     const keep = (text: string | undefined): void => {
-      if (!this.term) this.#paused = namesIn(text);
+      if (!this.term) this.#paused = pausesOf(text, this.automations);
     };
     // A failing disk or store has an alert of its own.
     this.#pauses.read().then(keep, () => undefined);
   }
 
+  /** If this fails, the next term finds the same pauses in the older record. */
+  #storePauses(): void {
+    this.#pauses.change((text) => pausesOf(text, this.automations).text).catch(() => undefined);
+  }
+
   /** On another node than the coordinator, the answer can be a minute old. */
   wasPaused(name: string): boolean {
-    return this.#paused.has(name);
+    return this.#paused.names.has(name);
   }
 
   async paused(): Promise<ReadonlySet<string>> {
-    return this.term ? this.#paused : namesIn(await this.#pauses.read());
+    return (this.term ? this.#paused : pausesOf(await this.#pauses.read(), this.automations)).names;
   }
 
   async pause(name: string, isPaused: boolean): Promise<void> {
@@ -147,14 +157,15 @@ export class Coordinator {
       );
     let stored = "[]";
     await this.#pauses.change((text) => {
-      const before = namesIn(text);
-      stored = JSON.stringify(
-        this.automations.map((one) => one.name).filter((one) => (one === name ? isPaused : before.has(one))),
-      );
+      stored = pausesOf(text, this.automations, (names) => {
+        for (const one of names) if (!this.automations.some(({ name }) => name === one)) names.delete(one);
+        if (isPaused) names.add(name);
+        else names.delete(name);
+      }).text;
       return stored;
     });
     await this.#beginning;
-    this.#paused = namesIn(stored);
+    this.#paused = pausesOf(stored, this.automations);
     this.#plan(this.#parts.host.clock.monotonicMs());
   }
 
@@ -193,7 +204,9 @@ export class Coordinator {
     this.#isUnused = !stored?.size && this.automations.length === 0;
     if (this.#isUnused) this.#isStart = false;
     if (records === undefined || stored === undefined || this.#isUnused) return;
-    this.#paused = namesIn(await this.#pauses.readShared());
+    const pauses = await this.#pauses.readShared();
+    this.#paused = pausesOf(pauses, this.automations);
+    if (this.#paused.text !== (pauses ?? "[]")) this.#storePauses();
     if (this.#isClosed || records.isOver) return;
     this.#term = new Term(
       { ...this.#parts, records, audit: host.audit, isBrokerUp: () => this.#isBrokerUp },
@@ -217,13 +230,9 @@ export class Coordinator {
     this.#generation = sources.generation;
     this.term?.plan({
       automations: this.automations,
-      paused: this.#paused,
+      paused: this.#paused.names,
       isStart,
       changedMs: Math.floor(clock.wallMs() - (clock.monotonicMs() - changedMs)),
     });
   }
-}
-
-function namesIn(text: string | undefined): ReadonlySet<string> {
-  return new Set(JSON.parse(text ?? "[]"));
 }

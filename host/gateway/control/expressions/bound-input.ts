@@ -1,6 +1,7 @@
 /** One input of a formula, with the sources that it reads and the unit that it has. */
 import { truthOfWord } from "../../../model/value-words.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { Coverage } from "./coverage.ts";
 import { aggregate, CLOCK_UNITS, joinLabels, numberOf, TESTING_AGGREGATES } from "./functions.ts";
 import { LastChange } from "./last-change.ts";
 import { HOUR_MS, LongWindow } from "./long-window.ts";
@@ -52,9 +53,12 @@ export class BoundInput {
     this.sources = sources;
     this.draw = input.clock === "random" ? host.random.unit() : undefined;
     for (const source of sources) source.require(maxAgeMs, isLong ? HOUR_MS : (window?.spanMs ?? 0));
-    if (isLong) this.past = new LongWindow(host, first, window, maxAgeMs);
-    else if (window) this.past = new MovingWindow(first, window, maxAgeMs);
-    else if (sinceMs) this.past = new LastChange(host, first);
+    if (window) {
+      const coverage = new Coverage(host, first, window.spanMs, maxAgeMs);
+      this.past = isLong
+        ? new LongWindow(host, first, window, maxAgeMs, coverage)
+        : new MovingWindow(first, window, maxAgeMs, coverage);
+    } else if (sinceMs) this.past = new LastChange(host, first);
   }
 
   /** It is a word such as `on`, and the device has no value of that name. */

@@ -1,6 +1,6 @@
 /**
  * A formula is an expression that is bound to devices. Its value at any time follows from the stored samples,
- * so live decisions, replays and previews all use it.
+ * which replays and previews use. Only live() reads the table of present values.
  */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
@@ -30,6 +30,8 @@ export interface FormulaOptions {
   readonly hidesImports?: boolean;
   /** Called for each new sample. Other sources may not have their samples of the same batch yet. */
   readonly onChange?: () => void;
+  /** Called when an input has a new present value, before that is stored. */
+  readonly onArrival?: () => void;
   /** The unit to which the result is converted. */
   readonly unit?: string | undefined;
   /** The values of `trigger.NAME`. They are read at each evaluation, and one that is absent is unknown. */
@@ -64,7 +66,7 @@ export class Formula implements Scope, SourceReader {
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
-  #given: ((source: Source) => Result) | undefined;
+  #isLive = false;
   #missing: Set<Source> | undefined;
   #isSoFar = false;
 
@@ -134,27 +136,29 @@ export class Formula implements Scope, SourceReader {
     return found && `${found.input.text} finds both ${devices?.join(" and ")}. Correct the devices' places.`;
   }
 
+  /** The length of its longest window, or 0. */
+  get windowMs(): number {
+    return Math.max(0, ...this.#expression.inputs.map(({ window }) => window?.spanMs ?? 0));
+  }
+
   /** Returns whether one of its windows has no result. */
   isFilling(timeMs: number): boolean {
     return this.#bound.some(({ past }) => Number.isNaN(past?.at(timeMs)));
   }
 
-  /** Returns the value that may switch something. Readings that arrived late do not count for it. */
+  /** Returns the value that may switch something. It comes from the table of present values. */
   live(): Value | undefined {
-    return this.at(this.presentMs(), ({ isLate }) => isLate);
+    this.#isLive = true;
+    try {
+      return this.at(this.presentMs());
+    } finally {
+      this.#isLive = false;
+    }
   }
 
-  /**
-   * Works like live(), but as if the sources had these values instead of their stored ones. A source for
-   * which the function returns null keeps its own.
-   */
-  given(valueOfSource: (source: Source) => Result): Value | undefined {
-    this.#given = valueOfSource;
-    try {
-      return this.live();
-    } finally {
-      this.#given = undefined;
-    }
+  /** Returns the newest value that follows from the history. Readings that arrived late do not count for it. */
+  lastStored(): Value | undefined {
+    return this.at(this.presentMs(), ({ isLate }) => isLate);
   }
 
   /** Returns the value of each input by its text, with null for an unknown one. */
@@ -284,6 +288,10 @@ export class Formula implements Scope, SourceReader {
     this.#options.onChange?.();
   }
 
+  arrived(): void {
+    this.#options.onArrival?.();
+  }
+
   reshaped(): void {
     this.#program = undefined;
     if (this.#bound.some(({ input }) => input.word !== undefined)) this.#listSources();
@@ -339,7 +347,10 @@ export class Formula implements Scope, SourceReader {
       return bound.aggregated((source) => this.#readSource(source), this.#options.readsIdle);
     if (bound.isWord) return input.word;
     const value = this.#readSource(sources[0] as Source);
-    return past && value !== undefined && value !== null ? past.at(this.#timeMs, this.#isSoFar) : value;
+    if (past === undefined || value === undefined || value === null) return value;
+    // A change that is not stored yet has only just happened.
+    const isNew = past instanceof LastChange && value !== sources[0]?.valueAt(this.#timeMs, this.maxAgeMs);
+    return isNew ? 0 : past.at(this.#timeMs, this.#isSoFar);
   }
 
   /** What a hydrometer has measured before it was moved says nothing about its present tank. */
@@ -363,11 +374,8 @@ export class Formula implements Scope, SourceReader {
   }
 
   #readSource(source: Source): Result {
-    const given = this.#given === undefined ? null : this.#given(source);
-    if (given !== null) return given;
     const isHidden = this.#options.hidesImports && source.isImportedAt(this.#timeMs);
-    const value =
-      isHidden || this.#ignores?.(source) ? undefined : source.valueAt(this.#timeMs, this.maxAgeMs);
+    const value = isHidden || this.#ignores?.(source) ? undefined : this.#valueOf(source);
     if (value !== undefined) return value;
     const { device, name } = source;
     if (this.#all.host.row(device)?.isOutOfService || this.#all.computed?.isNull(device, name, this.#timeMs))
@@ -375,6 +383,11 @@ export class Formula implements Scope, SourceReader {
     if (this.#missing && !this.#all.computed?.isResting(device, name, this.#timeMs))
       this.#missing.add(source);
     return undefined;
+  }
+
+  #valueOf(source: Source): Value | undefined {
+    if (!this.#isLive) return source.valueAt(this.#timeMs, this.maxAgeMs);
+    return source.series && this.#all.present.read(source.series, this.maxAgeMs);
   }
 
   #deviceOf({ device = this.#options.device }: Input): string {

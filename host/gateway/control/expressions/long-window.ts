@@ -6,8 +6,9 @@
  */
 import { finish, type Steps } from "../../../core/steps.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import type { Coverage } from "./coverage.ts";
 import { numberOf } from "./functions.ts";
-import { EMPTY, MovingWindow, merged, resultOf, type Shape, type Summary } from "./moving-window.ts";
+import { EMPTY, MovingWindow, merged, type Shape, type Summary } from "./moving-window.ts";
 import type { Source } from "./source.ts";
 import { storedSamples } from "./stored-samples.ts";
 
@@ -36,12 +37,12 @@ export class LongWindow {
   #past: { first: number; last: number; edge: readonly Stretch[]; whole: Summary } | undefined;
   #resets = 0;
 
-  constructor(host: GatewayHost, source: Source, shape: Shape, maxAgeMs: number) {
+  constructor(host: GatewayHost, source: Source, shape: Shape, maxAgeMs: number, coverage: Coverage) {
     this.#host = host;
     this.#source = source;
     this.#shape = shape;
     this.#maxAgeMs = maxAgeMs;
-    this.#recent = new MovingWindow(source, shape, maxAgeMs);
+    this.#recent = new MovingWindow(source, shape, maxAgeMs, coverage);
   }
 
   /** Returns NaN if the result is unknown at that time. With `isSoFar`, the window need not be full. */
@@ -61,7 +62,7 @@ export class LongWindow {
       return present - numberOf(edge.find(({ fromMs, toMs }) => fromMs <= startMs && startMs < toMs)?.mean);
     const older = merged(summaryOf(edge, startMs, (first + 1) * HOUR_MS), whole);
     const all = merged(older, this.#recent.summary(last * HOUR_MS, timeMs));
-    return resultOf(this.#shape, all, present, timeMs, isSoFar);
+    return this.#recent.resultOf(all, present, timeMs, isSoFar);
   }
 
   /** Reads in steps what at() would read at once. */

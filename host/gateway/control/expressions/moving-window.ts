@@ -1,6 +1,7 @@
 /** A window over one source. While it moves forward, each sample enters and leaves it once. */
 
 import type { Sample } from "../../../model/sample.ts";
+import type { Coverage } from "./coverage.ts";
 import { numberOf } from "./functions.ts";
 import type { Source } from "./source.ts";
 import type { Input } from "./translation.ts";
@@ -19,10 +20,6 @@ export interface Summary {
   readonly max: number;
 }
 
-/** The values must reach back over this share of a window. */
-const COVERED_MIN = 0.8;
-/** They must be known for this share of it. A sensor that reports only changes leaves long gaps. */
-const KNOWN_MIN = 0.5;
 export const EMPTY: Summary = {
   area: 0,
   knownMs: 0,
@@ -40,6 +37,7 @@ export class MovingWindow {
   readonly #source: Source;
   readonly #shape: Shape;
   readonly #maxAgeMs: number;
+  readonly #coverage: Coverage;
   #revision = -1;
   /** By the number of samples before `#split`. */
   #older: Summary[] = [];
@@ -47,7 +45,8 @@ export class MovingWindow {
   #split = 0;
   #end = 0;
 
-  constructor(source: Source, shape: Shape, maxAgeMs: number) {
+  constructor(source: Source, shape: Shape, maxAgeMs: number, coverage: Coverage) {
+    this.#coverage = coverage;
     this.#source = source;
     this.#shape = shape;
     this.#maxAgeMs = maxAgeMs;
@@ -59,7 +58,15 @@ export class MovingWindow {
     const present = numberOf(this.#source.valueAt(timeMs, this.#maxAgeMs));
     if (this.#shape.kind === "change")
       return present - numberOf(this.#source.valueAt(fromMs, this.#maxAgeMs));
-    return resultOf(this.#shape, this.summary(fromMs, timeMs), present, timeMs, isSoFar);
+    return this.resultOf(this.summary(fromMs, timeMs), present, timeMs, isSoFar);
+  }
+
+  /** Returns NaN if the value is unknown now, or if the window is still filling. */
+  resultOf(summary: Summary, present: number, timeMs: number, isSoFar: boolean): number {
+    const { area, knownMs, min, max } = summary;
+    if (Number.isNaN(present) || !(isSoFar || this.#coverage.isFull(timeMs, summary))) return Number.NaN;
+    if (this.#shape.kind === "movingMean") return min === max ? min : area / knownMs;
+    return this.#shape.kind === "movingMin" ? Math.min(min, present) : Math.max(max, present);
   }
 
   summary(fromMs: number, toMs: number): Summary {
@@ -92,20 +99,6 @@ export class MovingWindow {
       ? EMPTY
       : { area: number * knownMs, knownMs, firstMs: endMs - knownMs, min: number, max: number };
   }
-}
-
-/** Returns NaN if the value is unknown now, or if the window is still filling. */
-export function resultOf(
-  { kind, spanMs }: Shape,
-  { area, knownMs, firstMs, min, max }: Summary,
-  present: number,
-  timeMs: number,
-  isSoFar: boolean,
-): number {
-  const isFull = timeMs - firstMs >= COVERED_MIN * spanMs && knownMs >= KNOWN_MIN * spanMs;
-  if (Number.isNaN(present) || !(isFull || isSoFar)) return Number.NaN;
-  if (kind === "movingMean") return min === max ? min : area / knownMs;
-  return kind === "movingMin" ? Math.min(min, present) : Math.max(max, present);
 }
 
 export function merged(a: Summary, b = EMPTY): Summary {

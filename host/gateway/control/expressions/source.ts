@@ -21,6 +21,8 @@ import { type Input, keyOfName } from "./translation.ts";
 export interface SourceReader {
   /** The samples from that time on have changed. */
   changed(fromMs: number): void;
+  /** The present value may have changed, although nothing is stored yet. */
+  arrived?(): void;
   /** A user has changed the history from that time on, which must trigger nothing. */
   edited?(fromMs: number): void;
   /** The value has appeared, has gone or has another unit. */

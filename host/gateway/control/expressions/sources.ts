@@ -7,6 +7,7 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isInside } from "../../data/state/places.ts";
 import type { TakeStep } from "../../data/time/gateway-time.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { PresentValues } from "./present-values.ts";
 import { reportLagOf } from "./report-lag.ts";
 import { Source, type SourceReader } from "./source.ts";
 import { type Input, keyOfName } from "./translation.ts";
@@ -28,6 +29,7 @@ export interface ComputedFacts {
 
 export class Sources {
   readonly host: GatewayHost;
+  readonly present: PresentValues;
   /** It changes when a device may have joined or left a tag or a place. */
   generation = 0;
   /** The computed values set this. */
@@ -41,8 +43,9 @@ export class Sources {
   #trimmedMs = 0;
   #keepsUnused = false;
 
-  constructor(host: GatewayHost) {
+  constructor(host: GatewayHost, present = new PresentValues(host)) {
     this.host = host;
+    this.present = present;
     this.#takeStep = host.time.follow();
   }
 
@@ -51,7 +54,7 @@ export class Sources {
    * burden on the live rules. They outlive their formulas until dropUnused(), so the next device shares them.
    */
   forPreview(): Sources {
-    const sources = new Sources(this.host);
+    const sources = new Sources(this.host, this.present);
     sources.computed = this.computed;
     sources.#keepsUnused = true;
     return sources;
@@ -76,8 +79,9 @@ export class Sources {
   release(source: Source, reader: SourceReader): void {
     if (!source.readers.delete(reader) || source.readers.size > 0 || this.#keepsUnused) return;
     const others = this.#byDevice.get(source.device)?.filter((one) => one !== source) ?? [];
-    if (others.length > 0) this.#byDevice.set(source.device, others);
-    else this.#byDevice.delete(source.device);
+    if (others.length > 0) return void this.#byDevice.set(source.device, others);
+    this.#byDevice.delete(source.device);
+    this.present.dropReadings(source.device);
   }
 
   rowsOf(match: DeviceMatch): readonly DeviceRow[] {
@@ -113,11 +117,23 @@ export class Sources {
       : this.rowsOf(match).map(({ id }) => id);
   }
 
-  applied(applied: readonly Applied[]): void {
+  /** The devices that expressions read. */
+  get devices(): ReadonlyMap<string, readonly Source[]> {
+    return this.#byDevice;
+  }
+
+  /** Tells the readers of a device that the table of present values has news. */
+  arrived(device: string): void {
+    for (const { readers } of this.#byDevice.get(device) ?? [])
+      for (const reader of readers) reader.arrived?.();
+  }
+
+  applied(applied: readonly Applied[], isOwn: boolean): void {
     if (this.#byDevice.size > 0) this.followClock();
     for (const one of applied) {
       if (one.type === "edited") this.#regroup();
       const sources = this.#byDevice.size === 0 ? undefined : this.#byDevice.get(one.row.id);
+      this.present.stored(one, isOwn, sources !== undefined);
       if (sources !== undefined) for (const source of sources) this.#pass(one, source);
     }
   }

@@ -85,8 +85,11 @@ export class AdapterChannel {
     const host = this.#host;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const one of unsent.toSorted((a, b) => a.decision.order - b.decision.order)) {
-      // A broker keeps a desired value for a device that sleeps. Any other would arrive out of date.
-      if (host.isGone(this.#device.id) && !one.delivery.isPatient(one.decision)) continue;
+      // A broker keeps a desired value for a device that sleeps. Any other would arrive out of date, which
+      // is no reason to hold back what makes something safe: the device may be there after all.
+      const isWorthTrying =
+        one.delivery.isPatient(one.decision) || (one.isSafe && one.decision.source !== "device");
+      if (host.isGone(this.#device.id) && !isWorthTrying) continue;
       if (one.dueMs <= now.monotonicMs) this.#write(one, now);
       nextMs = Math.min(nextMs, one.dueMs > now.monotonicMs ? one.dueMs : now.monotonicMs + REPEAT_MS);
     }

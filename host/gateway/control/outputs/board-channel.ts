@@ -69,8 +69,8 @@ export class BoardChannel {
    */
   send(row: DeviceRow, all: readonly Unsent[], isComplete: boolean, now: Moment): number {
     const { copies, appender } = this.#host;
-    if ((this.#host.openSession(row.id) ?? this.unwelcomed) === undefined || this.#host.isGone(row.id))
-      return NEVER;
+    if ((this.#host.openSession(row.id) ?? this.unwelcomed) === undefined) return NEVER;
+    if (this.#host.isGone(row.id) && !all.some(({ isSafe }) => isSafe)) return NEVER;
     // Its welcome waits for a second disk, and its report will follow that.
     if (this.#host.openSession(row.id)?.greeting !== undefined && appender.accepts)
       return now.monotonicMs + REPORT_MS;

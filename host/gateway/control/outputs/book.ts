@@ -21,6 +21,9 @@ const NONE: Outputs = {};
 export class Book {
   /** It is called when an output gets a doubt. */
   onDoubt: () => void = () => undefined;
+  onChange: () => void = () => undefined;
+  /** An output has changed since the start. */
+  isUsed = false;
   readonly #host: GatewayHost;
   readonly #pages = new Map<string, Page>();
   readonly #due = new Set<string>();
@@ -59,6 +62,8 @@ export class Book {
       unwritten: mergeOutputs(this.#pages.get(device)?.unwritten, { [state]: changed }),
       offset: -1,
     });
+    this.isUsed = true;
+    this.onChange();
     if (changed.doubt?.reason !== undefined) this.onDoubt();
     return after;
   }
@@ -78,6 +83,11 @@ export class Book {
     }
     page.unwritten = undefined;
     return page.offset;
+  }
+
+  /** Returns the outputs of the devices whose rows may lack a change. */
+  unapplied(): readonly (readonly [device: string, outputs: Outputs])[] {
+    return Array.from(this.#pages, ([device, { outputs }]) => [device, outputs]);
   }
 
   /** Writes in a later turn, so that a message to the device leaves first. */

@@ -8,6 +8,8 @@ export const TIMER_MARGIN_MS = 1000;
 
 /** A decision that the device has not confirmed. */
 export interface Unsent {
+  /** It switches something off, or belongs to an interlock or to the end of a timed decision. */
+  readonly isSafe: boolean;
   readonly state: string;
   readonly value: Value;
   readonly decision: Decision;

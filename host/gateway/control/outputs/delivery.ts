@@ -394,6 +394,11 @@ export class Delivery {
       this.#reset();
       return withSeen(output, seen, wallMs);
     }
+    // A board says when it has restarted, so its change is no default.
+    if (isUncertain && boot === undefined && winner !== undefined && this.#outlastsGuess(winner, output)) {
+      this.#reset();
+      return withDoubt(withSeen(output, seen, wallMs), "sent-again", wallMs);
+    }
     const proposal = { ...BY_DEVICE, value, atMs, ...(isUncertain && { isUncertain }) };
     const next = decide(output, proposal, wallMs, change?.later);
     const won = winnerOf(next) as Decision;
@@ -408,6 +413,15 @@ export class Delivery {
       wallMs,
     );
     return isUncertain && winner?.source !== "device" ? withDoubt(answered, "unwatched", wallMs) : answered;
+  }
+
+  /**
+   * A change that nobody has witnessed may be a default after a power cut, so a lasting decision is sent again. A
+   * timed one is not, because its time is unknown. Neither is one from a backup, or one that could unlock a door.
+   */
+  #outlastsGuess(winner: Decision, { doubt }: Output): boolean {
+    const isKnown = winner.source !== "device" && !winner.isUncertain && doubt?.reason !== "restored";
+    return isKnown && !isRunning(winner) && !this.#traits.isLock;
   }
 
   /** Returns the values that this node or another may have sent since the last report that counted. */

@@ -26,6 +26,7 @@ import { passedMs } from "../../../model/wall-clock.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
 import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
+import { changesBefore } from "../../data/state/state-history.ts";
 import type { TakeStep } from "../../data/time/gateway-time.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
@@ -46,6 +47,7 @@ import { type Change, Delivery, isAnswered, type Moment, type Report } from "./d
 import type { DesiredStore } from "./desired-store.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
+import { type MinimumTimes, RelayChanges } from "./minimum-times.ts";
 import { lockedStatesOf } from "./refusals.ts";
 
 /** A node stands in while it knows no owner of the device. It then only makes things safe. */
@@ -58,6 +60,7 @@ export interface ReconcilerParts {
   /** By this monotonic time after the start, a gateway has continued its runs. */
   readonly runsResumedMs: number;
   roleFor(device: string): Role;
+  minimumsOf(device: string, state: string): MinimumTimes | undefined;
   /** Returns whether a desired value of an older version may be what an interrupted run has left. */
   isLeftOver(row: DeviceRow, state: string, value: Value): boolean;
 }
@@ -92,6 +95,8 @@ export class DeviceReconciler {
   readonly #parts: ReconcilerParts;
   readonly #takeStep: TakeStep;
   readonly #deliveries = new Map<string, Delivery>();
+  /** It has only the outputs with minimum times. */
+  readonly #relays = new Map<string, RelayChanges>();
   /** When each witnessed decision was made, by passedMs(). */
   readonly #witnessed = new Map<string, number>();
   /** A node that is catching up cannot tell yet what these reports mean. */
@@ -146,6 +151,13 @@ export class DeviceReconciler {
     return delivery?.isWatched ? delivery.reported : reportedIn(this.row, state);
   }
 
+  /** Returns for how much longer a minimum on or off time holds back a decision of this rank and value. */
+  restMs(state: string, rank: Decision["rank"] | undefined, value: Value | undefined): number {
+    const minimums = this.#parts.minimumsOf(this.id, state);
+    if (minimums === undefined || rank === undefined || value === undefined) return 0;
+    return this.#relayOf(state)?.waitMs(minimums, rank, value, passedMs(this.#parts.host.clock)) ?? 0;
+  }
+
   /** Changes an output, after it has been brought up to the present time. */
   change(state: string, edit: (output: Output, nowMs: number) => Output): Output {
     this.#followClock();
@@ -168,8 +180,16 @@ export class DeviceReconciler {
     for (const delivery of this.#deliveries.values()) delivery.lostSight(nowMs);
   }
 
+  /** Returns the outputs with a decision whose reports this node may have missed. */
+  unwatched(): readonly string[] {
+    return Object.entries(this.outputs).flatMap(([state, output]) =>
+      presentValue(winnerOf(output)) === undefined || this.#deliveries.get(state)?.isWatched ? [] : state,
+    );
+  }
+
   handedOver(): void {
     this.#deliveries.clear();
+    this.#relays.clear();
     this.#postponed.clear();
     this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
   }
@@ -232,8 +252,11 @@ export class DeviceReconciler {
     const isPolled = pollNow !== undefined;
     this.#adapter.pollNow = pollNow;
     for (const state of Object.keys(before)) {
-      if (uptimeMs !== undefined)
-        this.change(state, (output) => this.deliveryOf(state).started(output, uptimeMs, this.now));
+      if (uptimeMs !== undefined) {
+        const output = this.change(state, (one) => this.deliveryOf(state).started(one, uptimeMs, this.now));
+        if (output.seen?.value === undefined && before[state]?.seen?.value !== undefined)
+          this.#relayOf(state)?.mayHaveStopped(passedMs(this.#parts.host.clock));
+      }
       if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
     }
     if (!this.isIdle || this.outputs !== before) this.passSoon();
@@ -329,6 +352,9 @@ export class DeviceReconciler {
       now.boot === undefined
         ? this.#adapter.send(unsent, isComplete, now)
         : this.#board.send(row, unsent, isComplete, now);
+    for (const { state, value, dueMs } of unsent)
+      if (isOff(value) && dueMs <= now.monotonicMs)
+        this.#relayOf(state)?.mayHaveStopped(passedMs(host.clock));
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
     const isCalm = [...this.#deliveries.values()].every(
@@ -355,7 +381,9 @@ export class DeviceReconciler {
     const winner = winnerOf(output);
     // A value may have been decided before its state became read-only.
     const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
+    const restMs = this.restMs(state, winner?.rank, presentValue(winner));
     const isRight =
+      restMs > 0 ||
       presentValue(winner) === undefined ||
       isLocked ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
@@ -377,8 +405,11 @@ export class DeviceReconciler {
           return [];
         // Without a session, older firmware does not report its own changes, and a write would wipe them out.
         if (this.#board.unwelcomed && !delivery.isWatched && !isSafe && !isHeld(decision)) return [];
-        const dueMs = decision === winner ? delivery.dueMs(output, decision, now) : 0;
-        return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs };
+        const dueMs = Math.max(
+          decision === winner ? delivery.dueMs(output, decision, now) : 0,
+          restMs > 0 ? now.monotonicMs + restMs : 0,
+        );
+        return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs, isSafe };
       });
   }
 
@@ -386,6 +417,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     const delivery = this.deliveryOf(state);
     this.#postponed.delete(state);
+    this.#relayOf(state)?.reported(report.value, passedMs(host.clock));
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
@@ -436,6 +468,23 @@ export class DeviceReconciler {
       this.#parts.book.change(this.id, state, (output, nowMs) =>
         afterClockStep(output, step, (one) => this.#witnessed.has(nameOf(state, one)), nowMs),
       );
+  }
+
+  /** The wall clock is asked only once, for the change from before this node has looked. */
+  #relayOf(state: string): RelayChanges | undefined {
+    const { host } = this.#parts;
+    if (this.#parts.minimumsOf(this.id, state) === undefined) {
+      this.#relays.delete(state);
+      return undefined;
+    }
+    if (!this.#relays.has(state)) {
+      const [last, earlier] = changesBefore(host, this.row, state, Number.MAX_SAFE_INTEGER);
+      const ageMs = last && earlier ? Math.max(host.clock.wallMs() - last.timeMs, 0) : NEVER;
+      const value = this.reported(state);
+      const atMs = passedMs(host.clock) - (last === undefined || last.value === value ? ageMs : 0);
+      this.#relays.set(state, new RelayChanges(value === undefined ? undefined : { value, atMs }));
+    }
+    return this.#relays.get(state);
   }
 
   #forgetPast(): void {

@@ -102,5 +102,9 @@ function* problemsOf(
   // The day also has to pass by the monotonic clock, because the wall clock may just have been set.
   if (Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs) > DOUBT_MS)
     device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
-  yield { ...uncertain, cause: DOUBTS[reason], isDue: !delivery.mayUndo(now) };
+  const summary =
+    reason === "sent-again"
+      ? `${subject} had changed unseen, and was set to ${word} again`
+      : uncertain.summary;
+  yield { ...uncertain, summary, cause: DOUBTS[reason], isDue: !delivery.mayUndo(now) };
 }

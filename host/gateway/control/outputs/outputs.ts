@@ -37,16 +37,6 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
     observed: (device, observation) => reconciler.driven(device)?.takeObservation(observation),
     greeted: (device) => reconciler.find(device)?.greeted(),
     unwelcomed: (device, hello) => reconciler.driven(device)?.greeted(hello),
-    presence: (device, state) => {
-      if (state === "online") reconciler.find(device)?.returned();
-      else reconciler.find(device)?.lostSight();
-    },
-    handedOver: (device) => reconciler.find(device)?.handedOver(),
-    brokerUp: () => {
-      for (const device of reconciler.devices.values()) device.lostSight();
-      reconciler.passAll();
-    },
-    ownershipGained: () => reconciler.passAll(),
     tick: () => {
       reconciler.tick();
       raiseOutputAlerts(reconciler, host.serviceOf("alerts") as AlertParts);

@@ -20,6 +20,7 @@ import type { Patch } from "../../../model/outside-values.ts";
 import { OVERRIDE_SECONDS_MAX } from "../../../model/service/outputs.ts";
 import type { DesiredOptions } from "../../../model/service/shadows.ts";
 import { isAction } from "../../../model/value-answers.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { newId } from "../../feature-api/neighbours.ts";
 import { BY_DEVICE } from "./delivery.ts";
 import { proposalFor } from "./desired-values.ts";
@@ -161,15 +162,18 @@ export function decideCommand(
   const values = Object.entries(inDeviceTerms(reconciler.host, device.row, args));
   for (const [state, value] of values) {
     const { decisions } = device.change(state, (output) => output);
+    // A command cannot wait, so a machine that must still rest refuses it.
+    const restMs = device.restMs(state, "ordinary", value);
+    if (restMs > 0)
+      throw rejected(
+        id,
+        `its minimum off time holds ${state} for another ${duration(restMs)}. To start it now, override it.`,
+      );
     // A person's command ends an override.
     const holder = winnerOf({ decisions: decisions.filter(({ rank }) => isStep || rank !== "override") });
     if (holder === undefined || holder.rank === "ordinary" || holder.value === value) continue;
     const remedy = holder.rank === "condition" && !isStep ? " To change it for a time, override it." : "";
-    throw new TardigradeError(
-      "COMMAND_REJECTED",
-      `${id} was not changed, because ${holder.by} holds ${state} at ${holder.value}.${remedy}`,
-      { context: { component: "outputs", device: id } },
-    );
+    throw rejected(id, `${holder.by} holds ${state} at ${holder.value}.${remedy}`);
   }
   const writer = {
     id: newId(reconciler.host.random),
@@ -198,6 +202,12 @@ export function decideCommand(
       );
     device.pass();
   };
+}
+
+function rejected(device: string, reason: string): TardigradeError {
+  return new TardigradeError("COMMAND_REJECTED", `${device} was not changed, because ${reason}`, {
+    context: { component: "outputs", device },
+  });
 }
 
 /** Throws SHADOW_INVALID unless the device reports such a state, and takes a value of this type for it. */

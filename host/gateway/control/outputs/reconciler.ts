@@ -26,6 +26,7 @@ export class Reconciler implements ReconcilerParts {
   readonly runsResumedMs: number;
   readonly devices = new Map<string, DeviceReconciler>();
   isLeftOver: ReconcilerParts["isLeftOver"] = () => false;
+  minimumsOf: ReconcilerParts["minimumsOf"] = () => undefined;
   /** Since when this node has had no lease, by the monotonic clock. */
   #cutOffMs: number | undefined;
 

@@ -10,12 +10,15 @@ import {
 } from "../../../model/arbiter/arbiter.ts";
 import { type Decision, type Doubt, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import type { DecisionView, OutputView } from "../../../model/service/outputs.ts";
+import { duration } from "../../../model/wording/amounts.ts";
 import { isAnswered } from "./delivery.ts";
 import type { DeviceReconciler } from "./device-reconciler.ts";
 
 export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
   unwatched:
     "It changed while the gateway could not see the device. That was either a person or a restart, so the new value stands.",
+  "sent-again":
+    "It changed while the gateway could not see the device, perhaps in a power cut. The gateway has sent the last decision again.",
   "cut-short":
     "A timed decision was ended early, because the gateway has restarted and cannot tell for how long it was off.",
   "not-restored":
@@ -37,9 +40,12 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
         ? "different"
         : "confirmed";
     const hasFailed = status === "different" || device.deliveryOf(state).failure !== undefined;
+    const restMs = device.restMs(state, winner?.rank, value);
+    const resting =
+      restMs > 0 && `A minimum on or off time holds this decision back for another ${duration(restMs)}.`;
     const problem = hasFailed
       ? differenceOf(device, state, output)
-      : output.doubt?.reason && DOUBTS[output.doubt.reason];
+      : resting || (output.doubt?.reason && DOUBTS[output.doubt.reason]);
     const losers = output.decisions.filter(
       (one) => one.outcome === undefined && one.atMs > 0 && (one.value ?? value) !== value,
     );

@@ -64,6 +64,8 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
   readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset">;
+  readonly onMeasured: (device: string, metric: string, value: number) => void;
+  readonly onCutOff: (device: string) => void;
   readonly onObserved: (device: string, observation: Observation) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -108,6 +110,10 @@ export class Proxies {
 
   inspect(id: string): readonly InspectedMessage[] {
     return this.#sources.flatMap((source) => source.inspect?.(id) ?? []);
+  }
+
+  ask(id: string, states: readonly string[]): void {
+    for (const source of this.#sources) source.ask?.(id, states);
   }
 
   unmatched(): readonly UnmatchedTopic[] {
@@ -248,6 +254,7 @@ export class Proxies {
         if (row === undefined) return undefined;
         const { label = "", values, model, isRemoved = false, reported } = row;
         return {
+          app: row.app,
           label,
           metrics: Object.keys(values),
           model,
@@ -277,6 +284,7 @@ export class Proxies {
             guarded(() => ingest.adapterMessage(id, message, payload, notes)),
           greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
           report: (report) => guarded(() => ingest.adapterReport(id, report)),
+          measured: (metric, value) => this.#options.onMeasured(id, metric, value),
           observed: (observation) => this.#options.onObserved(id, observation),
           heard: () => {
             if (ingest.sessions.get(id)?.open && storing.attends(id)) presence.heard(id);
@@ -285,8 +293,10 @@ export class Proxies {
             if (storing.attends(id)) presence.wasGone(id);
           },
           bridged: (isUp) => {
+            if (!isUp) this.#options.onCutOff(id);
             if (storing.attends(id)) presence.bridged(id, isUp);
           },
+          isGone: () => presence.isGone(id),
           hasLastWill: () => presence.setSilence(id, Number.POSITIVE_INFINITY),
         });
         links.add(device);

@@ -67,10 +67,12 @@ export interface ProxyDeviceOptions extends OutboxTarget {
   /** Into ingest. */
   readonly receive: (payload: Uint8Array) => void;
   readonly greet: (hello: Hello, model: DeviceModel) => void;
+  readonly measured?: (metric: string, value: number) => void;
   readonly observed: (observation: Observation) => void;
   readonly heard: () => void;
   readonly offline: () => void;
   readonly bridged?: (isUp: boolean) => void;
+  readonly isGone?: () => boolean;
   readonly hasLastWill: () => void;
   /** Returns the stored version of the report, unless this node owns the device. */
   readonly ownersVersion: () => number | undefined;
@@ -216,12 +218,19 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (this.#outbox.seq > afterSeq || message.hasReport) this.#pump();
   }
 
-  reading(metric: string, value: number, timeMs?: number, isDeviceTime = false): void {
+  reading(
+    metric: string,
+    value: number,
+    timeMs?: number,
+    isDeviceTime = false,
+    isLive = timeMs === undefined,
+  ): void {
     const index = this.#places?.get(metric) ?? -1;
     if (index < 0 || !Number.isFinite(value)) {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
+    if (isLive) this.#options.measured?.(metric, value);
     if (!this.#admit()) return;
     if (timeMs === undefined && this.#batch === undefined) this.heard();
     const time = this.#timeAt(timeMs, isDeviceTime);
@@ -337,6 +346,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   bridged(isUp: boolean): void {
     this.#options.bridged?.(isUp);
+  }
+
+  isGone(): boolean {
+    return this.#options.isGone?.() ?? false;
   }
 
   hasLastWill(): void {

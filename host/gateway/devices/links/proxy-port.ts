@@ -45,8 +45,9 @@ export interface ProxyPort {
   /**
    * Records a reading, by default with the present time. `isDeviceTime` says that the device's own clock gave
    * `timeMs`. Readings of undescribed metrics, and values that are not finite, are counted and left out.
+   * `isLive` says that it was measured just now, whatever its time says.
    */
-  reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean): void;
+  reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean, isLive?: boolean): void;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
   event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime?: boolean): void;
   /**
@@ -89,6 +90,8 @@ export interface ProxyPort {
   offline(): void;
   /** The bridge through which the device is connected has gone offline, or is back. */
   bridged(isUp: boolean): void;
+  /** Returns whether its last word was that it has gone. */
+  isGone?(): boolean;
   /** The broker says when it goes: its silence means nothing. */
   hasLastWill(): void;
 }
@@ -175,6 +178,7 @@ export interface ProxyHost {
 }
 
 export interface KnownDevice {
+  readonly app?: string;
   readonly label: string;
   readonly metrics: readonly string[];
   /** It is absent if the device was last heard by a version that kept no model. */
@@ -206,6 +210,8 @@ export interface ProxySource {
   open(host: ProxyHost): void | Promise<void>;
   /** Returns a device's last messages, the newest first, or undefined if the device is not this source's. */
   inspect?(id: string): readonly InspectedMessage[] | undefined;
+  /** Asks the device for these states, if it is this source's. */
+  ask?(id: string, states: readonly string[]): void;
   unmatched?(): readonly UnmatchedTopic[];
   close(): void | Promise<void>;
 }

@@ -159,6 +159,13 @@ export interface Target {
   readonly field?: string | undefined;
 }
 
+/** A device that the gateway asks for its states after a gap. */
+export interface Asked extends Pick<Target, "family" | "name"> {
+  readonly fields: readonly string[];
+  /** The topic on which one of its relays takes commands, if it has a relay. */
+  readonly switchTopic: string | undefined;
+}
+
 export interface DecodeOptions {
   readonly isRetained?: boolean;
   /** Whose time it takes to decode the message. It is absent for retained and replayed messages. */
@@ -237,6 +244,8 @@ export interface Decoder {
   silentSecondsOf?(family: string): number | undefined;
   /** Returns the timer of a state, if the device is known to have one. */
   timerOf?(target: Target): OffTimer | undefined;
+  /** Returns the requests after which a device of this decoder reports its states. They must change nothing. */
+  questionsOf?(device: Asked): readonly Publish[];
   /** Returns a request for a report, if the device does not answer `sent` when it changes nothing. */
   queryOf?(target: Target, sent: Publish): Publish | undefined;
   /**
@@ -251,9 +260,9 @@ export function listOf(result: DecodeResult): readonly Decoded[] {
 }
 
 /** Returns whether a message says nothing that could be stored. */
-export function isEmpty({ readings, states, events = [], presence, version }: Decoded): boolean {
+export function isEmpty({ readings, states, events = [], presence, version, uptimeMs }: Decoded): boolean {
   const count = readings.length + states.length + events.length;
-  return count === 0 && presence === undefined && version === undefined;
+  return count === 0 && (presence ?? version ?? uptimeMs) === undefined;
 }
 
 /**

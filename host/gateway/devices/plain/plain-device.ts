@@ -227,7 +227,10 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
-  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs, receipt }: Storing): void {
+  store(
+    { readings, events = [], cached }: Decoded,
+    { time, arrivedMs, isLate, defaultMs, receipt, live }: Storing,
+  ): void {
     const { id, port, values } = this;
     const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
     const timeOf = (own: MessageTime): number | undefined | "old" => {
@@ -244,7 +247,13 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       const timeMs = timeOf(own);
       if (placed === undefined) leftOut.push(reading.metric);
       else if (timeMs !== "old")
-        port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own, reading.timeMs));
+        port.reading(
+          placed.metric.name,
+          placed.value,
+          timeMs,
+          isDeviceTime(own, reading.timeMs),
+          isPresent(live, cached, arrivedMs - (timeMs ?? arrivedMs)),
+        );
     }
     for (const event of events) {
       const name = values.event(event)?.name;
@@ -332,7 +341,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       const knownMs = this.#stateTimes.get(name) ?? 0;
       if (ownMs < knownMs && knownMs <= nowMs) continue;
       this.#stateTimes.set(name, ownMs);
-      const isFresh = live === "fresh" && !isOld(nowMs - ownMs);
+      const isFresh = isPresent(live, cached, nowMs - ownMs);
       if (isFresh || (live && cached && this.#controller?.isAnswer(name, state.value))) {
         fresh ??= {};
         fresh[name] = state.value;
@@ -416,7 +425,14 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
 
 export type Freshness = "fresh" | "old" | "repeated";
 
+/** A bridge says itself whether a message is new, so its clock may be off. Otherwise an old time shows a backlog. */
+function isPresent(live: Freshness | undefined, cached: Decoded["cached"], ageMs: number): boolean {
+  return live === "fresh" && (cached !== undefined || !isOld(ageMs));
+}
+
 export interface Storing extends Arrival {
+  /** It is absent unless the message was published just now. */
+  readonly live?: Freshness | undefined;
   readonly time: MessageTime;
   readonly receipt?: Delivery["receipt"];
   /** The time of values that have none. It is undefined for now. */

@@ -85,6 +85,19 @@ export class PlainDevices {
     return this.#devices.get(id);
   }
 
+  /** Publishes the requests for a device's states. It may have sent nothing since this node began to serve it. */
+  ask(id: string, states: readonly string[], decoders: readonly Decoder[]): void {
+    const { app: family = "", label, model } = this.#host.known(id) ?? {};
+    const name = this.#devices.get(id)?.name || label;
+    if (!name || model === undefined) return;
+    const fields = (model.states ?? []).flatMap(({ name, field = name }) =>
+      states.includes(name) ? field : [],
+    );
+    const asked = { family, name, fields, switchTopic: model.switches?.[0]?.topic };
+    for (const { topic, payload } of decoders.flatMap((decoder) => decoder.questionsOf?.(asked) ?? []))
+      this.#host.broker.publish(topic, payload, { isRelayed: true });
+  }
+
   /** Returns the id of a device that has one already. */
   knownId(family: string, device: Named): string | undefined {
     return this.#namesOf(family).knownId(device);
@@ -199,6 +212,7 @@ export class PlainDevices {
           isLate,
           defaultMs,
           receipt,
+          live,
         });
         this.#repeats.remember(device, decoded, waitedMs);
         device.port.setTrace?.(undefined);
@@ -257,7 +271,8 @@ export class PlainDevices {
     if (presence !== undefined || wasGone) port.hasLastWill();
     const isUp = presence !== "offline" && !wasGone;
     if (!isUp) port.offline();
-    else if (isAlive) port.heard();
+    // After a restart of the broker, a device that has reconnected first has only this to say that it is back.
+    else if (isAlive || (presence === "online" && port.isGone?.())) port.heard();
     if (isUp && presence === undefined) return;
     for (const child of this.#children.get(id) ?? []) {
       const device = this.#devices.get(child);

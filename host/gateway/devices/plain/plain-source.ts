@@ -115,6 +115,10 @@ export class PlainSource implements ProxySource {
     );
   }
 
+  ask(id: string, states: readonly string[]): void {
+    if (this.#life === "open") this.#devices?.ask(id, states, this.#decoders);
+  }
+
   unmatched(): readonly UnmatchedTopic[] {
     return this.#unmatched.newestFirst;
   }

@@ -227,6 +227,7 @@ export class ScriptedSite {
     name: string,
     args: Readonly<Record<string, Value>>,
   ): Promise<undefined> {
+    if (!device.isOnline) throw new TardigradeError("LINK_DOWN", `${device.id} is offline.`);
     const entries = Object.entries(args);
     if (
       name === "set" ? entries.some(([state]) => !device.states.has(state)) : !device.commands.includes(name)

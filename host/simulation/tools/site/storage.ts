@@ -6,6 +6,7 @@ import { join, posix, relative } from "node:path";
 import { crc32 } from "../../../../protocols/crc.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk } from "../../../io/seams.ts";
+import { CONTROL_RESERVE } from "../../../model/ports.ts";
 import type { Machine } from "../../../server/node/machine.ts";
 import { HISTORY_FOLDER } from "../../../store/files/file-reader.ts";
 import { openLmdbState } from "../../../store/lmdb-state.ts";
@@ -56,7 +57,9 @@ export class Storage {
   /** As on a copy-on-write file system, not even the space that a log has reserved can then be written. */
   setFull(isFull: boolean): void {
     this.disk.capacityBytes = isFull ? 0 : Number.POSITIVE_INFINITY;
+    // The logs then stop at once, although they have space set aside.
     this.disk.isCopyOnWrite = isFull;
+    this.disk.inPlace.add(CONTROL_RESERVE);
   }
 
   /** The gateway's own database. */

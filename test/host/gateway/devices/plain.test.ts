@@ -135,7 +135,7 @@ describe("Tasmota", () => {
   test("gets no command late: none is kept for it while it is away, and none that timed out is in the way", async () => {
     const { world, client, say } = await openedPlain();
     const heard: string[] = [];
-    await client.subscribe("cmnd/#", ({ payload }) => heard.push(new TextDecoder().decode(payload)));
+    await client.subscribe("cmnd/+/POWER", ({ payload }) => heard.push(new TextDecoder().decode(payload)));
     await say("stat/Plug_1/RESULT", { POWER: "OFF" });
     const publish = vi.spyOn(world.broker, "publish");
     const set = (power: boolean) =>

@@ -69,7 +69,7 @@ export class ComputedState {
     const { stepMs } = this.formula;
     if (stepMs > 1 && Math.abs(nowMs - this.#evaluatedMs) < stepMs) return "soon";
     this.#evaluatedMs = nowMs;
-    this.#device.set(outputOf(this.entry), this.formula.live());
+    this.#device.set(outputOf(this.entry), this.formula.lastStored());
     return "done";
   }
 }

@@ -3,7 +3,6 @@
  * so they need neither the coordinator nor its store.
  */
 
-import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Dispose } from "../../../../io/seams.ts";
 import { decide, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../../../model/arbiter/decisions.ts";
@@ -16,6 +15,7 @@ import {
 import { isVariable } from "../../../data/state/variables.ts";
 import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
+import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
@@ -23,14 +23,12 @@ import { BlindSpots, missingValueOf } from "../blind-spots.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
 import { type ConditionParts, type Held, Holder, type Watcher } from "./holder.ts";
-import { LiveStates } from "./live-states.ts";
 
 const TICK_MS = 10_000;
 
 export class Conditions implements ConditionParts {
   readonly sources: Sources;
   readonly reconciler: Reconciler;
-  readonly live: LiveStates;
   readonly #isPaused: (name: string) => boolean;
   readonly #blindSpots: Readonly<Record<Held["rank"], BlindSpots>>;
   #settings: AutomationSettings<Automation> = {};
@@ -39,16 +37,17 @@ export class Conditions implements ConditionParts {
   #watchers = new Map<string, Watcher>();
   /** Why an entry does not apply to all its devices, by its kind and name. */
   readonly #unplanned = new Map<string, string>();
-  /** The watchers that read each device. */
-  #readers = new Map<string, Set<Watcher>>();
+  /** The followed conditions with a minimum on or off time, by their devices. */
+  #timed = new Map<string, Holder[]>();
   readonly #due = new Set<Watcher>();
   readonly #alarms = new Map<Watcher, Dispose>();
 
   constructor(parts: AlertParts, reconciler: Reconciler, isPaused: (name: string) => boolean) {
     this.sources = parts.sources;
     this.reconciler = reconciler;
-    this.live = new LiveStates(parts.host);
     this.#isPaused = isPaused;
+    reconciler.minimumsOf = (device, state) =>
+      this.#timed.get(device)?.find((one) => one.state === state)?.minimums;
     this.#blindSpots = {
       interlock: new BlindSpots(parts, "interlock"),
       condition: new BlindSpots(parts, "condition"),
@@ -105,18 +104,23 @@ export class Conditions implements ConditionParts {
           );
     for (const [key, watcher] of before) if (!this.#watchers.has(key)) this.#close(watcher);
     this.#dropRivals();
-    this.#readers = new Map();
-    for (const watcher of this.#watchers.values())
-      for (const { device } of watcher.formulas.flatMap(({ sources }) => sources))
-        this.#readers.set(device, (this.#readers.get(device) ?? new Set<Watcher>()).add(watcher));
-    this.live.follow([...this.#readers.keys()]);
+    const timed = this.#holders().filter(
+      ({ held }) => held.rank === "condition" && (held.entry.minOnSeconds || held.entry.minOffSeconds),
+    );
+    this.#timed = Map.groupBy(timed, ({ device }) => device);
     this.lookAtAll();
   }
 
-  heard(device: string, states: () => Readonly<Record<string, Value>>): void {
-    if (!this.live.take(device, states)) return;
-    for (const watcher of this.#readers.get(device) ?? []) this.onChange(watcher);
-    this.look();
+  onArrival(watcher: Watcher): void {
+    // The other values of the same message follow at once.
+    if (this.#due.size === 0) queueMicrotask(() => this.look());
+    this.onChange(watcher);
+  }
+
+  /** Returns the states that interlocks and followed conditions read, each with the name of its entry. */
+  *inputs(): Generator<readonly [by: string, source: Source]> {
+    for (const { by, formulas } of this.#holders())
+      for (const source of formulas.flatMap(({ sources }) => sources)) if (source.isState) yield [by, source];
   }
 
   look(): void {
@@ -157,7 +161,6 @@ export class Conditions implements ConditionParts {
   close(): void {
     for (const watcher of this.#watchers.values()) this.#close(watcher);
     this.#watchers.clear();
-    this.#readers.clear();
   }
 
   #entries(): readonly Held[] {

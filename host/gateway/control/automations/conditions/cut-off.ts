@@ -11,6 +11,7 @@ import { Formula } from "../../expressions/formula.ts";
 import { keyOfName } from "../../expressions/translation.ts";
 import type { OffWithoutRun } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
+import { isLogFull } from "../../reserve.ts";
 import { splitVariables } from "../../shadows/variable-store.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { decideBranches, isConditional } from "../runs/branches.ts";
@@ -97,6 +98,7 @@ export class CutOff implements Watcher {
       device,
       maxAgeSeconds,
       onChange: () => parts.onChange(this),
+      onArrival: () => parts.onArrival(this),
     };
     const open = (text: string, id = device): Formula =>
       new Formula(parts.sources, compile(text, "truth"), { ...options, device: id });
@@ -112,11 +114,11 @@ export class CutOff implements Watcher {
   }
 
   look(): number | undefined {
-    const { live, reconciler } = this.#parts;
+    const { reconciler } = this.#parts;
     const [when, onlyIf] = this.formulas as readonly [Formula, Formula];
     const nowMs = reconciler.host.clock.monotonicMs();
-    const value = live.evaluate(when);
-    const hasNoRuns = live.isNeeded || reconciler.isCutOff;
+    const value = when.live();
+    const hasNoRuns = isLogFull(reconciler.host) || reconciler.isCutOff;
     if (hasNoRuns && this.#lastOff !== undefined && nowMs < this.#lastOff.untilMs)
       this.#lastOff.untilMs = nowMs + NOTICE_MS;
     if (value === true && this.#wasFalse) {
@@ -128,7 +130,7 @@ export class CutOff implements Watcher {
     if (this.#dueMs === undefined) return undefined;
     const agoMs = nowMs - this.#dueMs;
     if (agoMs < 0) return -agoMs;
-    this.#hasFired ||= !this.#isPaused() && live.evaluate(onlyIf) === true;
+    this.#hasFired ||= !this.#isPaused() && onlyIf.live() === true;
     const isNeeded = this.#hasFired && hasNoRuns;
     if (isNeeded) this.#switchOff(agoMs);
     if (isNeeded || !this.#hasFired || agoMs > NOTICE_MS) this.#dueMs = undefined;
@@ -145,7 +147,7 @@ export class CutOff implements Watcher {
       reconciler.host,
       this.#automation,
       this.#device,
-      (text) => this.#parts.live.evaluate(this.#conditions.get(text) as Formula),
+      (text) => this.#conditions.get(text)?.live(),
     )) {
       if (reconciler.host.row(id) === undefined || reconciler.roleFor(id) === "none") continue;
       const device = reconciler.open(id);

@@ -11,17 +11,18 @@ import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
 import { nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
+import type { MinimumTimes } from "../../outputs/minimum-times.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { followed, isEngaged, type Level, levelOf, UNKNOWN_MS } from "./levels.ts";
-import type { LiveStates } from "./live-states.ts";
 
 export interface ConditionParts {
   readonly sources: Sources;
   readonly reconciler: Reconciler;
-  readonly live: LiveStates;
   /** One of its inputs has a new sample. */
   onChange(watcher: Watcher): void;
+  /** One of its inputs has a new present value, which may never be stored. */
+  onArrival(watcher: Watcher): void;
 }
 
 export interface Watcher {
@@ -42,9 +43,8 @@ export class Holder implements Watcher {
   readonly id: string;
   readonly formulas: readonly [Formula, ...Formula[]];
   readonly #parts: ConditionParts;
-  /** These times are by passedMs(). */
+  /** It is by passedMs(). */
   #unknownSinceMs: number | undefined;
-  #changed: { readonly order: number; readonly atMs: number } | undefined;
 
   constructor(held: Held, device: string, parts: ConditionParts) {
     const { rank, entry } = held;
@@ -54,6 +54,7 @@ export class Holder implements Watcher {
         maxAgeSeconds: entry.maxAgeSeconds,
         readsIdle: rank === "interlock",
         onChange: () => parts.onChange(this),
+        onArrival: () => parts.onArrival(this),
       });
     this.held = held;
     this.device = device;
@@ -66,6 +67,19 @@ export class Holder implements Watcher {
   get state(): string {
     const row = this.#parts.sources.host.row(this.device);
     return row === undefined ? this.held.entry.state : nameInDeviceTerms(row, this.held.entry.state);
+  }
+
+  get minimums(): MinimumTimes | undefined {
+    const { held, device } = this;
+    const { host } = this.#parts.sources;
+    const row = host.row(device);
+    if (held.rank !== "condition" || row === undefined) return undefined;
+    const { value = true, minOnSeconds = 0, minOffSeconds = 0 } = held.entry;
+    return {
+      on: valueInDeviceTerms(host, row, this.state, value),
+      onMs: 1000 * minOnSeconds,
+      offMs: 1000 * minOffSeconds,
+    };
   }
 
   look(): number | undefined {
@@ -84,15 +98,15 @@ export class Holder implements Watcher {
     const { held } = this;
     if (held.rank === "interlock") {
       if (seesAll || level === "on") this.#interlock(device, held.entry, level);
-    } else if (level !== "unsure") return this.#follow(device, held.entry, level, seesAll);
+    } else if (level !== "unsure") this.#follow(device, held.entry, level, seesAll);
     return level === "unsure" ? (this.#unknownSinceMs ?? 0) + UNKNOWN_MS - passedMs(host.clock) : undefined;
   }
 
   #level(): Level {
-    const { live, sources } = this.#parts;
+    const { sources } = this.#parts;
     const [begins, ends] = this.formulas;
-    const isBegun = live.evaluate(begins);
-    const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : live.evaluate(ends);
+    const isBegun = begins.live();
+    const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : ends.live();
     const level = levelOf(isBegun, isEnded, this.held.rank === "interlock");
     const nowMs = passedMs(sources.host.clock);
     this.#unknownSinceMs = level === "unknown" ? (this.#unknownSinceMs ?? nowMs) : undefined;
@@ -123,18 +137,15 @@ export class Holder implements Watcher {
     entry: Follower,
     level: Exclude<Level, "unsure">,
     seesAll: boolean,
-  ): number | undefined {
+  ): void {
     const { book } = this.#parts.reconciler;
     const { state, id, by } = this;
     const on = this.#inDeviceTerms(device, entry.value ?? true);
     const otherwise = this.#inDeviceTerms(device, entry.otherwise ?? !on);
     const ifUnknown = this.#inDeviceTerms(device, entry.ifUnknown ?? otherwise);
     const own = this.#ownIn(book.get(device.id, state));
-    const { value, waitMs } = followed({ ...entry, value: on, otherwise, ifUnknown }, level, {
-      value: own?.value,
-      forMs: own ? this.#ageOf(own) : 0,
-    });
-    if (!seesAll && !isOff(value)) return waitMs;
+    const value = followed({ value: on, otherwise, ifUnknown }, level, own?.value);
+    if (!seesAll && !isOff(value)) return;
     this.#change(device, (output, nowMs) => {
       if (own?.value !== value)
         return decide(
@@ -146,7 +157,6 @@ export class Holder implements Watcher {
         ? output
         : put(output, { ...own, by, otherwise }, nowMs);
     });
-    return waitMs;
   }
 
   #change(device: DeviceReconciler, edit: (output: Output, nowMs: number) => Output): void {
@@ -154,16 +164,7 @@ export class Holder implements Watcher {
     const before = this.#parts.reconciler.book.get(device.id, state);
     const output = device.change(state, edit);
     const own = this.#ownIn(output);
-    if (own !== undefined) this.#ageOf(own);
     if (device.witness(state, own) || output !== before) device.passSoon();
-  }
-
-  /** The wall clock is asked only once for each decision, so that setting it changes no minimum time. */
-  #ageOf({ order, atMs }: Decision): number {
-    const { clock } = this.#parts.sources.host;
-    if (this.#changed?.order !== order)
-      this.#changed = { order, atMs: passedMs(clock) - Math.max(clock.wallMs() - atMs, 0) };
-    return passedMs(clock) - this.#changed.atMs;
   }
 
   #ownIn(output: Output): Decision | undefined {

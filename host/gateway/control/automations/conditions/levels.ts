@@ -1,6 +1,6 @@
 /** What a followed condition or an interlock wants, given its inputs and what it holds now. */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { Follower, Interlock } from "../../../../model/service/automations.ts";
+import type { Interlock } from "../../../../model/service/automations.ts";
 
 /** A condition may be unknown for this long, as after a start, before `ifUnknown` applies. */
 export const UNKNOWN_MS = 30_000;
@@ -21,27 +21,12 @@ export function isEngaged({ ifUnknown = "engage" }: Interlock, level: Level, was
   return level === "on" || (level !== "off" && wasEngaged);
 }
 
-export interface Followed {
-  readonly value: Value;
-  /** A minimum time keeps the value for so much longer. */
-  readonly waitMs?: number;
-}
-
-/** `held` has the entry's last value, and for how long the output has had it. */
+/** `held` is the entry's last value. */
 export function followed(
-  entry: Required<Pick<Follower, "value" | "otherwise" | "ifUnknown">> & Follower,
+  { value, otherwise, ifUnknown }: Readonly<Record<"value" | "otherwise" | "ifUnknown", Value>>,
   level: Exclude<Level, "unsure">,
-  held: { readonly value: Value | undefined; readonly forMs: number },
-): Followed {
-  const isOn = held.value === entry.value;
-  const value =
-    level === "unknown"
-      ? entry.ifUnknown
-      : level === "on" || (level === "between" && isOn)
-        ? entry.value
-        : entry.otherwise;
-  const waitMs = 1000 * ((isOn ? entry.minOnSeconds : entry.minOffSeconds) ?? 0) - held.forMs;
-  return held.value !== undefined && value !== held.value && waitMs > 0
-    ? { value: held.value, waitMs }
-    : { value };
+  held: Value | undefined,
+): Value {
+  if (level === "unknown") return ifUnknown;
+  return level === "on" || (level === "between" && held === value) ? value : otherwise;
 }

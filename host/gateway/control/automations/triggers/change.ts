@@ -52,7 +52,7 @@ export class ChangeTrigger implements Trigger {
     else this.#takeSamples(formula, nowMs);
     this.#fire(
       nowMs,
-      (dueMs) => nowMs - dueMs > lateMs || (!!formula && formula.live() !== this.#memory.value),
+      (dueMs) => nowMs - dueMs > lateMs || (!!formula && formula.lastStored() !== this.#memory.value),
     );
     if (this.#memory !== before) emit(this.#memory);
     const againMs = (pendingChange(this.#memory)?.dueMs ?? NEVER) - nowMs;

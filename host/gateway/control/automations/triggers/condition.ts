@@ -160,7 +160,7 @@ export class ConditionTrigger implements Trigger {
     // Each new sample that leaves the condition true shows that it still is.
     const dueMs = Math.max(firedMs, this.formula.newestMs(nowMs));
     if (dueMs < armedMs || (dueMs < markMs && stoodMs < DOUBT_MS)) return NEVER;
-    if (nowMs - dueMs <= this.#parts.lateMs && !this.#needsSample && this.formula.live() === true)
+    if (nowMs - dueMs <= this.#parts.lateMs && !this.#needsSample && this.formula.lastStored() === true)
       this.#fire({ latch: "fired", markMs: dueMs }, false);
     else if (latch === undefined && stoodMs >= OLD_MS.sent)
       this.#fire({ latch: "missed", markMs: dueMs }, true);

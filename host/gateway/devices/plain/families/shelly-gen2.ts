@@ -84,7 +84,7 @@ export function queryOf({ field = "" }: Target, sent: Publish): Publish | undefi
     : { topic: `${baseOf(sent)}/command/${part}`, payload: "status_update" };
 }
 
-function baseOf({ topic }: Publish): string {
+export function baseOf({ topic }: Pick<Publish, "topic">): string {
   return topic.replace(/\/(?:rpc|command\/[^/]+)$/, "");
 }
 

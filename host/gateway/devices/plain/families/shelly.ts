@@ -6,7 +6,7 @@ import type { Decoder, DecoderContext } from "../decoder.ts";
 import { fieldsOf } from "../payload.ts";
 import { familyDecoder, payloadOf } from "../reading.ts";
 import { shellyGen1 } from "./shelly-gen1.ts";
-import { queryOf, SHELLY_GEN2, timerOf } from "./shelly-gen2.ts";
+import { baseOf, queryOf, SHELLY_GEN2, timerOf } from "./shelly-gen2.ts";
 
 const FAMILY = "shelly";
 const NAMES_MAX = 50_000;
@@ -38,6 +38,14 @@ export function shelly(layouts: readonly string[]): Decoder {
     reads: (topic) => of(topic) !== undefined,
     timerOf,
     queryOf,
+    questionsOf: ({ family, name, fields, switchTopic }) => {
+      if (family !== FAMILY) return [];
+      // Only the later generations have components, such as `switch:0`.
+      if (!fields.some((field) => field.includes(":")))
+        return [{ topic: `shellies/${name}/command`, payload: "update" }];
+      const base = switchTopic === undefined ? name : baseOf({ topic: switchTopic });
+      return [{ topic: `${base}/command`, payload: "status_update" }];
+    },
     learn: (topic, payload) => {
       const name = /(?:^|\/)([^/]+)\/events\/rpc$/.exec(topic)?.[1];
       if (name === undefined || identified.has(topic) || identified.size >= NAMES_MAX) return false;

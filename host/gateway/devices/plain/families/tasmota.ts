@@ -128,6 +128,18 @@ export function tasmota(layouts: readonly string[]): Decoder {
       context = given;
     },
     reads: (topic) => announced.has(topic) || laidOut(topic, own) !== undefined,
+    // STATE has the relays and the uptime, and STATUS 10 has the sensors and the switches.
+    questionsOf: ({ family, name, fields, switchTopic }) => {
+      const commands =
+        speakersByName.get(name)?.commands ??
+        switchTopic?.replace(/\/[^/]*$/, "") ??
+        layouts[0]?.replace("%prefix%", "cmnd").replace("%topic%", () => name);
+      if (family !== FAMILY || /[+#]/.test(name)) return [];
+      const sensors = fields.some((field) => /^Switch\d/.test(field))
+        ? [{ topic: `${commands}/STATUS`, payload: "10" }]
+        : [];
+      return [{ topic: `${commands}/STATE`, payload: "" }, ...sensors];
+    },
     timerOf: ({ name, field = "" }) => {
       const speaker = speakersByName.get(name);
       return speaker?.hasTimer ? timedPower(speaker.commands, field) : undefined;

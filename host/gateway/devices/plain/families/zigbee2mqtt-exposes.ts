@@ -6,7 +6,8 @@ import type { Accepted, MetricMeaning } from "../../../../model/device-model.ts"
 import { choicesOf, rangeOf } from "../accepted.ts";
 import { isRecord, type Json, PATH_CHARS_MAX } from "../payload.ts";
 
-/** The bit of `access` that says that a property can be set. */
+/** The bits of `access` that say that a property can be asked for, and set. */
+const GET = 4;
 const SET = 2;
 
 export interface Exposed {
@@ -14,6 +15,7 @@ export interface Exposed {
   readonly label?: string;
   readonly unit?: string;
   readonly isSettable: boolean;
+  readonly isGettable?: boolean;
   readonly accepts?: Accepted;
   /** The choices that are numbers. They are stored as words, and must be sent as numbers. */
   readonly numbers?: readonly Json[];
@@ -110,6 +112,7 @@ function gather(list: Json | undefined, prefix: string, into: Map<string, Expose
     into.set(`${prefix}${property}`, {
       type: String(type),
       isSettable,
+      ...(prefix === "" && typeof access === "number" && (access & GET) !== 0 && { isGettable: true }),
       ...(typeof label === "string" && prefix === "" && { label: endpoint ? `${label} ${endpoint}` : label }),
       ...(accepts && { accepts }),
       ...(numbers.length > 0 && { numbers }),

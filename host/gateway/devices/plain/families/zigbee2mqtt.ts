@@ -7,7 +7,15 @@
  * it is new. Without it, a message at such a moment is a repeat if none of its values has changed.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import type { DecodeOptions, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
+import type {
+  Asked,
+  DecodeOptions,
+  DecodeResult,
+  Decoder,
+  DecoderContext,
+  Publish,
+  Target,
+} from "../decoder.ts";
 import { shortNameOf } from "../device-values.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
@@ -24,6 +32,7 @@ const DEVICES_MAX = 50_000;
 const CACHE_AFTER_START = { fromMs: 0, toMs: 30_000 };
 const CACHE_AFTER_BIRTH = { fromMs: 28_000, toMs: 45_000 };
 const CACHE_AFTER_RENAME_MS = 5000;
+const ANSWER_MS = 5000;
 
 interface Listed {
   readonly address: string | undefined;
@@ -34,6 +43,8 @@ interface Listed {
   hasJson: boolean;
   /** Its next message may be a repeat until this time. */
   cacheUntilMs: number;
+  /** It has been asked, so a message until this time is its answer, even if no value has changed. */
+  answerUntilMs?: number;
 }
 
 /** Returns a decoder for each bridge. The devices of all but the first have the base topic in their names. */
@@ -86,7 +97,11 @@ class Bridge implements Decoder {
     const rest = topic.slice(prefix.length);
     if (rest === "bridge/devices") return LIST_BYTES_MAX;
     // These are the bridge's own topics, and requests to a device.
-    return rest !== "bridge/state" && /^bridge\/|\/(?:set|get)(?:\/[^/]+)?$/.test(rest) ? 0 : undefined;
+    return rest !== "bridge/state" &&
+      rest !== "bridge/event" &&
+      /^bridge\/|\/(?:set|get)(?:\/[^/]+)?$/.test(rest)
+      ? 0
+      : undefined;
   }
 
   readonly decode = (topic: string, payload: Uint8Array, options: DecodeOptions = {}): DecodeResult => {
@@ -98,6 +113,7 @@ class Bridge implements Decoder {
     if (statusTopics.includes(topic)) this.#started(value, options, CACHE_AFTER_BIRTH);
     else if (name === "bridge/state") this.#bridgeState(value, options);
     else if (name === "bridge/devices") this.#list(value);
+    else if (name === "bridge/event") return this.#event(value);
     else if (name.endsWith("/availability")) {
       const said = new Said(FAMILY, namePrefix + name.slice(0, -"/availability".length));
       said.presence(value, { online: "online", offline: "offline" });
@@ -118,6 +134,35 @@ class Bridge implements Decoder {
       [property]: settingOf(value, found?.[1]),
     });
     return exposes !== undefined && (found ?? field) === undefined ? { ...packet, isUnlisted: true } : packet;
+  }
+
+  /**
+   * A sensor that sleeps cannot be asked. The bridge has its last message, but sends that again only after Home
+   * Assistant has started (lib/extension/homeassistant.ts). So the gateway says what Home Assistant would say.
+   */
+  questionsOf({ family, name, fields }: Asked): readonly Publish[] {
+    const { prefix, namePrefix, isOwn, statusTopics } = this.#options;
+    const friendly = name.slice(namePrefix.length);
+    const listed = family === FAMILY && isOwn(name) ? this.#devices.get(friendly) : undefined;
+    if (listed === undefined) return [];
+    const asked = fields.filter((field) => listed.exposes?.get(field)?.isGettable);
+    if (asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
+    if (asked.length > 0)
+      return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
+    if (fields.length === 0 || this.#nowMs() < (this.#cacheTimes.get(CACHE_AFTER_BIRTH)?.toMs ?? 0))
+      return [];
+    this.#started("online", {}, CACHE_AFTER_BIRTH);
+    return statusTopics.slice(0, 1).map((topic) => ({ topic, payload: "online" }));
+  }
+
+  /** A device announces itself when it has started, or has joined the network again. */
+  #event(payload: Json): DecodeResult {
+    const { type, data } = fieldsOf(payload);
+    const { friendly_name: name } = fieldsOf(data);
+    if (type !== "device_announce" || typeof name !== "string" || !this.#devices.has(name)) return [];
+    const said = new Said(FAMILY, this.#options.namePrefix + name);
+    said.uptime(0);
+    return said.decoded();
   }
 
   #nowMs(): number {
@@ -168,7 +213,7 @@ class Bridge implements Decoder {
     const isLikely = isAfterStart || nowMs < (listed?.cacheUntilMs ?? 0);
     if (listed !== undefined && !isSingle) listed.hasJson = true;
     if (values.last_seen !== undefined && !isSingle) return "timed";
-    return isLikely ? "likely" : undefined;
+    return isLikely && nowMs >= (listed?.answerUntilMs ?? 0) ? "likely" : undefined;
   }
 
   #list(payload: Json): void {

@@ -99,6 +99,7 @@ export class Plug extends MqttDevice implements TasmotaPlug {
   #take(topic: string, payload: string): void {
     if (/\/power1?$/i.test(topic)) this.#obey(payload);
     else if (/\/timedpower1$/i.test(topic)) this.#time(payload);
+    else if (/\/state$/i.test(topic)) this.#reportState("stat", "RESULT");
   }
 
   /** As in Tasmota, only an empty TimedPower or a restart cancels a timer. */
@@ -139,12 +140,16 @@ export class Plug extends MqttDevice implements TasmotaPlug {
     else this.switch(command === "" ? this.isOn : /^(on|1|true)$/i.test(command));
   }
 
-  #report(): void {
+  #reportState(prefix: string, last: string): void {
     const uptime = { UptimeSec: Math.floor((this.site.world.nowMs - this.#startedMs) / 1000) };
-    this.publish(`tele/${this.#name}/STATE`, {
+    this.publish(`${prefix}/${this.#name}/${last}`, {
       ...(this.#options.reportsUptime && uptime),
       POWER: this.isOn ? "ON" : "OFF",
     });
+  }
+
+  #report(): void {
+    this.#reportState("tele", "STATE");
     if (this.#options.watts === undefined) return;
     const energy = { Total: Number(this.totalKwh.toFixed(3)), Power: this.#watts };
     if (this.publish(`tele/${this.#name}/SENSOR`, { ENERGY: energy })) this.#options.onReport?.();

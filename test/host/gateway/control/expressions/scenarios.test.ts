@@ -311,3 +311,17 @@ test("a bare name that only the step's device has gets advice", async () => {
   expect(warnings?.join()).toContain('bare names belong to m, so write device("l").power');
   expect(warnings?.join()).toContain("gateway: starts");
 });
+
+test("a window is full when it has what a sleeping device usually sends, but not after an outage", async () => {
+  const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
+  const device = "solar: { metrics: { power: 900 }, every: 30m }";
+  const away = (hours: number) => [
+    "offline: solar",
+    `delay: ${hours}h`,
+    "report: { solar: { power: 0 } }",
+    "online: solar",
+    "delay: 2h",
+  ];
+  await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
+  await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
+});

@@ -40,14 +40,14 @@ describe("a third-party plug", () => {
     expect([plug.isOn, alerts()]).toEqual([false, []]);
   });
 
-  test("keeps a change that nobody saw, with an alert until the next decision", async () => {
+  test("gets its decision again after a change that nobody saw, with an alert until the next decision", async () => {
     const { site, plug, set, alerts } = await rig();
     await set(false);
     site.cutPower(200);
     await site.pass(100);
     plug.press();
     await site.pass(220);
-    expect([plug.isOn, alerts()]).toEqual([true, [expect.stringContaining("OUTPUT_UNCERTAIN")]]);
+    expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("was set to off again")]]);
     await set(true);
     await site.pass(90);
     expect(alerts()).toEqual([]);

@@ -282,7 +282,8 @@ test.each([false, true])(
     ((site.node.host as GatewayHost).serviceOf("outputs") as Reconciler).find(PLUG)?.handedOver();
     plug.press();
     await site.pass(30);
-    expect(plug.isOn).toBe(false);
+    // Nobody has witnessed the press, so it ends a timed decision but not a lasting one.
+    expect(plug.isOn).toBe(isSet);
   },
 );
 

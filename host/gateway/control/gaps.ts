@@ -1,0 +1,223 @@
+/**
+ * A gap is a time in which this node may have missed what a device has said. This is the one module that knows
+ * what causes a gap: a start, a restore, a lost broker, an offline bridge, or a change of owner. Applying
+ * settings causes none.
+ *
+ * After a gap, the device's states are unconfirmed, and a change of its outputs counts as unwitnessed. The node
+ * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
+ * such as a sensor that sleeps. A notice then names the interlocks that depend on them.
+ */
+import type { Dispose } from "../../io/seams.ts";
+import { type DeviceRow, entriesOf } from "../data/state/device-row.ts";
+import { nameOf } from "../data/state/summary.ts";
+import { isVariable } from "../data/state/variables.ts";
+import type { Feature } from "../feature-api/feature.ts";
+import type { AlertParts } from "./alert-parts.ts";
+import type { Source } from "./expressions/source.ts";
+import { VIRTUAL_APP } from "./expressions/sources.ts";
+import type { Reconciler } from "./outputs/reconciler.ts";
+import { Reserve } from "./reserve.ts";
+
+/** A device may need a while to reconnect, so it is asked this long after the gap, until it answers. */
+const ASKED_AFTER_MS = [3000, 12_000, 45_000, 300_000];
+/** One device is asked in this time. A Zigbee network carries only a few messages a second. */
+const PACE_MS = 250;
+/** The notice waits for the answers, and for a bridge's cache. */
+const NOTICE_MS = 55_000;
+const NAMED_MAX = 10;
+const PREFIX = "unconfirmed ";
+/** The reports of these devices do not pass through the broker. */
+const LOCAL_APPS: readonly string[] = ["modbus", "firmata", VIRTUAL_APP];
+
+interface Gap {
+  /** When it ended, by the monotonic clock. */
+  readonly endedMs: number;
+  asks: number;
+}
+
+export class Gaps {
+  /** Returns the states that switch outputs directly, each with the interlock or the condition that reads it. */
+  inputs: () => Iterable<readonly [by: string, source: Source]> = () => [];
+  readonly #parts: AlertParts;
+  readonly #reconciler: Reconciler;
+  /** The last gap of all devices, and the later ones of single devices. */
+  #allMs: number;
+  readonly #gaps = new Map<string, Gap>();
+  #stopAsking: Dispose | undefined;
+
+  constructor(parts: AlertParts, reconciler: Reconciler) {
+    const { host, sources, findings } = parts;
+    this.#parts = parts;
+    this.#reconciler = reconciler;
+    this.#allMs = host.clock.monotonicMs();
+    // Only the device's owner can tell, so the other nodes learn it from the findings.
+    sources.present.isOverdue = (device) => findings.has(PREFIX + device) && findings.has(`silent ${device}`);
+  }
+
+  brokerReturned(): void {
+    const { host } = this.#parts;
+    for (const { id, app, board } of host.projection.rows.values())
+      if (!host.isCabled(id) && !LOCAL_APPS.includes(app) && !LOCAL_APPS.includes(board)) this.lost(id);
+    this.#reconciler.passAll();
+    this.askAll();
+  }
+
+  /** Reports of the device may be missed from now on. */
+  lost(device: string): void {
+    this.#parts.sources.present.lostSight(device);
+    this.#reconciler.devices.get(device)?.lostSight();
+  }
+
+  /** Starts asking again, because this node can hear devices that it could not hear before. */
+  askAll(): void {
+    this.#allMs = this.#parts.host.clock.monotonicMs();
+    this.#gaps.clear();
+    this.#askLater(ASKED_AFTER_MS[0] as number);
+  }
+
+  /** Works like askAll(), for a device that has returned. */
+  returned(device: string): void {
+    if (this.#unconfirmedOf(device).length === 0) return;
+    this.#gaps.set(device, { endedMs: this.#parts.host.clock.monotonicMs(), asks: 0 });
+    this.#askLater(ASKED_AFTER_MS[0] as number);
+  }
+
+  tick(): void {
+    this.#askLater(0);
+    this.#raiseNotice();
+  }
+
+  close(): void {
+    this.#stopAsking?.();
+  }
+
+  /** Returns the states that control reads or drives, and that this node has not seen since the gap. */
+  #unconfirmedOf(device: string): readonly string[] {
+    const { host, sources } = this.#parts;
+    const row = host.row(device);
+    if (row === undefined || row.isRemoved || !host.ownership.serves(device)) return [];
+    const read = (sources.devices.get(device) ?? []).flatMap(({ series, isState }) =>
+      isState && series ? series.name : [],
+    );
+    const driven = this.#reconciler.devices.get(device)?.unwatched() ?? [];
+    const unheard = read.filter(
+      (name) => !sources.present.isGood(device, name) && !isVariable(row.reported, name),
+    );
+    return [...new Set([...unheard, ...driven])];
+  }
+
+  #askLater(inMs: number): void {
+    const ask = (): void => {
+      this.#stopAsking = undefined;
+      if (this.#askNext()) this.#askLater(PACE_MS);
+    };
+    this.#stopAsking ??= this.#parts.host.clock.alarm(inMs, ask, { background: true });
+  }
+
+  /** Returns whether it has asked a device. Those that switch outputs directly come first. */
+  #askNext(): boolean {
+    const { host, sources } = this.#parts;
+    const nowMs = host.clock.monotonicMs();
+    const urgent = Array.from(this.inputs(), ([, { device }]) => device);
+    for (const device of new Set([
+      ...urgent,
+      ...this.#reconciler.devices.keys(),
+      ...sources.devices.keys(),
+    ])) {
+      const gap = this.#gaps.get(device) ?? { endedMs: this.#allMs, asks: 0 };
+      const isDue = nowMs - gap.endedMs >= (ASKED_AFTER_MS[gap.asks] ?? Number.POSITIVE_INFINITY);
+      if (!isDue || host.row(device)?.model === undefined) continue;
+      const states = this.#unconfirmedOf(device);
+      gap.asks =
+        states.length === 0
+          ? ASKED_AFTER_MS.length
+          : ASKED_AFTER_MS.filter((ms) => ms <= nowMs - gap.endedMs).length;
+      this.#gaps.set(device, gap);
+      if (states.length === 0) continue;
+      host.ask(device, states);
+      return true;
+    }
+    return false;
+  }
+
+  #raiseNotice(): void {
+    const { host, sources, findings, alerting } = this.#parts;
+    if (!alerting.site.records.isLoaded) return;
+    const unconfirmed = [...this.inputs()].filter(
+      ([, { device, series }]) =>
+        series &&
+        host.ownership.serves(device) &&
+        !sources.present.isGood(device, series.name) &&
+        !isVariable(series.row.reported, series.name) &&
+        !series.row.isOutOfService,
+    );
+    const byDevice = Map.groupBy(unconfirmed, ([, { device }]) => device);
+    const entries = [...new Set(unconfirmed.map(([by]) => `the ${by}`))];
+    const named = entries.slice(0, NAMED_MAX).join(", ") + (entries.length > NAMED_MAX ? " and others" : "");
+    for (const device of host.clock.monotonicMs() - this.#allMs < NOTICE_MS ? [] : byDevice.keys())
+      findings.ofSite(PREFIX + device, {
+        code: "INPUT_UNCONFIRMED",
+        group: "unconfirmed",
+        device,
+        summary: `${nameOf(host.row(device) as DeviceRow)} has not confirmed its state, so ${named} may be out of date`,
+        ofMany: `have not confirmed their states, so ${named} may be out of date`,
+      });
+    for (const [id, { device = "" }] of findings.conditions.all())
+      if (id.startsWith(PREFIX) && !byDevice.has(device) && host.ownership.serves(device)) findings.clear(id);
+  }
+}
+
+/** Fills the table of present values, and follows the gaps in it. */
+export const gaps: Feature = async (host) => {
+  const parts = host.serviceOf("alerts") as AlertParts;
+  const reconciler = host.serviceOf("outputs") as Reconciler;
+  const { sources } = parts;
+  const { present } = sources;
+  const service = new Gaps(parts, reconciler);
+  const reserve = await Reserve.open(sources, reconciler.book);
+  const arrived = (device: string): void => {
+    if (!sources.devices.has(device)) return;
+    sources.arrived(device);
+    reserve.changed();
+  };
+  return {
+    name: "gaps",
+    service,
+    shadow: (device, { role, entries }) => {
+      if (role !== 1 || host.isProxied(device)) return;
+      present.heard(device, entriesOf(entries), true);
+      arrived(device);
+    },
+    observed: (device, { states }) => {
+      present.heard(device, states);
+      arrived(device);
+    },
+    measured: (device, metric, value) => {
+      if (sources.devices.has(device)) present.measured(device, metric, value);
+      arrived(device);
+    },
+    presence: (device, state) => {
+      if (state !== "online") return reconciler.find(device)?.lostSight();
+      reconciler.find(device)?.returned();
+      service.returned(device);
+    },
+    cutOff: (device) => service.lost(device),
+    handedOver: (device) => {
+      service.lost(device);
+      reconciler.find(device)?.handedOver();
+    },
+    brokerUp: () => service.brokerReturned(),
+    ownershipGained: () => {
+      reconciler.passAll();
+      service.askAll();
+    },
+    tick: () => {
+      service.tick();
+      reserve.changed();
+    },
+    close: () => {
+      service.close();
+      return reserve.close();
+    },
+  };
+};

@@ -1,0 +1,197 @@
+/** What control does about the reports that it may have missed, with devices that are as rude as real ones. */
+import { describe, expect, test } from "vitest";
+import { SimulatedBroker } from "../../../../host/simulation/machine/broker.ts";
+import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
+import { AutomatedSite, worldOfTest } from "../../../support/automations/site.ts";
+import { PLUG } from "../../../support/outputs/plug-rig.ts";
+import { addBridge } from "../../../support/outputs/zigbee-bridge.ts";
+
+const PUMP = { device: PLUG, state: "power" };
+const FLOOD = { ...PUMP, name: "flood", while: 'device("zigbee2mqtt-floor").water_leak' };
+const FREEZER = "zigbee2mqtt-freezer";
+
+async function rig(settings: object = {}, options: Parameters<typeof addBridge>[1] = {}, nodes = 1) {
+  const site = new AutomatedSite({ interlocks: [FLOOD], ...settings }, nodes);
+  const pump = site.addTasmotaPlug("plug", { reportsUptime: true, reportsEvery: "1d" });
+  const bridge = addBridge(site, options);
+  await site.open();
+  for (const name of ["floor", "freezer", "room"] as const) bridge.report(name);
+  await site.pass(15);
+  const set = (device: string, desired: Record<string, boolean>) =>
+    site.settle(site.request("shadow/set", { device, desired }));
+  await set(PLUG, { power: true });
+  const restart = async (meanwhile: () => void = () => undefined): Promise<void> => {
+    const end = site.inject("crash", { at: site.node });
+    await site.pass(5);
+    meanwhile();
+    end();
+  };
+  const codes = () => site.openAlerts().map((one) => one.split(" ")[0]);
+  return { site, pump, bridge, set, restart, codes };
+}
+
+describe("a sensor that sleeps", () => {
+  test("stops the pump for a leak during a restart, because its bridge is asked for its cache", async () => {
+    const { site, pump, bridge, restart } = await rig();
+    await restart(() => bridge.report("floor", { water_leak: true }));
+    await site.pass(25);
+    expect(pump.isOn).toBe(true);
+    await site.pass(50);
+    expect(pump.isOn).toBe(false);
+  });
+
+  test("holds its value after a gap, with one notice that wakes nobody, until it reports", async () => {
+    const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
+    await restart();
+    await site.pass(3600);
+    expect([pump.isOn, site.openAlerts(), site.phoneLines()]).toEqual([
+      true,
+      [expect.stringMatching(/^INPUT_UNCONFIRMED .*floor.* the interlock flood may be out of date$/)],
+      [],
+    ]);
+    bridge.report("floor");
+    await site.pass(90);
+    expect(site.openAlerts()).toEqual([]);
+  });
+
+  test("engages the interlock once it is overdue after a gap, and releases it with its next report", async () => {
+    const { site, pump, bridge, restart } = await rig({}, { hasHomeAssistant: false });
+    for (let count = 0; count < 40; count += 1) {
+      bridge.report("floor");
+      await site.pass(300);
+    }
+    await restart();
+    await site.pass(600);
+    expect(pump.isOn).toBe(true);
+    await site.pass(3600);
+    expect(pump.isOn).toBe(false);
+    bridge.report("floor");
+    await site.pass(2);
+    expect(pump.isOn).toBe(true);
+  });
+
+  test("is unconfirmed while its bridge is offline, but not after new settings", async () => {
+    const { site, bridge, codes } = await rig();
+    await site.configure({ interlocks: [{ ...FLOOD, name: "renamed" }] });
+    await site.pass(120);
+    expect(codes()).toEqual([]);
+    site.inject("power cut", { at: bridge.unit });
+    await site.pass(150);
+    expect(site.openAlerts()).toContainEqual(expect.stringMatching(/INPUT_UNCONFIRMED .*interlock renamed/));
+  });
+});
+
+describe("a Zigbee plug that is off after a power cut", () => {
+  test("gets its decision again when it announces itself, without an alert", async () => {
+    const { site, bridge, set, codes } = await rig();
+    await set(FREEZER, { state: true });
+    bridge.restartFreezer();
+    await site.pass(90);
+    expect([bridge.cache.freezer.state, codes()]).toEqual(["ON", []]);
+    expect(site.gateway.shadow(FREEZER)?.desired).toEqual({ state: true });
+  });
+
+  test("is asked after the gateway's restart, gets its decision again, and a person is told", async () => {
+    const { site, bridge, set, restart } = await rig({ interlocks: [] });
+    await set(FREEZER, { state: true });
+    await restart(() => bridge.restartFreezer());
+    await site.pass(45);
+    expect([bridge.cache.freezer.state, site.openAlerts()]).toEqual([
+      "ON",
+      [expect.stringMatching(/^OUTPUT_UNCERTAIN .* had changed unseen, and was set to on again$/)],
+    ]);
+    expect(site.gateway.shadow(FREEZER)?.desired).toEqual({ state: true });
+  });
+
+  test("stays off after a press that the gateway has seen, also soon after a restart", async () => {
+    const { site, bridge, set, restart, codes } = await rig({ interlocks: [] });
+    await set(FREEZER, { state: true });
+    await restart();
+    await site.pass(30);
+    bridge.report("freezer", { state: "OFF" });
+    await site.pass(400);
+    expect([bridge.cache.freezer.state, codes(), bridge.questions]).toEqual(["OFF", [], ["freezer"]]);
+  });
+});
+
+describe("the latest report wins", () => {
+  const heating = { ...PUMP, name: "heating", while: 'device("zigbee2mqtt-room").temperature < 19' };
+  const settings = { interlocks: [], outputs: [heating] };
+
+  test("although the bridge's clock is behind", async () => {
+    const { site, pump, bridge } = await rig(settings, { clockOffMs: -90_000 });
+    bridge.report("room", { temperature: 3 });
+    await site.pass(120);
+    expect(pump.isOn).toBe(true);
+  });
+
+  test("although the gateway's clock is set back after a restart", async () => {
+    const { site, pump, bridge, restart } = await rig(settings);
+    bridge.report("room", { temperature: 3 });
+    await site.pass(600);
+    bridge.report("room", { temperature: 22 });
+    await site.pass(10);
+    await restart(() => site.inject("wrong clock", { at: "node-1", by: "-7m" }));
+    for (let step = 0; step < 20; step += 1) {
+      await site.pass(10);
+      expect(pump.isOn).toBe(false);
+    }
+  });
+
+  test("although the disk is full, and also after a crash that loses what the log has refused", async () => {
+    const { site, pump, bridge, restart } = await rig({ outputs: [heating] });
+    const makeRoom = site.inject("full disk", { at: site.node });
+    for (let count = 0; !site.openAlerts().join().includes("DISK_FULL"); count += 1) {
+      bridge.report("freezer", { note: `${count}`.padEnd(40), [`power${count % 400}`]: count });
+      if (count % 50 === 0) await site.pass(1);
+      expect(count).toBeLessThan(100_000);
+    }
+    bridge.report("room", { temperature: 3 });
+    await site.pass(60);
+    expect(pump.isOn).toBe(true);
+    bridge.report("floor", { water_leak: true });
+    await site.pass(1);
+    expect(pump.isOn).toBe(false);
+    bridge.isDeaf = true;
+    await restart(makeRoom);
+    for (let step = 0; step < 12; step += 1) {
+      await site.pass(10);
+      expect(pump.isOn).toBe(false);
+    }
+    bridge.report("floor", { water_leak: false });
+    await site.pass(2);
+    expect(pump.isOn).toBe(true);
+  });
+});
+
+test.each([
+  ["is back, and has said so before the gateway has reconnected", true],
+  ["has not said that it is back", false],
+])("after a restart of the broker, an interlock stops a pump that %s", async (_, saysOnline) => {
+  const world = worldOfTest();
+  const externalBroker = new SimulatedBroker();
+  const interlock = { ...PUMP, name: "flood", while: 'device("tasmota-floor").power' };
+  const site = await new SimulatedSite(world, {
+    externalBroker,
+    set: { "plain.families": ["tasmota"], interlocks: [interlock] },
+  }).open();
+  const commands: string[] = [];
+  await world.clock.finish(
+    externalBroker.subscribe("cmnd/plug/POWER", ({ payload }) =>
+      commands.push(new TextDecoder().decode(payload)),
+    ),
+  );
+  const say = (topic: string, text: string, retain = false) => {
+    externalBroker.publish(topic, text, { retain });
+    return world.pass("5s");
+  };
+  await say("tele/plug/STATE", '{"POWER":"ON"}');
+  await say("tele/floor/STATE", '{"POWER":"OFF"}');
+  await say("tele/plug/LWT", "Offline", true);
+  site.node.process.client?.setUp(false);
+  if (saysOnline) await say("tele/plug/LWT", "Online", true);
+  site.node.process.client?.setUp(true);
+  await world.pass("5s");
+  await say("tele/floor/STATE", '{"POWER":"ON"}');
+  expect([commands[0], site.gateway.device(PLUG)?.state]).toEqual(["OFF", saysOnline ? "online" : "offline"]);
+});
