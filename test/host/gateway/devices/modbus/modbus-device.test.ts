@@ -312,3 +312,18 @@ test.each<[string, object, string[]]>([
   );
   expect(paths).toEqual(keys.map((key) => ["modbus", kind, 0, "devices", 1, key]));
 });
+
+test("a unit is polled out of turn only between polls that succeed, and describes its protocol", async () => {
+  const { run, unit, port, device } = open([{ writable: true }]);
+  const asked = async () => {
+    const before = unit.askedMs.length;
+    port.observed.mock.lastCall?.[0].pollNow();
+    await settle();
+    return unit.askedMs.length - before;
+  };
+  await run();
+  unit.faultOf = () => "MODBUS_CONNECTION";
+  expect([await asked(), await asked(), port.describe.mock.lastCall?.[0].version]).toEqual([1, 0, "tcp"]);
+  device.close();
+  expect(await asked()).toBe(0);
+});
