@@ -100,6 +100,12 @@ describe("accounts", () => {
       () => userRole("eve", "viewer", { ...place, json: true }),
       '{ "name": "eve", "role": "viewer" }',
     );
+    const generating = accounts({ setPassword: () => "pw" });
+    expect(await outputOf(() => userPassword("eve", generating))).toMatch(/once\): pw\n$/);
+    await prints(
+      () => userPassword("eve", { ...generating, json: true }),
+      `{ "name": "eve", "password": "pw" }`,
+    );
     expect(changeUser.mock.calls[0]).toEqual(["eve", { role: "viewer", sites: ["s"] }]);
     await expect(userAdd("eve", { ...place, role: "boss" })).rejects.toThrow('"boss" is not a role');
   });
@@ -184,6 +190,9 @@ describe("settings", () => {
       expect.stringMatching(/^3 2026-03-01T12:00:00Z .* waiting back to version 0$/),
       expect.stringMatching(/^2 2026-03-01T12:00:00Z .* log.level info → debug$/),
     ]);
+    expect(await jsonOf(`config history ${at}`)).toMatchObject([{ number: 3 }, { number: 2 }, { number: 1 }]);
+    await tardi(`config set homeAssistant.prefix ${"x".repeat(61)} ${at}`);
+    await says(`config history ${at}`, `→ ${"x".repeat(60)}…`);
     await says(`config set mqtt.port [1 ${at}`, "The value of mqtt.port cannot be read");
   });
 
@@ -260,4 +269,46 @@ test("a log-in is checked at the gateway, remembered, and forgotten", async () =
   );
   expect(await tardi("devices --site other")).not.toContain("plant.test");
   await prints("logout", "The log-in is forgotten.");
+});
+
+test("gateway init says what it has set up, and its authority is rotated in three steps", async () => {
+  const { at } = folderWith("authority", "");
+  await says(`authority list ${at}`, "has no certificate authority");
+  expect(flat(await tardi(`gateway init ${at}`))).toMatch(
+    /^Added TLS to .* From its next start.* Third-party devices .* Its certificate is valid .* must trust .* User admin has the role admin. Password \(shown only once\): \S+ Give each device/,
+  );
+  const states = async (verb: string) =>
+    Object(await jsonOf(`authority ${verb} ${at}`))
+      .authorities.map(
+        ({ state, isUsedHere }: Record<string, unknown>) => `${state}${isUsedHere ? " here" : ""}`,
+      )
+      .sort();
+  const [, id = ""] = /tardi authority switch (\S+)/.exec(await tardi(`authority rotate ${at}`)) ?? [];
+  await says(`authority list ${at}`, `${id} new no`);
+  expect(await states("rotate")).toEqual(["in use here", "new"]);
+  await says(`authority switch ${id} ${at}`, "within about 15 seconds. You can still switch back.");
+  expect((await tardi(`authority export ${id} ${at}`)).match(/BEGIN CERTIFICATE/g)).toHaveLength(1);
+  await says(`authority retire ${at}`, `${id} in use yes Clients trust the retired authorities until`);
+  expect(await states("list")).toEqual(["in use here"]);
+  expect(await tardi(`authority switch ${id} ${at}`)).not.toContain("switch back");
+});
+
+test.each([
+  ["", "npm test npx tardi dev"],
+  ["--driver", "npx tardi dev npm pack # makes the package that other projects install"],
+  [
+    "--board pico-w",
+    "# needs the Pico SDK npx tardi wifi set DEVICE --board pico-w --network NAME --gateway HOST --ca FILE",
+  ],
+  [
+    "--board esp32",
+    "# needs ESP-IDF npx tardi wifi set DEVICE --board esp32 --port PORT --network NAME --gateway HOST --ca FILE",
+  ],
+])("init %s ends with its next steps, and overwrites no project", async (flags, end) => {
+  const folder = join(scratch, `project${flags.replaceAll(" ", "")}`);
+  mkdirSync(folder);
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ dependencies: { tardigrade: "1" } }));
+  const printed = flat(await tardi(`init ${folder} ${flags}`));
+  expect([printed.includes(": npm install npm test"), printed.slice(-end.length)]).toEqual([true, end]);
+  await says(`init ${folder} ${flags}`, "already contains");
 });

@@ -6,9 +6,10 @@ import { buildProgram } from "../../../host/cli/main.ts";
 import { pastMoment } from "../../../host/cli/moment.ts";
 import { rangeOf } from "../../../host/cli/time-range.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { tardi } from "../../support/command-line.ts";
 import { flat, jsonOf, says, scriptedGateway } from "../../support/scripted-gateway.ts";
 
-scriptedGateway();
+const gateway = scriptedGateway();
 const program = buildProgram();
 const U32_MAX = 4_294_967_295;
 
@@ -254,4 +255,20 @@ test("an inspection sums up memory, and names three causes of a missing limit", 
   expect(changesText({ before: app, after: app, changes: [] }, { calls: true })).toMatch(
     /uses the same pins.*g -> h/s,
   );
+});
+
+test("a failed check of a Wi-Fi board says what it saw and what to try, and gives a report to paste", async () => {
+  gateway.answers.device = { state: "online", boot: 1, board: "esp32", app: "blink", version: "1" };
+  const line = "boards check --board esp32 --device a";
+  const printed = flat(await tardi(`${line} --quick`));
+  expect(printed).toMatch(
+    /Checking a: about 15 seconds. ✗ the board identifies itself saw the app blink 1 expected check-wifi .* first: 1. The board has another app.* – commands over Wi-Fi and MQTT not run .* paste this into an issue: ### Board check of esp32.* exit 1$/,
+  );
+  expect([printed.includes("the watchdog"), printed.includes("a power cut"), gateway.reconnects]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect(await tardi(`${line} --power-cycle`)).toMatch(/about four minutes.*the watchdog.*a power cut/s);
+  expect(await tardi(`${line} --json`)).toMatch(/"wifiBoard": "esp32",\s+"isPassed": false/);
 });

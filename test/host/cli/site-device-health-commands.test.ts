@@ -1,6 +1,8 @@
 /** What the commands for devices, shadows, outputs and health ask a gateway, and what they print. */
 import { hash } from "node:crypto";
-import { describe, expect, test } from "vitest";
+import { EventEmitter } from "node:events";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { monitorCommand } from "../../../host/cli/site/site-commands.ts";
 import { tardi } from "../../support/command-line.ts";
 import { jsonOf, NOW_MS, prints, says, scriptedGateway, times } from "../../support/scripted-gateway.ts";
 
@@ -374,4 +376,24 @@ test("enrol lists the waiting boards first, and sends only a code's digest", asy
     { digest: hash("sha256", Buffer.from(code, "hex")) },
   ]);
   expect(await tardi("enrol code")).toMatch(/with --enrol [0-9a-f]{32}\n$/);
+});
+
+test.each([
+  [{}, 2000, "1 of 1 devices online device state app seen readings a online ? never"],
+  [{ json: true, for: 5 }, 5000, '{ "a": { "state": "online" } }'],
+])("monitor in a pipe with %j listens for %i ms, and then prints once", async (options, waitMs, text) => {
+  const client = Object.assign(new EventEmitter(), { subscribeAsync: vi.fn() });
+  gateway.client = client;
+  using _signals = vi.spyOn(process, "once").mockReturnValue(process);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  await prints(async () => {
+    const ended = monitorCommand({ url: "", site: "s", ...options });
+    await vi.advanceTimersByTimeAsync(waitMs - 1);
+    client.emit("message", "tardi/s/a", Buffer.from('{"state":"online"}'));
+    await vi.advanceTimersByTimeAsync(1);
+    expect(vi.getTimerCount()).toBe(0);
+    await ended;
+  }, text);
+  expect([gateway.reconnects, client.listenerCount("message")]).toEqual([true, 0]);
 });

@@ -223,9 +223,9 @@ describe("the live table", () => {
     const { hear, live } = open();
     const screens = await written(async () => {
       await live.open(() => "Status");
-      vi.advanceTimersByTime(1999);
+      vi.advanceTimersByTime(1000);
       await live.close();
-      vi.advanceTimersByTime(1);
+      vi.advanceTimersByTime(1000);
     });
     expect(screens.match(/\^H\^Jsite s {2}0 of 0 devices online.*?Status\n/gs)).toHaveLength(2);
     await live.open();
