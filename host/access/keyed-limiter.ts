@@ -4,8 +4,7 @@
  */
 import type { Core } from "../core/core.ts";
 import { Keyed } from "../core/policy/keyed.ts";
-import type { RateLimit } from "../core/policy/rate-limit.ts";
-import { createRateLimit } from "../core/policy/rate-limit.ts";
+import { createRateLimit, type RateLimit } from "../core/policy/rate-limit.ts";
 import type { Clock } from "../io/seams.ts";
 
 export const KEYS_MAX = 1024;

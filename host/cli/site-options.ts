@@ -171,10 +171,10 @@ function addHealth(program: Command): void {
     .action(async (id, options) =>
       (await import("./trace/trace-command.ts")).traceCommand(id, withPassword(options)),
     );
-  addConsumption(program, withSite, withPassword);
-  addHistory(program, withSite, withPassword);
-  addReport(program, withSite, withPassword);
-  addInsight(program, withSite, withPassword);
+  addConsumption(program);
+  addHistory(program);
+  addReport(program);
+  addInsight(program);
   const recovery = program
     .command("recovery")
     .description("show and configure the gateway's automatic recovery actions");

@@ -1,6 +1,5 @@
 /** The options by which a command reaches a running gateway. */
-import type { Command } from "commander";
-import { Option } from "commander";
+import { type Command, Option } from "commander";
 import { brokerUrl, commaList, MQTT_PORT, SEED_HELP } from "./arguments.ts";
 
 export function withSite(command: Command): Command {

@@ -1,7 +1,6 @@
 /** The files in a data folder that say who may use the gateway. An open address needs somebody in them. */
 import { join, resolve } from "node:path";
-import type { AccessFile } from "../access/access-file.ts";
-import { EMPTY_ACCESS, parseAccess } from "../access/access-file.ts";
+import { type AccessFile, EMPTY_ACCESS, parseAccess } from "../access/access-file.ts";
 import type { Authentication, WayIn } from "../access/authentication.ts";
 import { hasSomebody, parseAuthentication, serializeAuthentication } from "../access/authentication.ts";
 import { changeText, readText } from "../io/access-store.ts";

@@ -8,8 +8,7 @@ import { notedEnd } from "./end-note.ts";
 import { LogWriter } from "./log-writer.ts";
 import { recover, type Segment, segmentNames } from "./recovery.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN, segmentName } from "./segment.ts";
-import type { SegmentLog, SegmentLogOptions } from "./segment-log-types.ts";
-import { LOG_DEFAULTS } from "./segment-log-types.ts";
+import { LOG_DEFAULTS, type SegmentLog, type SegmentLogOptions } from "./segment-log-types.ts";
 import { SPARE_NAME, SpareSegment } from "./spare-segment.ts";
 
 export type { LogState, OpenReport, SegmentLog, SegmentLogOptions } from "./segment-log-types.ts";

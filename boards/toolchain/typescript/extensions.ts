@@ -9,8 +9,7 @@
  */
 
 import ts from "typescript";
-import type { Body } from "./body.ts";
-import { negated } from "./body.ts";
+import { type Body, negated } from "./body.ts";
 import { strictEquality } from "./comparisons.ts";
 import { toText, truthOf } from "./conversions.ts";
 import type { Variant } from "./dispatch.ts";

@@ -1,8 +1,7 @@
 /** Generator functions. They suspend as async functions do, and library/generator.ts continues them. */
 
 import type ts from "typescript";
-import type { Body } from "./body.ts";
-import { negated } from "./body.ts";
+import { type Body, negated } from "./body.ts";
 import { truthOf } from "./conversions.ts";
 import { caught, throwValue } from "./exceptions.ts";
 import { guarded, lowerReturn } from "./exits.ts";

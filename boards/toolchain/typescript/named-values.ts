@@ -2,8 +2,7 @@
 
 import ts from "typescript";
 import { isArraySize, sizedArray } from "./array-primitives.ts";
-import type { Body } from "./body.ts";
-import { type Arguments, GENERATED } from "./body.ts";
+import { type Arguments, type Body, GENERATED } from "./body.ts";
 import { bufferShapeIn } from "./buffers.ts";
 import { type BuiltIn, builtInValue } from "./built-ins.ts";
 import { argumentAt, callDeclared, functionValue, unitOf } from "./calls.ts";

@@ -1,8 +1,7 @@
 /** Functions that the front end makes up, for code that many places share or that calls itself. */
 
 import type ts from "typescript";
-import type { Body } from "./body.ts";
-import { GENERATED } from "./body.ts";
+import { type Body, GENERATED } from "./body.ts";
 import { emitCall } from "./calls.ts";
 import { resultType } from "./exceptions.ts";
 import { problemAt, Refusal } from "./problems.ts";

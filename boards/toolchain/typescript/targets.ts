@@ -1,8 +1,7 @@
 /** Things that can be assigned to, and the patterns of destructuring. */
 import ts from "typescript";
 import { readThis, superMembers } from "./access.ts";
-import type { Body } from "./body.ts";
-import { type Condition, negated } from "./body.ts";
+import { type Body, type Condition, negated } from "./body.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { asDeclared, asDeclaredVariable } from "./declared-types.ts";
 import { dispatch, isOf, split } from "./dispatch.ts";

@@ -1,13 +1,10 @@
 /** The options of `tardi consumption` and `tardi corrections`. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { PERIOD_UNITS } from "../../model/service/consumption.ts";
-import type { SiteOptions } from "../site/site-commands.ts";
+import { withPassword } from "../arguments.ts";
+import { withSite } from "../with-site.ts";
 
-export function addConsumption(
-  program: Command,
-  withSite: (command: Command) => Command,
-  withPassword: <T extends SiteOptions>(options: T) => T,
-): void {
+export function addConsumption(program: Command): void {
   withSite(program.command("consumption <device> <metric>"))
     .description("show what a meter has counted in each hour, day or month of the site's time zone")
     .addOption(new Option("--by <period>", "length of a period").choices(PERIOD_UNITS).default("day"))

@@ -1,12 +1,9 @@
 /** The options of `tardi history`. */
 import { type Command, Option } from "commander";
-import type { SiteOptions } from "../site/site-commands.ts";
+import { withPassword } from "../arguments.ts";
+import { withSite } from "../with-site.ts";
 
-export function addHistory(
-  program: Command,
-  withSite: (command: Command) => Command,
-  withPassword: <T extends SiteOptions>(options: T) => T,
-): void {
+export function addHistory(program: Command): void {
   const commands = () => import("./history-commands.ts");
   const history = program.command("history").description("import, join or delete stored readings");
   const editing = (usage: string): Command =>

@@ -1,12 +1,9 @@
 /** The commands that ask a site about itself. */
 import { type Command, InvalidArgumentError } from "commander";
-import type { SiteOptions } from "../site/site-commands.ts";
+import { withPassword } from "../arguments.ts";
+import { withSite } from "../with-site.ts";
 
-export function addInsight(
-  program: Command,
-  withSite: (command: Command) => Command,
-  withPassword: <T extends SiteOptions>(options: T) => T,
-): void {
+export function addInsight(program: Command): void {
   const commands = () => import("./insight-commands.ts");
   withSite(program.command("why [alert...]"))
     .description("rank the likely causes of one alert or of all open alerts, with evidence")

@@ -1,13 +1,10 @@
 /** The options of `tardi report`. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { REPORT_UNITS } from "../../model/service/reports.ts";
-import type { SiteOptions } from "../site/site-commands.ts";
+import { withPassword } from "../arguments.ts";
+import { withSite } from "../with-site.ts";
 
-export function addReport(
-  program: Command,
-  withSite: (command: Command) => Command,
-  withPassword: <T extends SiteOptions>(options: T) => T,
-): void {
+export function addReport(program: Command): void {
   withSite(program.command("report [target] [metric]"))
     .description("show minimum, maximum, mean, time beyond limits, gaps and consumption by day or month")
     .addOption(new Option("--by <period>", "length of a period").choices(REPORT_UNITS).default("day"))

@@ -16,8 +16,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import { BatchEvents } from "./events.ts";
-import type { KvMeta } from "./layout.ts";
-import { decodeMeta, META } from "./layout.ts";
+import { decodeMeta, type KvMeta, META } from "./layout.ts";
 import type { Lease } from "./leases.ts";
 import { BATCH_BYTES_MAX, BATCH_ENTRIES_MAX, type KvLimits, kvLimits, LIMIT_NAMES } from "./limits.ts";
 import { type KvItem, type KvRange, type KvRangeOptions, readKey, readRange } from "./read.ts";

@@ -3,17 +3,14 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { openGossipModule } from "../../core/gossip.ts";
 import { readGossipBytes } from "../../core/gossip-bytes.ts";
-import type { Kinds } from "../../core/policy/options.ts";
-import { checkOptions } from "../../core/policy/options.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { systemClock } from "../../io/clock.ts";
 import { openDatagrams } from "../../io/datagrams.ts";
 import { systemRandom } from "../../io/random.ts";
 import { groupKey } from "../../io/tls/group-token.ts";
-import type { GossipSeams, MemberOptions } from "./gossip.ts";
-import { Gossip } from "./gossip.ts";
-import type { GroupView } from "./look.ts";
-import { look } from "./look.ts";
+import { Gossip, type GossipSeams, type MemberOptions } from "./gossip.ts";
+import { type GroupView, look } from "./look.ts";
 
 export interface SocketOptions {
   /** A shared secret of at least 32 random characters. It must be the same on all members. */

@@ -1,7 +1,6 @@
 /** The schemas of commands. */
 
-import type { Static, TObject } from "typebox";
-import { Type } from "typebox";
+import { type Static, type TObject, Type } from "typebox";
 import { LIMITS } from "../../../protocols/table.ts";
 import {
   AnyValue,

@@ -1,7 +1,6 @@
 /** The schemas of devices, their history and their logs. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { LIMITS } from "../../../protocols/table.ts";
 import { METRIC_KINDS, VALUE_LABEL_CHARS_MAX } from "../device-model.ts";
 import { Count, closed, oneOf, ShadowValue, TAG_CHARS_MAX, TimeMs } from "../operations/schema-parts.ts";

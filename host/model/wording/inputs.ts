@@ -1,7 +1,6 @@
 /** Writes the values that an expression has read, for alerts and previews. */
 import type { Value } from "../../../protocols/messages.generated.ts";
-import type { Worded } from "../value-words.ts";
-import { wordOfValue, wordsOfState } from "../value-words.ts";
+import { type Worded, wordOfValue, wordsOfState } from "../value-words.ts";
 import { quantity } from "./amounts.ts";
 
 export function shownValue(value: Value, words: Worded = {}): string {

@@ -2,8 +2,7 @@
 import { isTardigradeError, type TardigradeError } from "../../../protocols/error.ts";
 import type { Disk } from "../../io/seams.ts";
 import { historyDamaged } from "../history/damage.ts";
-import type { Pointer } from "../history/periods.ts";
-import { describePeriod, MARKS, nameOf, type PeriodFile } from "../history/periods.ts";
+import { describePeriod, MARKS, nameOf, type PeriodFile, type Pointer } from "../history/periods.ts";
 import { type Block, decodeBlock, type Entry } from "./file-block.ts";
 import { entriesBelow } from "./sorted-file.ts";
 

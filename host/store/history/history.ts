@@ -13,8 +13,7 @@ import type { StateReader, StateTransaction } from "../state-store.ts";
 import { correctClock, correctionOf } from "./clocks.ts";
 import { Expiry, type ExpiryOptions } from "./expiry.ts";
 import { type RawPoint, type RollupPoint, SeriesReader } from "./read.ts";
-import type { Span } from "./streams.ts";
-import { DAY_MS, type Resolution, seriesKey } from "./streams.ts";
+import { DAY_MS, type Resolution, type Span, seriesKey } from "./streams.ts";
 import { writeSeries } from "./write.ts";
 
 export type { RawPoint, RollupPoint } from "./read.ts";

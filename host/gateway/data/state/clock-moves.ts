@@ -5,8 +5,7 @@
  *   gateway/moved-clocks/OFFSET   JSON: what the clock record at that offset has corrected
  */
 
-import type { ClockCorrection, ClockMove } from "../../../model/wall-clock.ts";
-import { isLargeStep } from "../../../model/wall-clock.ts";
+import { type ClockCorrection, type ClockMove, isLargeStep } from "../../../model/wall-clock.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 

@@ -5,8 +5,7 @@
  * Followers ask for steps and are not called back, because a step is often found in the middle of an append.
  */
 import type { Clock } from "../../../io/seams.ts";
-import type { ClockMove } from "../../../model/wall-clock.ts";
-import { isSetTime, STEP_MS_MIN, WallSteps } from "../../../model/wall-clock.ts";
+import { type ClockMove, isSetTime, STEP_MS_MIN, WallSteps } from "../../../model/wall-clock.ts";
 
 /** When the clock jumps by more than this, the latest readings no longer look current. */
 const JUMP_MS = 15_000;

@@ -1,7 +1,6 @@
 /** The section `enrolment` of the configuration. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import type { Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, secret, text } from "../../../io/yaml/schema-parts.ts";
 

@@ -8,8 +8,7 @@ import type { Supervisor } from "../../../model/service/recovery.ts";
 import type { StateStore } from "../../../store/state-store.ts";
 import type { Ingest } from "../../data/ingest/ingest.ts";
 import { chipIdOf } from "../../data/ingest/session.ts";
-import type { SerialBinding } from "./device-links.ts";
-import { DeviceLinks } from "./device-links.ts";
+import { DeviceLinks, type SerialBinding } from "./device-links.ts";
 import { SerialLink, SILENCE_MS } from "./serial-link.ts";
 import { SerialNames } from "./serial-names.ts";
 

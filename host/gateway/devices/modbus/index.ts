@@ -4,8 +4,7 @@ import { Type } from "typebox";
 import { counter } from "../../../io/metric-rows.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
 import type { ProxySource } from "../links/proxy-port.ts";
-import type { ModbusConfig } from "./config.ts";
-import { ModbusSection } from "./config.ts";
+import { type ModbusConfig, ModbusSection } from "./config.ts";
 import { checkModbus } from "./config-checks.ts";
 
 export const modbus = declareFeature({

@@ -9,8 +9,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { guarded } from "../../../io/boundary.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
-import type { ProxyHost } from "../links/proxy-port.ts";
-import { recordMessage } from "../links/proxy-port.ts";
+import { type ProxyHost, recordMessage } from "../links/proxy-port.ts";
 import {
   type Decode,
   type Decoded,

@@ -1,7 +1,6 @@
 /** The section `forward` of tardigrade.yaml. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { usesTls } from "../../../io/mqtt/login.ts";
 import { checkLogin, LOGIN_KEYS } from "../../../io/mqtt/login-config.ts";
 import type { Path } from "../../../io/yaml/path.ts";

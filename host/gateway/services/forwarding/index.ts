@@ -5,8 +5,7 @@ import { counter, gauge } from "../../../io/metric-rows.ts";
 import { operationsOn } from "../../../model/operations/operation.ts";
 import { fields } from "../../../model/operations/schema-parts.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
-import type { ForwardConfig } from "./config.ts";
-import { checkForward, Forward } from "./config.ts";
+import { checkForward, Forward, type ForwardConfig } from "./config.ts";
 import type { ForwardingOptions } from "./forwarding.ts";
 import type { Resender } from "./resend.ts";
 

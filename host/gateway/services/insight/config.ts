@@ -1,7 +1,6 @@
 /** The section `tuning` of the configuration. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { KnobValue } from "../../../insight/tuner.ts";
 import type { Path } from "../../../io/yaml/path.ts";

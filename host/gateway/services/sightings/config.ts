@@ -1,7 +1,6 @@
 /** The section `gossip` of the configuration. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { GROUP_TOKEN_CHARS_MIN } from "../../../io/tls/token-length.ts";
 import type { Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, secret, text, whole } from "../../../io/yaml/schema-parts.ts";

@@ -1,7 +1,6 @@
 /** Sightings: gateways of different sites tell each other by gossip where they heard each device. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import { checkGossip, GossipSection } from "./config.ts";

@@ -1,7 +1,6 @@
 /** Traces: where messages spend their time between a board and the state. */
 
-import type { Static } from "typebox";
-import { Type } from "typebox";
+import { type Static, Type } from "typebox";
 import { counter, duration } from "../../../io/metric-rows.ts";
 import type { TracingOptions } from "../../data/tracing/tracer.ts";
 import { configSection, declareFeature } from "../../feature-api/declaration.ts";
