@@ -24,3 +24,11 @@ export function useAction(): {
     },
   };
 }
+
+/** Returns an `onSubmit` that passes the form to `handle`, and keeps the browser from loading another page. */
+export function submitTo(handle: (form: HTMLFormElement) => void): (event: SubmitEvent) => void {
+  return (event) => {
+    event.preventDefault();
+    handle(event.currentTarget as HTMLFormElement);
+  };
+}

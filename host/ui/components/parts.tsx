@@ -58,6 +58,20 @@ export function Empty({ title, children }: { readonly title: string; readonly ch
   );
 }
 
+export function TableHead({ columns }: { readonly columns: readonly string[] }) {
+  return (
+    <thead>
+      <tr>
+        {columns.map((column) => (
+          <th key={column} scope="col">
+            {column}
+          </th>
+        ))}
+      </tr>
+    </thead>
+  );
+}
+
 export function Figure({
   label,
   value,

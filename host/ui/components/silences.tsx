@@ -1,7 +1,7 @@
 /** Silences and maintenance windows: those that hold or are planned, and a form for another. */
 import { useState } from "preact/hooks";
 import type { AlertMatch, Silence } from "../../model/service/alerts.ts";
-import { useAction } from "../action.ts";
+import { submitTo, useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { talliesOf } from "../fleet-query.ts";
 import { timeText } from "../format.ts";
@@ -106,13 +106,7 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
     setForm(blank);
   };
   return (
-    <form
-      class="filters"
-      onSubmit={(event) => {
-        event.preventDefault();
-        run(plan);
-      }}
-    >
+    <form class="filters" onSubmit={submitTo(() => run(plan))}>
       {scopes !== undefined && (
         <Choice
           label="Work on"

@@ -5,7 +5,7 @@ import { nowMs } from "../clock.ts";
 import { countText } from "../format.ts";
 import { boxesOf, copiesWords, placeWords, siteWords, type Words } from "../site-words.ts";
 import { useStore } from "../store.ts";
-import { Prose } from "./parts.tsx";
+import { Prose, TableHead } from "./parts.tsx";
 
 function Said({ words }: { readonly words: Words }) {
   return (
@@ -40,15 +40,7 @@ export function Boxes() {
         <Said words={siteWords(site, nowMs())} />
       </p>
       <table class="plain boxes">
-        <thead>
-          <tr>
-            {["Node", "Role", "Replica", "Devices"].map((label) => (
-              <th key={label} scope="col">
-                {label}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead columns={["Node", "Role", "Replica", "Devices"]} />
         <tbody>
           {boxes.map((box) => (
             <tr key={box.gateway} data-box={box.gateway}>

@@ -4,7 +4,9 @@ import { useEffect, useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ShadowConflict, ShadowView } from "../../model/service/shadows.ts";
 import { labelOfValue } from "../../model/wording/labels.ts";
+import { submitTo } from "../action.ts";
 import { every } from "../clock.ts";
+import { TableHead } from "../components/parts.tsx";
 import { parseDesired } from "../format.ts";
 import { useRefusal } from "../refusal.ts";
 import { ApiError, ask, store, useStore } from "../store.ts";
@@ -75,13 +77,7 @@ export function Shadow({ id }: { readonly id: string }) {
       {keys.length === 0 ? <p class="quiet">Nothing is desired or reported yet.</p> : null}
       {keys.length === 0 ? null : (
         <table class="plain named">
-          <thead>
-            <tr>
-              <th scope="col">Key</th>
-              <th scope="col">Desired</th>
-              <th scope="col">Reported</th>
-            </tr>
-          </thead>
+          <TableHead columns={["Key", "Desired", "Reported"]} />
           <tbody>
             {keys.map((key) => (
               <ShadowRow
@@ -150,11 +146,10 @@ function ShadowRow({ name, label, isReadOnly, desired, reported, disabled, onSav
       <td>
         <form
           class="edit"
-          onSubmit={(event) => {
-            event.preventDefault();
+          onSubmit={submitTo(() => {
             onSave(shown);
             setText(undefined);
-          }}
+          })}
         >
           <input
             aria-label={`Desired ${name}; empty removes it`}
@@ -190,12 +185,11 @@ function NewKey({
   return (
     <form
       class="edit"
-      onSubmit={(event) => {
-        event.preventDefault();
+      onSubmit={submitTo(() => {
         if (at < 1) return;
         onSave(text.slice(0, at).trim(), text.slice(at + 1));
         setText("");
-      }}
+      })}
     >
       <input
         aria-label="New desired value, as key=value"

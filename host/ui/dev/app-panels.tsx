@@ -2,6 +2,7 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Action, AppView, SettingView } from "../../develop/web/types.ts";
 import { wordOfValue } from "../../model/value-words.ts";
+import { submitTo } from "../action.ts";
 import { parseDesired, unitText } from "../format.ts";
 import { Switch } from "./part-card.tsx";
 
@@ -74,13 +75,7 @@ function Entry({
   submit,
 }: Readonly<Record<"label" | "hint" | "button", string>> & { readonly submit: (text: string) => void }) {
   return (
-    <form
-      class="edit"
-      onSubmit={(event) => {
-        event.preventDefault();
-        submit(String(new FormData(event.currentTarget).get("text")));
-      }}
-    >
+    <form class="edit" onSubmit={submitTo((form) => submit(String(new FormData(form).get("text"))))}>
       <input name="text" aria-label={label} placeholder={hint} autocomplete="off" />
       <button type="submit">{button}</button>
     </form>

@@ -1,6 +1,7 @@
 /** What the fleet server's lists share. */
 
 import type { ComponentChildren } from "preact";
+import { TableHead } from "../components/parts.tsx";
 import { siteName } from "../store.ts";
 import { moodOf } from "../triage.ts";
 import { ROOT } from "./scope.ts";
@@ -34,15 +35,7 @@ export function Table({
 }) {
   return (
     <table class="plain cards">
-      <thead>
-        <tr>
-          {heads.map((head) => (
-            <th key={head} scope="col">
-              {head}
-            </th>
-          ))}
-        </tr>
-      </thead>
+      <TableHead columns={heads} />
       <tbody>{children}</tbody>
     </table>
   );

@@ -1,7 +1,8 @@
 /** The audit, for admins: search, and export as a table. */
 import { useEffect, useState } from "preact/hooks";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
-import { Empty } from "../../components/parts.tsx";
+import { submitTo } from "../../action.ts";
+import { Empty, TableHead } from "../../components/parts.tsx";
 import { dateTimeText } from "../../format.ts";
 import { type Params, setParams, useRoute } from "../../route.ts";
 import { ApiError, ask } from "../../store.ts";
@@ -34,10 +35,9 @@ export function Audit() {
       <h1>Audit</h1>
       <form
         class="filters"
-        onSubmit={(event) => {
-          event.preventDefault();
-          setParams({ failed: "", ...(Object.fromEntries(new FormData(event.currentTarget)) as Params) });
-        }}
+        onSubmit={submitTo((form) =>
+          setParams({ failed: "", ...(Object.fromEntries(new FormData(form)) as Params) }),
+        )}
       >
         {FIELDS.map(([name, label]) => (
           <label key={name}>
@@ -74,15 +74,7 @@ export function Audit() {
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too */}
       <section class="audit" aria-label="Entries, newest first" tabIndex={0}>
         <table class="plain">
-          <thead>
-            <tr>
-              {["When", "Who", "From", "Action", "Target", "Arguments", "Outcome"].map((name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
-              ))}
-            </tr>
-          </thead>
+          <TableHead columns={["When", "Who", "From", "Action", "Target", "Arguments", "Outcome"]} />
           <tbody>
             {entries?.map((entry, at) => (
               <Row key={`${entry.timeMs} ${at}`} entry={entry} />

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { labelOfValue } from "../../../model/wording/labels.ts";
+import { submitTo } from "../../action.ts";
 import { Choice, DeviceField } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
 import { Graph } from "../../graph/graph.tsx";
@@ -25,10 +26,7 @@ export function Charts() {
       <h1>Charts</h1>
       <form
         class="filters"
-        onSubmit={(event) => {
-          event.preventDefault();
-          setParams({ s: [...keys, seriesKey({ device, metric })] });
-        }}
+        onSubmit={submitTo(() => setParams({ s: [...keys, seriesKey({ device, metric })] }))}
       >
         <DeviceField value={device} onChange={setDevice} />
         <Choice

@@ -10,6 +10,7 @@ import {
 } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
+import { TableHead } from "../../components/parts.tsx";
 import { saveCsv } from "../../csv.ts";
 import { unitText, valueText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";
@@ -91,13 +92,7 @@ export function Periods({ path, canCorrect }: { readonly path: string; readonly 
       <details>
         <summary>Table</summary>
         <table>
-          <thead>
-            <tr>
-              <th scope="col">Period</th>
-              <th scope="col">Amount</th>
-              <th scope="col">Remarks</th>
-            </tr>
-          </thead>
+          <TableHead columns={["Period", "Amount", "Remarks"]} />
           <tbody>
             {periods.toReversed().map((one) => (
               <tr key={one.fromMs}>

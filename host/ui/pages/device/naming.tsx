@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
-import { useAction } from "../../action.ts";
+import { submitTo, useAction } from "../../action.ts";
 import { Choice, Failure } from "../../components/fields.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { ApiError, ask, store } from "../../store.ts";
@@ -41,13 +41,7 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
   return (
     <section class="panel" aria-labelledby="notes">
       <h2 id="notes">Name and tags</h2>
-      <form
-        class="filters"
-        onSubmit={(event) => {
-          event.preventDefault();
-          save();
-        }}
-      >
+      <form class="filters" onSubmit={submitTo(save)}>
         {FIELDS.map(({ key, title, hint }) => (
           <label key={key}>
             {title}
@@ -111,13 +105,7 @@ function ValueLabel({ device, isDisabled }: PartProps) {
     setLabel("");
   };
   return (
-    <form
-      class="filters"
-      onSubmit={(event) => {
-        event.preventDefault();
-        run(save);
-      }}
-    >
+    <form class="filters" onSubmit={submitTo(() => run(save))}>
       <Choice
         label="Value"
         value={name}

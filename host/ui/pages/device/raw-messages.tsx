@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { InspectedMessage, UnmatchedTopic } from "../../../model/service/raw-messages.ts";
+import { TableHead } from "../../components/parts.tsx";
 import { counted, dateTimeText, unitText } from "../../format.ts";
 import { ask } from "../../store.ts";
 
@@ -59,15 +60,7 @@ function Message({
       </p>
       <pre>{payload}</pre>
       <table>
-        <thead>
-          <tr>
-            {["Field", "Became", "Value", "Note"].map((title) => (
-              <th key={title} scope="col">
-                {title}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead columns={["Field", "Became", "Value", "Note"]} />
         <tbody>
           {fields.map(({ path, became, name = "", value = "", unit = "", note: why }, at) => (
             <tr key={at}>

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { GroupOutcome, GroupReport } from "../../../model/service/groups.ts";
+import { submitTo } from "../../action.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { parseArguments } from "../../format.ts";
 import { useRefusal } from "../../refusal.ts";
@@ -48,13 +49,7 @@ export function Group({
   if (names.length === 0) return null;
   return (
     <section aria-label={`Command all of ${tag}`}>
-      <form
-        class="edit"
-        onSubmit={(event) => {
-          event.preventDefault();
-          run();
-        }}
-      >
+      <form class="edit" onSubmit={submitTo(run)}>
         <select
           aria-label={`Command for all of ${tag}`}
           value={name}

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { every, nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
 import { GatewayHealth } from "../../components/health.tsx";
-import { Empty, Figure, Prose, Severity } from "../../components/parts.tsx";
+import { Empty, Figure, Prose, Severity, TableHead } from "../../components/parts.tsx";
 import { Boxes } from "../../components/site.tsx";
 import { agoText, bytesText, counted, countText, dateTimeText, numberText } from "../../format.ts";
 import { useStore } from "../../store.ts";
@@ -109,13 +109,7 @@ function Latencies({ scrape }: { readonly scrape: Scrape | undefined }) {
     <>
       <h2>Latencies of the last minute</h2>
       <table class="plain named">
-        <thead>
-          <tr>
-            <th scope="col">What</th>
-            <th scope="col">Median</th>
-            <th scope="col">99 %</th>
-          </tr>
-        </thead>
+        <TableHead columns={["What", "Median", "99 %"]} />
         <tbody>
           {LATENCIES.map(({ of, label, note }) => (
             <tr key={of}>
@@ -150,17 +144,7 @@ function Links({ scrape }: { readonly scrape: Scrape | undefined }) {
     <>
       <h2>Links</h2>
       <table class="plain dense">
-        <thead>
-          <tr>
-            <th scope="col">Device</th>
-            <th scope="col">State</th>
-            {LINK_COLUMNS.map(({ label }) => (
-              <th scope="col" key={label}>
-                {label}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead columns={["Device", "State", ...LINK_COLUMNS.map(({ label }) => label)]} />
         <tbody>
           {devices.map((device) => (
             <tr key={device} data-link={device}>

@@ -1,5 +1,6 @@
 /** Logging in and out. */
 import { useState } from "preact/hooks";
+import { submitTo } from "../../action.ts";
 import { Prose } from "../../components/parts.tsx";
 import { ApiError, ask, store } from "../../store.ts";
 
@@ -41,13 +42,7 @@ export function Login({ hint = HINT, open = () => store.open() }) {
     }
   };
   return (
-    <form
-      class="login panel"
-      onSubmit={(event) => {
-        event.preventDefault();
-        logIn(event.currentTarget);
-      }}
-    >
+    <form class="login panel" onSubmit={submitTo(logIn)}>
       <h1>Log in</h1>
       <p>
         <Prose text={hint} />

@@ -7,7 +7,7 @@ import {
   type ReportRow,
   type ReportSeries,
 } from "../../../model/service/reports.ts";
-import { messageOf } from "../../action.ts";
+import { messageOf, submitTo } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { Failure } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
@@ -43,11 +43,10 @@ export function Reports() {
       <h1>Report</h1>
       <form
         class="filters unprinted"
-        onSubmit={(event) => {
-          event.preventDefault();
-          setParams(Object.fromEntries(new FormData(event.currentTarget)) as Params);
+        onSubmit={submitTo((form) => {
+          setParams(Object.fromEntries(new FormData(form)) as Params);
           reload();
-        }}
+        })}
       >
         {FIELDS.map(([name, label, hint]) => (
           <label key={name}>

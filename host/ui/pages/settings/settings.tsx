@@ -1,8 +1,9 @@
 /** What the gateway runs with, for admins: each value with its origin, changes, and the way back. */
 import { useEffect, useState } from "preact/hooks";
 import type { ConfigService } from "../../../api/config-service.ts";
+import { submitTo } from "../../action.ts";
 import { every } from "../../clock.ts";
-import { Empty } from "../../components/parts.tsx";
+import { Empty, TableHead } from "../../components/parts.tsx";
 import { ApiError, ask } from "../../store.ts";
 
 type Settings = ReturnType<ConfigService["settings"]>;
@@ -50,12 +51,11 @@ export function Settings() {
       <h1>Settings</h1>
       <form
         class="filters"
-        onSubmit={(event) => {
-          event.preventDefault();
-          const fields = new FormData(event.currentTarget);
+        onSubmit={submitTo((form) => {
+          const fields = new FormData(form);
           const key = String(fields.get("key")).trim();
           change("api/config", "PATCH", { set: { [key]: typed(String(fields.get("value"))) } });
-        }}
+        })}
       >
         <label>
           Key
@@ -141,15 +141,7 @@ function History({
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too
     <section class="audit" aria-label="Versions, newest first" tabIndex={0}>
       <table class="plain">
-        <thead>
-          <tr>
-            {["Version", "When", "Who", "State", "What changed", "Roll back"].map((name) => (
-              <th key={name} scope="col">
-                {name}
-              </th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead columns={["Version", "When", "Who", "State", "What changed", "Roll back"]} />
         <tbody>
           {versions.versions.map((version) => (
             <tr key={version.number} data-version={version.number}>

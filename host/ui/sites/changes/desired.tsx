@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { DesiredView } from "../../../fleet/types.ts";
-import { useAction } from "../../action.ts";
+import { submitTo, useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { Choice, Failure } from "../../components/fields.tsx";
 import { Empty, Figure, Prose } from "../../components/parts.tsx";
@@ -229,11 +229,10 @@ function Editor({ wanted, save }: { readonly wanted?: DesiredView["wanted"]; rea
     <form
       class="filters"
       aria-label="Desired state"
-      onSubmit={(event) => {
-        event.preventDefault();
-        const fields = new FormData(event.currentTarget);
+      onSubmit={submitTo((form) => {
+        const fields = new FormData(form);
         run(() => submit(fields));
-      }}
+      })}
     >
       {wanted === undefined && (
         <label>
