@@ -68,3 +68,13 @@ export function errorCodeOf(number: number): ErrorCode | undefined {
 export function isTardigradeError(value: unknown): value is TardigradeError {
   return value instanceof TardigradeError;
 }
+
+/** Returns the message of whatever was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns the error for a request whose content is wrong. */
+export function invalid(message: string): TardigradeError {
+  return new TardigradeError("REQUEST_INVALID", message);
+}

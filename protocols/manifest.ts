@@ -7,6 +7,8 @@
  *
  * The board's side is firmware/system/update/manifest.ts.
  */
+
+import { hexOf } from "./bytes.ts";
 import { MAJOR, Reader, Writer } from "./cbor.ts";
 import { crc32 } from "./crc.ts";
 import { TardigradeError } from "./error.ts";
@@ -133,10 +135,6 @@ export function keyBytes(publicKey: string): Uint8Array {
       "A public key must be 64 hexadecimal digits, as `tardi key new` prints.",
     );
   return Uint8Array.from(publicKey.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
-}
-
-export function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 function readPayload(reader: Reader): UpdateManifest {

@@ -57,7 +57,7 @@ function rangeIn({ buffer, byteOffset }: Uint8Array): NonNullable<StateDescripti
 }
 
 /** Returns the number that the app most likely wrote, such as 0.1 for 0.10000000149. */
-function shortest(single: number): number {
+export function shortest(single: number): number {
   for (let digits = 1; digits < 10; digits += 1) {
     const rounded = Number(single.toPrecision(digits));
     if (Math.fround(rounded) === single) return rounded;

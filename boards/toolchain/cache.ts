@@ -86,11 +86,16 @@ async function fill(root: string, entry: string, make: (folder: string) => Promi
 /** What others are just making is left alone. */
 async function prune(root: string): Promise<void> {
   const names = (await readdir(root)).filter((name) => !name.startsWith(WORK) && name !== COMPILER_INPUTS);
+  await removeOldest(root, names, USED);
+}
+
+/** Keeps ENTRIES_MAX of the names. The age is that of the file `stamp` inside each, or else its own. */
+export async function removeOldest(root: string, names: readonly string[], stamp = ""): Promise<void> {
   if (names.length <= ENTRIES_MAX) return;
   const aged = await Promise.all(
     names.map(async (name) => ({
       name,
-      usedMs: await stat(join(root, name, USED)).then(
+      usedMs: await stat(join(root, name, stamp)).then(
         ({ mtimeMs }) => mtimeMs,
         () => 0,
       ),

@@ -38,6 +38,7 @@ export const RESERVED_END = "%";
 const PEERS = "$peers/";
 const PEERS_END = "$peers0";
 const CLIENTS = "$clients/";
+/** How often a leader looks for leases that are late. */
 const LEASE_TICK_MS = 500;
 
 export interface KvNodeOptions
@@ -49,8 +50,6 @@ export interface KvNodeOptions
   readonly behind?: Pick<WriteBehindOptions, "keysMax" | "delayMs">;
   /** Addresses of nodes, until the store has them; a leader writes the missing ones there. */
   readonly nodes?: ReadonlyMap<number, NodeAddresses>;
-  /** How often a leader looks for leases that are late. */
-  readonly leaseTickMs?: number;
   /** In place of `protocol`. The node then writes nothing of its own: no time, address or identity. */
   readonly replica?: OpenReplica;
 }
@@ -85,7 +84,6 @@ export class KvNode {
   readonly #store: StateStore;
   readonly #transport: PeerTransport;
   readonly #nodes: ReadonlyMap<number, NodeAddresses>;
-  readonly #leaseTickMs: number;
   readonly #identities: Identities;
   #ownWatcher: Watcher;
   readonly #disposers: Dispose[];
@@ -95,14 +93,13 @@ export class KvNode {
 
   /** Throws what KvMachine.open() and the driver throw. */
   constructor(options: KvNodeOptions) {
-    const { limits, watch, clock, nodes = new Map(), leaseTickMs = LEASE_TICK_MS } = options;
+    const { limits, watch, clock, nodes = new Map() } = options;
     const store = writeBehind({ ...options.behind, store: options.store, clock });
     this.id = options.id;
     this.#clock = clock;
     this.#store = store;
     this.#transport = options.transport;
     this.#nodes = nodes;
-    this.#leaseTickMs = leaseTickMs;
     this.#machine = KvMachine.open({
       store,
       ...(limits === undefined ? {} : { limits }),
@@ -302,7 +299,7 @@ export class KvNode {
 
   #armTick(): void {
     this.#tickAlarm = this.#clock.alarm(
-      this.#leaseTickMs,
+      LEASE_TICK_MS,
       () => {
         this.#armTick();
         this.#identities.write();

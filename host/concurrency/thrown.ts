@@ -54,10 +54,6 @@ export function unpackThrown({ error, fields = {}, context, cause, errors }: Thr
   return Object.assign(ours, { stack: error.stack });
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 function cloneOf<Value>(read: () => Value): Value | undefined {
   try {
     return structuredClone(read());

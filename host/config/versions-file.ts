@@ -1,8 +1,7 @@
 /** settings.json in the data folder: the versions of the settings, shared by gateway and command line. */
-import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { changeText, readText } from "../io/access-store.ts";
+import { changeText, stampOf as fileStampOf, readText } from "../io/access-store.ts";
 import { NO_VERSIONS, type Versions } from "./versions.ts";
 
 export function settingsPath(data: string): string {
@@ -29,8 +28,7 @@ export function changeVersions(
 
 /** Another one says that the file was written since. */
 export function stampOf(data: string): string {
-  const found = statSync(settingsPath(data), { throwIfNoEntry: false });
-  return found === undefined ? "" : `${found.ino} ${found.size} ${found.mtimeMs}`;
+  return fileStampOf(settingsPath(data));
 }
 
 function parse(text: string | undefined, path: string): Versions {

@@ -35,6 +35,21 @@ interface CodecExports {
   encodeMessage(kind: number, tokens: number, count: number, output: number, capacity: number): number;
 }
 
+/** What breakerCreate takes, but for the time. */
+export type BreakerNumbers = [
+  openMs: number,
+  halfOpenMs: number,
+  consecutive: number,
+  windowCalls: number,
+  windowMs: number,
+  failureMilli: number,
+  slowMilli: number,
+  slowMs: number,
+  callsMin: number,
+  permits: number,
+  successesMin: number,
+];
+
 /** assembly/resilience, by handle. */
 interface PolicyExports {
   retryInit(
@@ -120,20 +135,7 @@ interface PolicyExports {
   wheelPop(handle: number, nowMs: number): number;
   wheelNextMs(handle: number): number;
   wheelUsed(handle: number): number;
-  breakerCreate(
-    openMs: number,
-    halfOpenMs: number,
-    consecutive: number,
-    windowCalls: number,
-    windowMs: number,
-    failureMilli: number,
-    slowMilli: number,
-    slowMs: number,
-    callsMin: number,
-    permits: number,
-    successesMin: number,
-    nowMs: number,
-  ): number;
+  breakerCreate(...numbers: [...BreakerNumbers, nowMs: number]): number;
   breakerForce(handle: number, state: number, nowMs: number): number;
   /** Addresses of the structs that the modules of assembly/ draw, 0 for a handle that names nothing. */
   breakerAt(handle: number): number;

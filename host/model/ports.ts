@@ -1,5 +1,5 @@
 /** What the layers of a gateway know of each other where neither may import the other. */
-import { type ErrorContext, isTardigradeError } from "../../protocols/error.ts";
+import { type ErrorContext, isTardigradeError, messageOf } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Severity } from "../../protocols/table.ts";
 import type { DeviceModel } from "./device-model.ts";
@@ -63,7 +63,7 @@ export function codeOf(error: unknown): ErrorCode {
 
 /** Whatever was thrown, as a report. */
 export function reportError(monitor: ErrorReports, component: string, error: unknown): void {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   monitor.report(codeOf(error), { component, message });
 }
 

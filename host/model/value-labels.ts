@@ -1,5 +1,5 @@
 /** The labels that users give to a device's metrics, states and events. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { invalid } from "../../protocols/error.ts";
 import { nearest } from "../../protocols/nearest.ts";
 import { MODEL_VALUES_MAX, VALUE_LABEL_CHARS_MAX } from "./device-model.ts";
 import type { DeviceSummary } from "./service/devices.ts";
@@ -30,8 +30,4 @@ export function changedLabels(before: Labels | undefined, change: Labels, device
   if (labels.size > MODEL_VALUES_MAX)
     throw invalid(`A device can have ${MODEL_VALUES_MAX} labels. Remove some by setting them to "".`);
   return Object.fromEntries(labels);
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -19,6 +19,8 @@
  * when the batch was written, so a whole batch proves that everything below once was on the disk. A batch
  * without records carries nothing but that proof.
  */
+
+import { viewOf } from "../../protocols/bytes.ts";
 import { crc32 } from "../../protocols/crc.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 
@@ -164,10 +166,6 @@ export function corrupt(segment: string, position: number, what: string): Tardig
       `${what}. Stop the gateway, check the disk, and restore the data folder from a backup.`,
     { context: { component: "log", segment, offset: position } },
   );
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Offsets stay below 2^53, so two words hold them without a bigint. */

@@ -13,9 +13,9 @@
  */
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { hexOf } from "../../../protocols/bytes.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import {
-  hexOf,
   keyBytes,
   keyIdOf,
   openManifest,

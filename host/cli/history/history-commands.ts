@@ -1,8 +1,8 @@
 /** `tardi history`. */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { invalid, isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
 import { type CsvOptions, type CsvSeries, readCsv } from "../../client/csv/readings.ts";
-import { invalid, readCsvFile } from "../../client/csv/table.ts";
+import { readCsvFile } from "../../client/csv/table.ts";
 import { isTimeZone, zoneOffsetMs } from "../../core/time-zone.ts";
 import { keyOfName } from "../../gateway/control/expressions/translation.ts";
 import { type EditOutcome, END_MS } from "../../model/schemas/history-edits.ts";

@@ -1,5 +1,6 @@
 /** Reads the numbers of a CSV file, which all have the same decimal mark. */
-import { invalid, type Table } from "./table.ts";
+import { invalid } from "../../../protocols/error.ts";
+import type { Table } from "./table.ts";
 
 export type DecimalMark = "point" | "comma";
 

@@ -2,9 +2,11 @@
  * Reads the series of a CSV file. The file has a column for each metric, as loggers and spreadsheets write
  * it, or the columns `metric` and `value`, as `tardi export` does. Errors are REQUEST_INVALID.
  */
+
+import { invalid } from "../../../protocols/error.ts";
 import { HOUR_MS, MINUTE_MS, type Resolution } from "../../store/history/streams.ts";
 import { type DecimalMark, decimalMarkOf, isMissing, isNumber, numberOf } from "./numbers.ts";
-import { invalid, type Row, readTable, type Table } from "./table.ts";
+import { type Row, readTable, type Table } from "./table.ts";
 import { chooseTimes, type DateOrder, isClock, isDate, isEpoch, readTimes, type TimeCell } from "./times.ts";
 
 const SUMMARY = ["mean", "min", "max", "count"];

@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFile, stat } from "node:fs/promises";
 import papaparse from "papaparse";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { invalid, TardigradeError } from "../../../protocols/error.ts";
 
 const SEPARATORS = ["\t", ";", ",", "|"];
 /** The header must be among this many lines. */
@@ -21,10 +21,6 @@ export interface Table {
   readonly separator: string;
   readonly header: readonly string[];
   readonly rows: readonly Row[];
-}
-
-export function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }
 
 export async function readCsvFile(file: string): Promise<Uint8Array> {

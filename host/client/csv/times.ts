@@ -1,6 +1,7 @@
 /** Reads the times of a CSV file. What could mean two times is an error, unless other rows decide it. */
+
+import { invalid } from "../../../protocols/error.ts";
 import { timesOfLocal, zoneOffsetMs } from "../../core/time-zone.ts";
-import { invalid } from "./table.ts";
 
 const DAY_MS = 86_400_000;
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];

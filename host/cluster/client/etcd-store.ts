@@ -18,7 +18,7 @@ import {
 } from "../../io/http/etcd.ts";
 import type { KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
-import type { KvItem, KvRange, KvRangeOptions } from "../kv/read.ts";
+import { type KvItem, type KvRange, type KvRangeOptions, RANGE_OPTIONS } from "../kv/read.ts";
 import type { WriteResult } from "./kv-client.ts";
 import type { SharedStore } from "./shared-store.ts";
 
@@ -53,12 +53,7 @@ export class EtcdStore implements SharedStore {
   }
 
   async range(options: KvRangeOptions): Promise<KvRange> {
-    checkOptionsOrWarn("cluster", options, {
-      from: "string",
-      to: "string",
-      limit: "number",
-      reverse: "boolean",
-    });
+    checkOptionsOrWarn("cluster", options, RANGE_OPTIONS);
     const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(
       "kv/range",

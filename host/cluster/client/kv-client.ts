@@ -8,7 +8,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../../core/policy/options.ts";
 import { encodeCommand, type KvCommand, type KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
-import type { KvItem, KvRange, KvRangeOptions } from "../kv/read.ts";
+import { type KvItem, type KvRange, type KvRangeOptions, RANGE_OPTIONS } from "../kv/read.ts";
 import { decodeResult, type KvResult } from "../kv/result.ts";
 import type { KvNodeStatus, NodeRole } from "../kv-node.ts";
 import { decodeEvents, decodeItems, encodeRange, encodeRequest, MORE } from "../service/protocol.ts";
@@ -93,12 +93,7 @@ export class KvClient {
   }
 
   async range(options: KvRangeOptions): Promise<KvRange> {
-    checkOptionsOrWarn("cluster", options, {
-      from: "string",
-      to: "string",
-      limit: "number",
-      reverse: "boolean",
-    });
+    checkOptionsOrWarn("cluster", options, RANGE_OPTIONS);
     const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(encodeRange("range", { from, to, limit, reverse, fromRevision: 0 }));
     return { ...itemsOf(answer), more: (answer.flags & MORE) !== 0 };

@@ -2,11 +2,13 @@
  * The key-value machine as the driver runs it: with its store, in which the mark of the newest snapshot
  * stands beside the state.
  */
+
+import { viewOf } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import type { KvMachine } from "../kv/machine.ts";
 import type { KvResults } from "../kv/result.ts";
-import { getU64, setU64, viewOf } from "../raft-log/entry.ts";
+import { getU64, setU64 } from "../raft-log/entry.ts";
 import type { SnapshotMark } from "../raft-log/raft-log.ts";
 import type { ReplicatedMachine } from "./replicated-machine.ts";
 

@@ -8,9 +8,11 @@
  *   has no entry for, or another one           the reset is done now
  *   the machine behind the log's mark          its state is lost: entries that it needs were compacted away
  */
+
+import { viewOf } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { decodeMembers, type RaftMember } from "../../core/raft.ts";
-import { RunWalk, viewOf } from "../raft-log/entry.ts";
+import { RunWalk } from "../raft-log/entry.ts";
 import type { RaftLog, RecoveredRaftLog, SnapshotMark } from "../raft-log/raft-log.ts";
 import type { ReplicatedMachine } from "./replicated-machine.ts";
 

@@ -41,6 +41,8 @@ export interface KvRangeOptions {
   readonly reverse?: boolean;
 }
 
+export const RANGE_OPTIONS = { from: "string", to: "string", limit: "number", reverse: "boolean" };
+
 /** Revision of the store; what watching goes on from is one more. */
 export function revisionOf(reader: StateReader): number {
   const stored = reader.get(META);

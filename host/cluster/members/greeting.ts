@@ -8,7 +8,7 @@
  * A node that brings readings of its own adds "devices", and says version 2. A node that cannot check them
  * then hangs up, instead of taking it in unchecked.
  */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 import type { Member } from "./member.ts";
@@ -75,7 +75,7 @@ export async function answer(
     if (request === undefined) return;
     const said = await admit(request).catch((error: unknown) => ({
       code: isTardigradeError(error) ? error.code : "INTERNAL",
-      message: error instanceof Error ? error.message : String(error),
+      message: messageOf(error),
     }));
     stream.write(utf8.encode(`${JSON.stringify(said)}\n`));
   } catch {

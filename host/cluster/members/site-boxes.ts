@@ -1,6 +1,20 @@
 /** What the boxes of a site say of themselves, for whoever shows it: a terminal, the API, the page. */
 import type { Member } from "./member.ts";
 
+/** Another node's copy of a gateway's log. */
+export interface CopyStatus {
+  readonly gateway: string;
+  readonly isHeard: boolean;
+  /** Bytes of this gateway's log that it lacks. */
+  readonly behindBytes: number;
+  /** It still fetches what is older than the logs. */
+  readonly lacksHistory?: boolean;
+  /** Its history differs from another node's, and that could not be repaired. */
+  readonly differs?: boolean;
+  /** When this node last finished comparing the two histories, in ms since 1970. */
+  readonly comparedMs?: number;
+}
+
 export interface BoxStatus {
   readonly node: { readonly id: number; readonly role: string; readonly leader: number };
   /** A digest of its users, tokens and device passwords. Witnesses and nodes of 0.2.0 give none. */
@@ -11,17 +25,7 @@ export interface BoxStatus {
     readonly serves: number;
     readonly forwards: boolean;
     /** The other boxes, as it sees their copies of its log. */
-    readonly copies: readonly {
-      readonly gateway: string;
-      readonly isHeard: boolean;
-      readonly behindBytes: number;
-      /** It still fetches what is older than the logs. */
-      readonly lacksHistory?: boolean;
-      /** Its history differs from another node's, and that could not be repaired. */
-      readonly differs?: boolean;
-      /** When this node last finished comparing the two histories, in ms since 1970. */
-      readonly comparedMs?: number;
-    }[];
+    readonly copies: readonly CopyStatus[];
     /** What it takes is on its own disk alone since then, ms since 1970. */
     readonly oneCopySinceMs?: number;
   };

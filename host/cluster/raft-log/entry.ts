@@ -9,6 +9,8 @@
  * A run is entries one after the other; their indexes follow each other from a first index that stands beside
  * the run. Terms and indexes are u64 in the layout and numbers below 2^53 in the program.
  */
+import { viewOf } from "../../../protocols/bytes.ts";
+
 export const ENTRY_HEADER_BYTES = 16;
 
 export const ENTRY_KIND = { noop: 0, command: 1, configuration: 2 } as const;
@@ -101,10 +103,6 @@ export class RunWalk {
   get whole(): boolean {
     return this.at === this.#to;
   }
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 export function setU64(view: DataView, at: number, value: number): void {

@@ -15,7 +15,9 @@
  * Memory: nothing of an entry is kept once it is written. `recovered.entries` is let go of by
  * releaseRecovered().
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+
+import { viewOf } from "../../../protocols/bytes.ts";
+import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import type { Dispose, Logger } from "../../io/seams.ts";
 import {
   type LogState,
@@ -24,7 +26,7 @@ import {
   type SegmentLogOptions,
 } from "../../store/segment-log.ts";
 import { LOG_DEFAULTS } from "../../store/segment-log-types.ts";
-import { RunWalk, viewOf } from "./entry.ts";
+import { RunWalk } from "./entry.ts";
 import { LiveSpans } from "./live-spans.ts";
 import {
   CONFIGURATION_BYTES_MAX,
@@ -363,7 +365,7 @@ class SegmentRaftLog implements RaftLog {
       await this.#log.removeBefore(floor);
     } catch (error) {
       this.#logger?.warn("segments of the Raft log could not be removed; the node will try again later", {
-        error: error instanceof Error ? error.message : String(error),
+        error: messageOf(error),
       });
     }
   }

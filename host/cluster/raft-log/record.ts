@@ -14,7 +14,8 @@
  * everything up to its index; the entries after it stay. A reset says that a snapshot of the leader took the
  * place of the whole log. The snapshots themselves are elsewhere.
  */
-import { getU64, setU64, viewOf } from "./entry.ts";
+import { viewOf } from "../../../protocols/bytes.ts";
+import { getU64, setU64 } from "./entry.ts";
 
 export const RECORD_FORMAT = 1;
 export const RECORD_HEADER_BYTES = 24;

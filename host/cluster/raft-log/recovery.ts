@@ -10,9 +10,11 @@
  * The segment log has checked every byte and cut the torn tail before. What is found here is damage of
  * another kind: a folder put together by hand, a segment of another node, a bug of ours. Nothing is repaired.
  */
+
+import { concat, viewOf } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
-import { RunWalk, viewOf } from "./entry.ts";
+import { RunWalk } from "./entry.ts";
 import type { LiveSpans } from "./live-spans.ts";
 import { decodeRecord, formatOf, type HardState, RECORD_FORMAT, type SnapshotMark } from "./record.ts";
 
@@ -102,7 +104,7 @@ class Replay {
       ...(snapshot === undefined
         ? {}
         : { snapshot: { ...snapshot, configuration: snapshot.configuration.slice() } }),
-      entries: joined(pieces),
+      entries: concat(pieces.map(({ run }) => run)),
       tornBytes: log.openReport.tornBytes,
     };
     const floor =
@@ -214,16 +216,6 @@ class Replay {
     for (let at = piece.first; at <= index; at += 1) walk.next();
     return { at: walk.at, term: walk.term };
   }
-}
-
-function joined(pieces: readonly Piece[]): Uint8Array {
-  const all = new Uint8Array(pieces.reduce((sum, { run }) => sum + run.length, 0));
-  let at = 0;
-  for (const { run } of pieces) {
-    all.set(run, at);
-    at += run.length;
-  }
-  return all;
 }
 
 function corrupt(offset: number, what: string): TardigradeError {

@@ -19,6 +19,8 @@
  *
  * A message is not numbered: TCP keeps their order, and a connection that breaks loses what was under way.
  */
+
+import { viewOf } from "../../../protocols/bytes.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { putU32, u32At } from "../bytes.ts";
@@ -256,8 +258,4 @@ function versionOf(body: Uint8Array, bytes: number): number | undefined {
   if (body.length < GREETING_BYTES_MIN || u32At(body, 0) !== MAGIC) return undefined;
   const version = viewOf(body).getUint16(4, true);
   return version === PEER_PROTOCOL_VERSION && body.length !== bytes ? undefined : version;
-}
-
-function viewOf(body: Uint8Array): DataView {
-  return new DataView(body.buffer, body.byteOffset, body.length);
 }

@@ -3,8 +3,10 @@
  * thread that made it may be busy or dead by then. So the pool's own thread keeps them, one for each field at
  * most. A parcel is posted before its slot's state says so: who drains all ports afterwards has it.
  */
+
+import { messageOf } from "../../../protocols/error.ts";
 import type { Handle } from "../space.ts";
-import { messageOf, packThrown, type Thrown } from "../thrown.ts";
+import { packThrown, type Thrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
 
 export interface Parcel {

@@ -1,9 +1,8 @@
 /** A pool's threads and their memory, from the first task until the pool is idle; it keeps their parcels. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { startThread, type Thread } from "../../io/threads.ts";
-import { messageOf } from "../thrown.ts";
 import {
   type FromWorker,
   type Parcel,

@@ -1,5 +1,6 @@
 /** A circuit breaker's options: what they mean to the core, and what of them is refused. */
 import { type Core, checkHandle } from "../core.ts";
+import type { BreakerNumbers } from "../core-exports.ts";
 import type { AnswerOptions } from "./fail-when.ts";
 import { COMMON, checkOptions, type Kinds } from "./options.ts";
 import { argument, type CommonOptions, milli, type PolicySeams, whole } from "./policy.ts";
@@ -101,20 +102,7 @@ export function checkBreakerOptions(options: CircuitBreakerOptions): void {
 
 export interface Settings {
   readonly hasWindow: boolean;
-  /** What breakerCreate takes, but for the time. */
-  readonly numbers: readonly [
-    openMs: number,
-    halfOpenMs: number,
-    consecutive: number,
-    windowCalls: number,
-    windowMs: number,
-    failureMilli: number,
-    slowMilli: number,
-    slowMs: number,
-    callsMin: number,
-    permits: number,
-    successesMin: number,
-  ];
+  readonly numbers: Readonly<BreakerNumbers>;
 }
 
 export function settingsOf(options: CircuitBreakerOptions, name: string): Settings {

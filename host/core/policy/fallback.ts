@@ -2,7 +2,7 @@
  * Fallback: what to answer when a call failed. assembly/resilience/last-good.ts says how long a last good
  * value may stand in.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { checkHandle } from "../core.ts";
 import { heldFor } from "../forgotten.ts";
 import type { CallScope, ExecuteOptions, Work } from "./call.ts";
@@ -207,7 +207,7 @@ class ChainFallback implements Fallback {
   #exhausted(cause: unknown): unknown {
     if (this.#reporter.isHeard) this.#reporter.tell("exhausted", { error: cause }, "exhausted");
     if (this.#rethrow) return cause;
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     return new TardigradeError("NO_FALLBACK", `The call failed and no fallback had a value: ${reason}`, {
       cause,
       context: { component: this.name },

@@ -2,7 +2,7 @@
  * Retry with the core's backoff; assembly/resilience/retry.ts has the kinds of backoff and jitter,
  * retry-budget.ts the budget.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { BACKOFFS, type Backoff, createBackoff, JITTERS } from "./backoff.ts";
 import type { CallScope, ExecuteOptions, Work } from "./call.ts";
@@ -289,7 +289,7 @@ class BackoffRetry implements Retry {
 function exhausted(component: string, attempts: number, cause: unknown): TardigradeError {
   return new TardigradeError(
     "RETRIES_EXHAUSTED",
-    `All ${attempts} attempts failed; the last: ${reasonOf(cause)}`,
+    `All ${attempts} attempts failed; the last: ${messageOf(cause)}`,
     {
       cause,
       context: { component, attempts },
@@ -300,11 +300,7 @@ function exhausted(component: string, attempts: number, cause: unknown): Tardigr
 function overBudget(component: string, attempts: number, cause: unknown): TardigradeError {
   return new TardigradeError(
     "RETRY_BUDGET",
-    `The retry budget is used up. After ${attempts} attempts, the last error was: ${reasonOf(cause)}`,
+    `The retry budget is used up. After ${attempts} attempts, the last error was: ${messageOf(cause)}`,
     { cause, context: { component, attempts } },
   );
-}
-
-function reasonOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

@@ -1,12 +1,18 @@
 /** Silences and maintenance windows, as people ask for them. */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { invalid, TardigradeError } from "../../../protocols/error.ts";
 import { nearest } from "../../../protocols/nearest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
 import type { Records } from "../../model/alerts/records.ts";
-import type { AlertMatch, Remark, Silence, SilenceRequest } from "../../model/service/alerts.ts";
-import { COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "../../model/service/alerts.ts";
+import {
+  type AlertMatch,
+  COMMENT_CHARS_MAX,
+  type Remark,
+  SILENCE_MS_MAX,
+  type Silence,
+  type SilenceRequest,
+} from "../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import { tagOf } from "../../model/tags.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
@@ -151,8 +157,4 @@ function among(what: string, text: string, names: readonly string[]): string {
   if (found !== undefined) return found;
   const near = nearest(text, names);
   throw invalid(`There is no ${what} "${text.slice(0, 40)}"${near ? `; did you mean "${near}"?` : "."}`);
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -1,4 +1,6 @@
 /** `alerts/<table>/<key>` of the site's store, as JSON, and a copy in memory that follows it. */
+
+import { jsonBytes } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Change, Entry } from "../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../cluster/coordination/followed.ts";
@@ -65,7 +67,7 @@ export class SiteRecords implements Records {
   async write<T extends Table>(table: T, name: string, value: Tables[T] | undefined): Promise<void> {
     const key = `${PREFIX}${table}/${name}`;
     if (value !== undefined) {
-      const bytes = bytesOf(value);
+      const bytes = jsonBytes(value);
       return this.#written({ key, value: bytes, revision: await this.#store.put(key, bytes) });
     }
     const revision = this.#revisions.get(key) ?? 0;
@@ -77,8 +79,8 @@ export class SiteRecords implements Records {
     const before = new Map(this.all(table));
     for (const [name, value] of entries) {
       const key = `${PREFIX}${table}/${name}`;
-      const expected = before.has(name) ? bytesOf(before.get(name)) : undefined;
-      const isDone = await this.#store.compareAndSet(key, expected, bytesOf(value));
+      const expected = before.has(name) ? jsonBytes(before.get(name)) : undefined;
+      const isDone = await this.#store.compareAndSet(key, expected, jsonBytes(value));
       const entry = await this.#store.get(key);
       if (entry !== undefined) this.#written(entry);
       if (!isDone)
@@ -113,8 +115,4 @@ export class SiteRecords implements Records {
     }
     this.onChange(table);
   }
-}
-
-function bytesOf(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
 }

@@ -7,7 +7,7 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage, RequestListener } from "node:http";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { post, readText } from "./request.ts";
 
 const LINES = "application/x-ndjson";
@@ -75,7 +75,7 @@ export function jsonListener(
     } catch (error) {
       const isWrong =
         error instanceof SyntaxError || (isTardigradeError(error) && error.code === "REQUEST_INVALID");
-      return [isWrong ? 400 : 503, error instanceof Error ? error.message : String(error)];
+      return [isWrong ? 400 : 503, messageOf(error)];
     }
   };
   return (request, response) => {

@@ -30,11 +30,8 @@ export interface ExternalBrokerOptions extends BrokerLogin {
   readonly isHeld?: boolean;
   /** Waits between connections; a second each without. */
   readonly backoff?: Backoff;
-  readonly keepaliveSeconds?: number;
   /** QoS 1 publishes without an answer; beyond it they are dropped and counted. */
   readonly inFlightMax?: number;
-  /** Bytes waiting for the socket; beyond it QoS 0 publishes are dropped and counted. */
-  readonly socketBytesMax?: number;
   readonly meter: Meter;
   readonly logger: Logger;
 }
@@ -42,6 +39,7 @@ export interface ExternalBrokerOptions extends BrokerLogin {
 const IN_FLIGHT_MAX = 2000;
 /** A broker that lets no marker through. */
 const MARKER_MS = 10_000;
+/** Bytes waiting for the socket; beyond it QoS 0 publishes are dropped and counted. */
 const SOCKET_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface ExternalBrokerLink extends Broker {
@@ -79,7 +77,7 @@ class ExternalBroker implements ExternalBrokerLink {
       reconnectPeriod: 1000,
       reconnectOnConnackError: true,
       connectTimeout: 10_000,
-      keepalive: options.keepaliveSeconds ?? 30,
+      keepalive: 30,
       queueQoSZero: false,
       // Each packet would be put into words that nobody reads.
       log: () => undefined,
@@ -137,9 +135,7 @@ class ExternalBroker implements ExternalBrokerLink {
     const qos = options.qos ?? 0;
     const queued = this.#client.stream?.writableLength ?? 0;
     const full =
-      qos === 1
-        ? this.#inFlight >= (this.#options.inFlightMax ?? IN_FLIGHT_MAX)
-        : queued > (this.#options.socketBytesMax ?? SOCKET_BYTES_MAX);
+      qos === 1 ? this.#inFlight >= (this.#options.inFlightMax ?? IN_FLIGHT_MAX) : queued > SOCKET_BYTES_MAX;
     if (!this.#up || full) {
       this.#options.meter.count("tardigrade_broker_dropped_total");
       return;

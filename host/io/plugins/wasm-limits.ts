@@ -11,6 +11,8 @@
  * An imported memory or table is left as it is: it is another module's of the same component, and bounded
  * there. Source: WebAssembly Core Specification 3.0, 5.3.12 and 5.5.
  */
+
+import { concat } from "../../../protocols/bytes.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 export const PAGE_BYTES = 65_536;
@@ -53,7 +55,7 @@ export function limitModule(module: Uint8Array, limits: ModuleLimits): LimitedMo
       parts.push(section(id, limitedMemories(inner, memories, limits)));
     } else parts.push(module.subarray(from, reader.at));
   }
-  return { bytes: joined(parts), memories };
+  return { bytes: concat(parts), memories };
 }
 
 function limitedMemories(reader: ByteReader, count: number, { memoryPagesMax }: ModuleLimits): Uint8Array {
@@ -95,16 +97,16 @@ function limitsOf(reader: ByteReader, what: string): { readonly minimum: number;
 
 function closed(reader: ByteReader, parts: readonly Uint8Array[]): Uint8Array {
   if (!reader.isAtEnd) throw invalid("bytes follow the end of a section");
-  return joined(parts);
+  return concat(parts);
 }
 
 function bounded(minimum: number, maximum: number): Uint8Array {
   // A maximum below the minimum is the module's own mistake, which the engine refuses when it compiles.
-  return joined([Uint8Array.of(HAS_MAXIMUM), leb(minimum), leb(maximum)]);
+  return concat([Uint8Array.of(HAS_MAXIMUM), leb(minimum), leb(maximum)]);
 }
 
 function section(id: number, payload: Uint8Array): Uint8Array {
-  return joined([Uint8Array.of(id), leb(payload.length), payload]);
+  return concat([Uint8Array.of(id), leb(payload.length), payload]);
 }
 
 function leb(value: number): Uint8Array {
@@ -116,16 +118,6 @@ function leb(value: number): Uint8Array {
     bytes.push(left > 0 ? low | 0x80 : low);
   } while (left > 0);
   return Uint8Array.from(bytes);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
 }
 
 function megabytes(pages: number): number {

@@ -3,8 +3,8 @@
  * answer; references within values cross as numbers, and the end that has the actor tells of its death. When
  * the wire breaks, all calls fail, all references to the other end die, and what it started here stops.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
-import { messageOf, packThrown, type Thrown, unpackThrown } from "../../concurrency/thrown.ts";
+import { messageOf, TardigradeError } from "../../../protocols/error.ts";
+import { packThrown, type Thrown, unpackThrown } from "../../concurrency/thrown.ts";
 import { argument, type WaitOptions } from "../../concurrency/waiting.ts";
 import { portableClock } from "../../io/portable.ts";
 import { type Address, ASK_MS, DEATH, Death, FOR_EVER, isAddress, stoppedError } from "./address.ts";

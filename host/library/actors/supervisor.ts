@@ -5,10 +5,9 @@
  * time.
  */
 
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, messageOf, TardigradeError } from "../../../protocols/error.ts";
 import { Fifo } from "../../concurrency/fifo.ts";
 import { whole } from "../../concurrency/space.ts";
-import { messageOf } from "../../concurrency/thrown.ts";
 import { duration } from "../../concurrency/waiting.ts";
 import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
 import type { Runtime } from "./runtime.ts";

@@ -3,8 +3,8 @@
  * holds exactly. A number has the length 0 and follows as it is.
  */
 
+import { messageOf } from "../../../protocols/error.ts";
 import { whole } from "../../concurrency/space.ts";
-import { messageOf } from "../../concurrency/thrown.ts";
 import { argument } from "../../concurrency/waiting.ts";
 import { cloneFromBytes, cloneToBytes } from "../../io/threads.ts";
 import type { Cells } from "./engine.ts";

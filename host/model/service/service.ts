@@ -5,6 +5,7 @@
 
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Recovery, Severity } from "../../../protocols/table.ts";
+import type { CopyStatus } from "../../cluster/members/site-boxes.ts";
 import type { Dispose } from "../../io/seams.ts";
 import type { AlertService, AlertView } from "./alerts.ts";
 import type { ApplyService } from "./apply.ts";
@@ -115,18 +116,7 @@ export interface GatewayInfo {
     /** This node reaches all others and has what they have, and another node has what it acknowledges. */
     readonly isInSync?: boolean;
     /** The others that copy this one's log, where they do. */
-    readonly copies?: readonly {
-      readonly gateway: string;
-      readonly isHeard: boolean;
-      /** Bytes of this gateway's log that it lacks. */
-      readonly behindBytes: number;
-      /** It still fetches what is older than the logs. */
-      readonly lacksHistory?: boolean;
-      /** Its history differs from another node's, and that could not be repaired. */
-      readonly differs?: boolean;
-      /** When this node last finished comparing the two histories, in ms since 1970. */
-      readonly comparedMs?: number;
-    }[];
+    readonly copies?: readonly CopyStatus[];
   };
   readonly totals: {
     readonly devices: number;

@@ -4,7 +4,7 @@
  * what could be reached cannot be any more, or the process dies and a later start finds the mark.
  */
 import { resolve } from "node:path";
-import { isTardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, messageOf } from "../../../protocols/error.ts";
 import type { ConfigFile, ConfigPlace } from "../../config/config-file.ts";
 import type { Place } from "../../config/items.ts";
 import type { Config } from "../../config/load.ts";
@@ -342,6 +342,6 @@ function withWell(all: Versions, number: number, wellBefore: readonly string[]):
 }
 
 function reasonOf(error: unknown): Reason {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return isTardigradeError(error) ? { code: error.code, message: `${error.code} ${message}` } : { message };
 }

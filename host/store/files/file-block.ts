@@ -6,6 +6,8 @@
  *     the text: each key without the characters that it shares with the key before, in UTF-8
  *     for each entry: shared characters, own characters and bytes of the value, as varints; then the value
  */
+
+import { viewOf } from "../../../protocols/bytes.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { ValueReader, writeVarint } from "../history/values.ts";
 
@@ -95,8 +97,4 @@ function sharedLength(a: string, b: string): number {
   let length = 0;
   while (a.charCodeAt(length) < 0x80 && a[length] === b[length]) length += 1;
   return length;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -12,6 +12,8 @@
  * `first` and `last` count from the start of the chunk's span: milliseconds for readings, and minutes or
  * hours for roll-ups. `clock` names the clock that gave the times (clocks.ts).
  */
+
+import { viewOf } from "../../../protocols/bytes.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { packColumn, readColumn } from "./columns.ts";
 import { VALUE_BYTES_MAX, ValueReader, writeValue, writeVarint } from "./values.ts";
@@ -213,8 +215,4 @@ function writeRollup(bytes: Uint8Array, at: number, rollup: Rollup): number {
   end = writeValue(bytes, end, rollup.min);
   end = writeValue(bytes, end, rollup.max);
   return writeValue(bytes, end, rollup.sum);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

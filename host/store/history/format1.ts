@@ -8,6 +8,7 @@
  * roll-up is count (u32), milliseconds of the last into it (u32), min, max, sum and last (f64).
  */
 
+import { viewOf } from "../../../protocols/bytes.ts";
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import type { Rollup } from "./chunk.ts";
 import { HOUR_MS, MINUTE_MS, RESOLUTIONS, type Resolution, type Span } from "./streams.ts";
@@ -129,8 +130,4 @@ function digitsOf(bucket: number): string {
 /** Readings stood by minutes. */
 function bucketMsOf(resolution: Resolution): number {
   return resolution === "hour" ? HOUR_MS : MINUTE_MS;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -7,9 +7,10 @@ import { encodeRequest, RESPONSE_HEAD_BYTES } from "../../../host/cluster/servic
 import { CLIENT } from "../../../host/core/pbft.ts";
 import { encodeBundle, encodeTick } from "../../../host/library/pbft/bundle.ts";
 import { execute } from "../../../host/library/pbft/execution.ts";
-import { batchOf, joined } from "../../../host/simulation/workloads/cluster/pbft-messages.ts";
+import { batchOf } from "../../../host/simulation/workloads/cluster/pbft-messages.ts";
 import { simulatedSigner } from "../../../host/simulation/workloads/cluster/signers.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
+import { concat } from "../../../protocols/bytes.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 
 const OPEN = encodeCommand({ op: "session-open" });
@@ -25,7 +26,7 @@ function replica() {
   const machine = KvMachine.open({ store });
   /** Orders them in one slot; the last response. */
   const order = async (...requests: Uint8Array[]): Promise<Uint8Array> => {
-    const batch = joined(requests.map(batchOf));
+    const batch = concat(requests.map(batchOf));
     const executed = await execute({ machine, store, onApplied: undefined }, machine.appliedTerm + 1, batch);
     return executed.at(-1)?.responses[0] ?? new Uint8Array(0);
   };

@@ -12,15 +12,16 @@
  *   settle, status
  *   quietly COMMAND…      without the messages
  */
+
 import {
   batchOf,
   decode,
   encode,
-  joined,
   PBFT,
   partsOf,
 } from "../../../host/simulation/workloads/cluster/pbft-messages.ts";
 import { simulatedSigner } from "../../../host/simulation/workloads/cluster/signers.ts";
+import { concat } from "../../../protocols/bytes.ts";
 import type { Director, Opening } from "../transcripts.ts";
 import { Replica, requestOf, TIMES, wordsOf } from "./replica.ts";
 
@@ -80,7 +81,7 @@ class Stage implements Director {
   #forge([from, to, name, view, slot, ...words]: readonly string[]): void {
     const signer = simulatedSigner(Number(from), this.#replicas.length);
     const requests = words.map((word) => (word.endsWith("!") ? requestOf(word).fill(0, 8) : requestOf(word)));
-    const batch = joined(requests.map(batchOf));
+    const batch = concat(requests.map(batchOf));
     const kind = [...NAMES].find(([, known]) => known === name)?.[0] ?? 0;
     const body = kind === PBFT.prePrepare || kind === PBFT.decided ? batch : new Uint8Array(0);
     const message = { kind, signer: signer.id, view: Number(view), sequence: Number(slot), flags: 0, body };

@@ -2,6 +2,8 @@
  * An error record of a device, in words and as context. Its stamp is the device's own where it sent one that
  * counts, else that of the log's record.
  */
+
+import { hexOf } from "../../../../protocols/bytes.ts";
 import { type ErrorContext, errorCodeOf } from "../../../../protocols/error.ts";
 import type { Error as ErrorRecord } from "../../../../protocols/messages.generated.ts";
 import {
@@ -100,8 +102,4 @@ function beforeOf(before: NonNullable<ErrorRecord["before"]>): string {
       return `${errorCodeOf(code) ?? code} in ${component || "?"}${when}, ${count} in all${more}`;
     })
     .join("; ");
-}
-
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

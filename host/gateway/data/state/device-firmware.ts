@@ -1,6 +1,7 @@
 /** The lasting part of a board's update status: what it runs, and not how far a download is. */
+
+import { hexOf } from "../../../../protocols/bytes.ts";
 import { errorCodeOf } from "../../../../protocols/error.ts";
-import { hexOf } from "../../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../../protocols/messages.generated.ts";
 import { UPDATE_STATES } from "../../../../protocols/table.ts";
 import type { DeviceFirmware } from "../../../model/service/updates.ts";

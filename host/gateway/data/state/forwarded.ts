@@ -13,6 +13,7 @@
  * whichever term, and the newest term's cuts say which of them count.
  */
 
+import { jsonBytes } from "../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { StateReader, StateTransaction } from "../../../store/state-store.ts";
 import type { Positioned } from "./apply-message.ts";
@@ -284,16 +285,16 @@ export class Forwarded {
   save(transaction: StateTransaction): void {
     if (!this.#isChanged) return;
     this.#isChanged = false;
-    transaction.put(KEY, encode(this.#head));
+    transaction.put(KEY, jsonBytes(this.#head));
     for (const id of this.#changed) {
       const flow = this.#flows.get(id);
       if (flow === undefined) transaction.delete(FLOW_PREFIX + id);
-      else transaction.put(FLOW_PREFIX + id, encode(flow));
+      else transaction.put(FLOW_PREFIX + id, jsonBytes(flow));
     }
     this.#changed.clear();
     for (const [key, recent] of this.#recentChanged)
       if (recent === undefined) transaction.delete(key);
-      else transaction.put(key, encode(recent));
+      else transaction.put(key, jsonBytes(recent));
     this.#recentChanged.clear();
   }
 }
@@ -311,9 +312,6 @@ function keyOf({ term, place }: Recent): string {
   return `${RECENT_PREFIX}${term}/${place}`;
 }
 
-function encode(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
 function decode(bytes: Uint8Array): unknown {
   return JSON.parse(new TextDecoder().decode(bytes));
 }

@@ -8,7 +8,7 @@
  * In a site the list is in the replicated store, which needs a majority. Storing readings must not, so each
  * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
  */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { invalid } from "../../../../protocols/error.ts";
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { Proof } from "../../../io/devices/noise.ts";
 import type { Clock, Random } from "../../../io/seams.ts";
@@ -180,8 +180,4 @@ export class Registry {
     }
     return kept;
   }
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -11,7 +11,7 @@
  * counts as a restart, after which the reconciler sets the outputs again.
  */
 
-import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import type { Backoff } from "../../../core/policy/backoff.ts";
@@ -69,7 +69,7 @@ export class FirmataBoard {
     const { ports, binding } = this.#options;
     ports.open(binding.port, { baudRate: binding.baudRate }).then(
       (stream) => (this.#closed ? stream.close() : this.#opened(stream)),
-      (error: unknown) => this.#failed(codeOf(error, "SERIAL_OPEN"), textOf(error)),
+      (error: unknown) => this.#failed(codeOf(error, "SERIAL_OPEN"), messageOf(error)),
     );
   }
 
@@ -101,7 +101,7 @@ export class FirmataBoard {
     });
     opening.then(
       (session) => (isCurrent() ? this.#up(session) : session.close()),
-      (error: unknown) => isCurrent() && this.#failed(codeOf(error, "FIRMATA_HANDSHAKE"), textOf(error)),
+      (error: unknown) => isCurrent() && this.#failed(codeOf(error, "FIRMATA_HANDSHAKE"), messageOf(error)),
     );
   }
 
@@ -249,7 +249,4 @@ export class FirmataBoard {
 
 function codeOf(error: unknown, otherwise: ErrorCode): ErrorCode {
   return isTardigradeError(error) ? error.code : otherwise;
-}
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -2,7 +2,7 @@
  * The gateway's subscriptions: a topic and a payload from anybody become calls, or a code in the error
  * monitor.
  */
-import { isTardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, messageOf } from "../../../../protocols/error.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import { isDeviceId, TOPIC_ROOT } from "../../../../protocols/topic.ts";
 import { type Audit, audited, auditOf } from "../../../access/audit.ts";
@@ -146,7 +146,7 @@ export class Inbox {
   }
 
   #caught(error: unknown, device: string): void {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     this.#report(isTardigradeError(error) ? error.code : "INTERNAL", device, message);
   }
 

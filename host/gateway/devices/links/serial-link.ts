@@ -10,7 +10,7 @@
  * hello tells the rest. Back-off is the core's, with jitter, for a hub comes back with all its ports at once.
  */
 
-import { isTardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, messageOf } from "../../../../protocols/error.ts";
 import { RETRY_MS, StreamLink } from "../../../../protocols/link.ts";
 import { encodeMessage } from "../../../../protocols/message.ts";
 import type { Message } from "../../../../protocols/messages.generated.ts";
@@ -94,7 +94,7 @@ export class SerialLink implements DeviceLink {
       (stream) => (this.#closed ? stream.close() : this.#opened(stream)),
       (error: unknown) => {
         const code = isTardigradeError(error) ? error.code : "SERIAL_OPEN";
-        this.#failed(code, error instanceof Error ? error.message : String(error));
+        this.#failed(code, messageOf(error));
       },
     );
   }

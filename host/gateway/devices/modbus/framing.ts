@@ -2,6 +2,8 @@
  * Finds the answer to a request in the bytes that arrive. Requests and answers are RTU frames on both sides:
  * unit, function, data and checksum. Over TCP a header with a transaction number replaces the checksum.
  */
+
+import { concat } from "../../../../protocols/bytes.ts";
 import type { ModbusDriver } from "../../../io/devices/modbus-driver.ts";
 
 export interface Framing {
@@ -61,7 +63,7 @@ export class RtuFraming implements Framing {
   receive(bytes: Uint8Array): Uint8Array | undefined {
     const request = this.#request;
     if (request === undefined) return void this.#parts.onStray(bytes.length);
-    const all = joined(this.#received, bytes);
+    const all = concat([this.#received, bytes]);
     const isRead = (request[1] as number) <= 4;
     let echoBytes = 0;
     for (let at = 0; at < all.length; at += 1) {
@@ -110,11 +112,11 @@ export class TcpFraming implements Framing {
     this.#request = request;
     this.#transaction = (this.#transaction + 1) & 0xffff;
     const body = request.subarray(0, -CRC_BYTES);
-    return joined(Uint8Array.of(this.#transaction >> 8, this.#transaction, 0, 0, 0, body.length), body);
+    return concat([Uint8Array.of(this.#transaction >> 8, this.#transaction, 0, 0, 0, body.length), body]);
   }
 
   receive(bytes: Uint8Array): Uint8Array | "broken" | undefined {
-    let all = joined(this.#received, bytes);
+    let all = concat([this.#received, bytes]);
     let answer: Uint8Array | undefined;
     while (all.length >= HEADER_BYTES) {
       const length = wordAt(all, 4);
@@ -145,7 +147,7 @@ export class TcpFraming implements Framing {
 
 function withCrc(body: Uint8Array, crc: ModbusDriver["crc"]): Uint8Array {
   const sum = crc(body);
-  return joined(body, Uint8Array.of(sum, sum >> 8));
+  return concat([body, Uint8Array.of(sum, sum >> 8)]);
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
@@ -154,11 +156,4 @@ function wordAt(bytes: Uint8Array, at: number): number {
 
 function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
   return start.every((byte, at) => bytes[at] === byte);
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const all = new Uint8Array(first.length + second.length);
-  all.set(first);
-  all.set(second, first.length);
-  return all;
 }

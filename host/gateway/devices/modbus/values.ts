@@ -1,6 +1,7 @@
 /** Converts between a device's registers and values: byte and word order, scale, names, and "no value". */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import { shortest } from "../../../../protocols/state-descriptions.ts";
 import { isBitTable, type Register } from "./register-map.ts";
 
 /** SunSpec's scale factors go this far. */
@@ -125,15 +126,6 @@ function isLimit({ type, count }: Pick<Register, "type" | "count">, bits: bigint
   if (!type.includes("int")) return false;
   const width = BigInt(16 * count);
   return bits === (type.startsWith("u") ? (1n << width) - 1n : 1n << (width - 1n));
-}
-
-/** Returns the shortest decimal number that is this float32: 230.1, and not 230.10000610351562. */
-function shortest(float: number): number {
-  for (let digits = 1; digits <= 9; digits += 1) {
-    const candidate = Number(float.toPrecision(digits));
-    if (Math.fround(candidate) === float) return candidate;
-  }
-  return float;
 }
 
 /** The result is rounded to the decimals that its parts have, so that 3 × 0.1 is 0.3. */

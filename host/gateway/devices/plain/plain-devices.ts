@@ -6,7 +6,7 @@
  * each restart of the gateway would store them again with a new time.
  */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { guarded } from "../../../io/boundary.ts";
 import type { Delivery, Dispose } from "../../../io/seams.ts";
 import { type ProxyHost, recordMessage } from "../links/proxy-port.ts";
@@ -384,7 +384,7 @@ export class PlainDevices {
         device.store({ ...described, readings: lost }, { time, arrivedMs: defaultMs, isLate, defaultMs });
         device.port.stored().catch(() => undefined);
       } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = messageOf(error);
         const count = lost.length + (decoded.events?.length ?? 0);
         this.#host.discards.add({ sender: { device: id }, count, unit: "reading", reason });
       }

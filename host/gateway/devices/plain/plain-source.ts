@@ -3,7 +3,7 @@
  * in its order, and reports what cannot be read. plain-devices.ts stores the results.
  */
 
-import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { isTardigradeError, messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import { failureText, senderOfDelivery } from "../../../io/boundary.ts";
@@ -263,7 +263,7 @@ export class PlainSource implements ProxySource {
   #notTaken(decoder: Decoder, delivery: Delivery, error: unknown): void {
     const { topic, hold, storeAt, retain } = delivery;
     const code = codeOf(error);
-    const text = error instanceof Error ? error.message : String(error);
+    const text = messageOf(error);
     const message = code === "PAYLOAD_UNREADABLE" ? `A payload on "${topic.slice(0, 80)}" ${text}.` : text;
     const isRepeated = hold !== undefined && isStoredLater(code);
     if (isRepeated) return;
@@ -289,7 +289,7 @@ export class PlainSource implements ProxySource {
   }
 
   #caught({ component = "plain" }: Decoder, error: unknown): void {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     this.#host.monitor.report(isTardigradeError(error) ? error.code : "INTERNAL", { component, message });
   }
 }

@@ -15,7 +15,7 @@
  * climbs the ladder of host/core/recovery.ts: the plugin is isolated for ISOLATED_MS, and each message
  * meanwhile is left out with PLUGIN_ISOLATED, which is an alert.
  */
-import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import type { Core } from "../../../core/core.ts";
 import { createBulkhead } from "../../../core/policy/bulkhead.ts";
@@ -24,6 +24,7 @@ import type { Policy } from "../../../core/policy/policy.ts";
 import { wrap } from "../../../core/policy/wrap.ts";
 import { RecoveryLadder, recover } from "../../../core/recovery.ts";
 import type { Clock, Meter, PluginCall, PluginRunner } from "../../../io/seams.ts";
+import { codeOf } from "../../../model/ports.ts";
 import type { Supervised, Supervisor } from "../../../model/service/recovery.ts";
 import type { Decoder } from "./decoder.ts";
 import { decodedOf, publishOf } from "./plugin-output.ts";
@@ -151,7 +152,7 @@ class PluginCalls {
           `it failed ${FAILURES_MAX} times in a row, and will be tried again in ${waitMs} ms`,
         );
       }
-      const failure = this.#counted(code, error instanceof Error ? error.message : String(error), error);
+      const failure = this.#counted(code, messageOf(error), error);
       if (FAILURES.has(code)) this.#failed(failure);
       throw failure;
     }
@@ -200,8 +201,4 @@ class PluginCalls {
       context: { component: `plugin ${family}` },
     });
   }
-}
-
-function codeOf(error: unknown): ErrorCode {
-  return isTardigradeError(error) ? error.code : "INTERNAL";
 }

@@ -4,7 +4,7 @@
  * what HTTP answers.
  */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { bridgeTopic } from "../../../../protocols/topic.ts";
 import { audited } from "../../../access/audit.ts";
 import { NODES_ONLY } from "../../../access/principal.ts";
@@ -249,7 +249,7 @@ export class Bridge {
 
   #report(error: unknown): void {
     const code = codeOf(error);
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     // What the device or the shadow answered is no fault of the bridge and is counted where it happened.
     if (
       code.startsWith("REQUEST") ||

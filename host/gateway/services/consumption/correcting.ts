@@ -1,5 +1,5 @@
 /** Checks an operator's correction, and finds the reading that it is about. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { invalid } from "../../../../protocols/error.ts";
 import { timeOfLocal } from "../../../core/time-zone.ts";
 import {
   COMMENT_CHARS_MAX,
@@ -80,8 +80,4 @@ function timeOf({ timeZone, clock }: Host, given: string | number): number {
   if (timeMs > clock.wallMs())
     throw invalid(`${text} is in the future. Times without an offset are in the site's time zone.`);
   return timeMs;
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

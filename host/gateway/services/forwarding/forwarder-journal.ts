@@ -9,12 +9,13 @@
  *
  * Packets that the receiver refused stay here too, set aside, until it takes them or there are too many.
  */
+
+import { concat } from "../../../../protocols/bytes.ts";
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import { replaceFile } from "../../../io/replace-file.ts";
 import type { Clock, Disk, DiskFile, Dispose, OutgoingPacket, Random } from "../../../io/seams.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents, hasContent } from "./flow-book.ts";
 import {
-  concat,
   encodeCursor,
   encodeFlow,
   imageOf,

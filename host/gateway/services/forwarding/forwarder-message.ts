@@ -1,5 +1,6 @@
 /** Turns a log record into a JSON message for the uplink, and splits messages that are too large. */
 
+import { hexOf, jsonBytes } from "../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
 import { BRIDGE } from "../../../../protocols/topic.ts";
@@ -145,10 +146,6 @@ function forwardedHistogram(
   return { histogram: { metric, unit, timeMs, bytes: hexOf(histogram) } };
 }
 
-function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
 interface Forwarded {
   readonly type: string;
   /** It is absent in a packet that an earlier version has stored. */
@@ -179,8 +176,9 @@ export function splitMessage(
     part: { first: at, of },
   });
   const piece = (from: number, to: number): Uint8Array =>
-    encode({ ...rest, readings: readings.slice(from, to), ...partAt(first + from) });
-  const last = histogram === undefined ? [] : [encode({ ...rest, readings: [], histogram, ...partAt(of) })];
+    jsonBytes({ ...rest, readings: readings.slice(from, to), ...partAt(first + from) });
+  const last =
+    histogram === undefined ? [] : [jsonBytes({ ...rest, readings: [], histogram, ...partAt(of) })];
   const pieces = [...piecesOf(readings, piece, payloadBytesMax), ...last];
   if (pieces.length < 2) return undefined;
   if (pieces.some(({ length }) => length <= payloadBytesMax)) return pieces;
@@ -195,8 +193,8 @@ function splitHours(message: Forwarded, hours: readonly unknown[]): Uint8Array[]
   if (readings.length + hours.length < 2) return undefined;
   const count = readings.length > 0 ? 0 : Math.ceil(hours.length / 2);
   return [
-    encode({ ...message, id: `${id}a`, edit: { ...edit, hours: hours.slice(0, count) } }),
-    encode({ ...message, id: `${id}b`, edit: { ...edit, hours: hours.slice(count) }, readings: [] }),
+    jsonBytes({ ...message, id: `${id}a`, edit: { ...edit, hours: hours.slice(0, count) } }),
+    jsonBytes({ ...message, id: `${id}b`, edit: { ...edit, hours: hours.slice(count) }, readings: [] }),
   ];
 }
 
@@ -211,7 +209,7 @@ function piecesOf(
   const pieces: Uint8Array[] = [];
   let [from, bytes] = [0, frame];
   for (const [at, reading] of readings.entries()) {
-    const more = encode(reading).length + ",".length;
+    const more = jsonBytes(reading).length + ",".length;
     if (at > from && bytes + more > bytesMax) {
       pieces.push(piece(from, at));
       [from, bytes] = [at, frame];
@@ -220,8 +218,4 @@ function piecesOf(
   }
   if (readings.length > from) pieces.push(piece(from, readings.length));
   return pieces;
-}
-
-function encode(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
 }

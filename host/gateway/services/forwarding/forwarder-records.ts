@@ -15,6 +15,8 @@
  *   it.
  * - Version 1 had no types 5 and 6, and nothing in a cursor's topic and payload.
  */
+
+import { concat } from "../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { OutgoingPacket } from "../../../io/seams.ts";
@@ -163,16 +165,4 @@ function decodeFlow(bytes: Uint8Array): { readonly type: number; readonly flow: 
       payload: bytes.slice(topicEnd),
     },
   };
-}
-
-export function concat(parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const all = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
 }

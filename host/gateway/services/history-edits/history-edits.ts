@@ -3,7 +3,7 @@
  * the next is read. It can be repeated after any interruption, and then does only what is left.
  */
 import type { Static } from "typebox";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { invalid, TardigradeError } from "../../../../protocols/error.ts";
 import { type Steps, waitFor } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import {
@@ -259,8 +259,4 @@ function readingsIn(entries: readonly Entry[]): number {
 
 function iso(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(".000", "");
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

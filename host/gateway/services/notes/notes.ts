@@ -1,5 +1,5 @@
 /** Checks and lists notes, and puts a period's report together. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { invalid, TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import {
   NOTES_MAX,
@@ -244,8 +244,4 @@ function entryOf({ severity, summary, message, sinceMs, raisedMs, clearedMs }: A
 
 function missing({ device, note }: OfNote, what: string): TardigradeError {
   return new TardigradeError("NOT_FOUND", `${device} has no ${what} ${note}. Somebody may have removed it.`);
-}
-
-function invalid(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -13,7 +13,7 @@ import type { Part } from "../../../../boards/parts/circuit.ts";
 import { ModbusDevice } from "../../../../boards/parts/modbus-device.ts";
 import { SerialDevice } from "../../../../boards/parts/serial-device.ts";
 import { Lead } from "../../../../boards/parts/wire.ts";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { dial, type OptionType, type PartType } from "./part-types.ts";
 import type { Range } from "./yaml-entry.ts";
 
@@ -113,7 +113,7 @@ function blaming<Result>(file: string, work: () => Result): Result {
   try {
     return work();
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `The simulated part in ${file} cannot be used: ${reason.replace(/\.$/, "")}.`;
     throw new TardigradeError("CONFIG_INVALID", message, { cause });
   }

@@ -26,7 +26,7 @@ import { setWeather } from "./changing-weather.ts";
 import { seriesOf } from "./csv-series.ts";
 import { playKeys } from "./keyboard.ts";
 import { readLogins } from "./logins.ts";
-import type { PicoBoards } from "./pico-boards.ts";
+import type { PicoBoards, PicoFigures } from "./pico-boards.ts";
 import type { UnoBoard } from "./uno-boards.ts";
 
 export interface BoardsRunOptions {
@@ -54,17 +54,11 @@ export interface BoardsRunOptions {
 }
 
 /** Sums over all boards; `boards` are the virtual ones, `picos` the emulated ones. */
-export interface BoardsFigures {
-  readonly boards: number;
+export interface BoardsFigures extends PicoFigures {
   readonly picos: number;
   /** Weather stations, beside `boards`. */
   readonly weather?: number;
-  readonly connected: number;
-  readonly produced: number;
-  readonly dropped: number;
-  readonly held: number;
   readonly batched: number;
-  readonly traps: number;
   /** LED of the emulated Uno, as its processor drives it. */
   readonly unoLed?: 0 | 1;
 }

@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { messageOf, TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptions } from "../../../../protocols/options.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { writePrivately } from "../../../server/data/private-files.ts";
@@ -171,7 +171,7 @@ export class World {
 
   #explain(cause: unknown): Error {
     const lines = [
-      cause instanceof Error ? cause.message : String(cause),
+      messageOf(cause),
       ...this.timeline.slice(-LINES.shown).map((line) => `  ${line}`),
       `  ${this.#timeText()} The run fails.`,
       `${this.summary()} To repeat the run, ${this.repeatBy(this.#seed)}.`,

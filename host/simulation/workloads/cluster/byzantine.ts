@@ -8,6 +8,8 @@
  *   lying          changes fields by a little and signs anew, as ByzzFuzz does (Winter et al., OOPSLA 2023);
  *                  invents requests, certificates, views, ticks, states and answers; repeats old messages
  */
+
+import { concat } from "../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../protocols/crc.ts";
 import { putU32, putU53, u32At, u53At } from "../../../cluster/bytes.ts";
 import { encodeCommand } from "../../../cluster/kv/command.ts";
@@ -17,16 +19,7 @@ import type { Signer } from "../../../core/pbft.ts";
 import { encodeBundle, encodeTick, NONCE_BYTES, TICK, tickStatement } from "../../../library/pbft/bundle.ts";
 import { CHUNK } from "../../../library/pbft/state-transfer.ts";
 import type { SeededRandom } from "../../machine/random.ts";
-import {
-  batchOf,
-  certificateOf,
-  decode,
-  encode,
-  joined,
-  PBFT,
-  type PbftMessage,
-  partsOf,
-} from "./pbft-messages.ts";
+import { batchOf, certificateOf, decode, encode, PBFT, type PbftMessage, partsOf } from "./pbft-messages.ts";
 
 export const BYZANTINE_KINDS = ["lying", "equivocating", "silent"] as const;
 export type ByzantineKind = (typeof BYZANTINE_KINDS)[number];
@@ -108,7 +101,7 @@ export class Stranger {
     if (message.kind === PBFT.newView && message.signer === this.#signer.id && this.#usurps) {
       // All its view changes are his own, and say that nothing was prepared.
       const empty = { kind: PBFT.viewChange, sequence: 0, body: NOTHING, digest: this.#signer.hash([]) };
-      const body = joined(partsOf(message.body).map(() => this.#sealed({ ...message, ...empty })));
+      const body = concat(partsOf(message.body).map(() => this.#sealed({ ...message, ...empty })));
       return [this.#sealed({ ...message, body, digest: this.#signer.hash([body]) })];
     }
     if (
@@ -132,7 +125,7 @@ export class Stranger {
     const key = `${to} ${message.view} ${message.sequence}`;
     if (message.kind === PBFT.prePrepare) {
       const { body } = message;
-      const other = this.#censors || this.#random.chance(0.5) ? NOTHING : joined([body, body]);
+      const other = this.#censors || this.#random.chance(0.5) ? NOTHING : concat([body, body]);
       if (!this.#censors && !isVictim && !this.#random.chance(0.2)) return [message];
       this.#given.set(key, other);
       if (this.#given.size > 4 * SEEN_MAX) this.#given.delete(this.#given.keys().next().value as string);
@@ -191,7 +184,7 @@ export class Stranger {
         const kept = parts.filter(({ kind }) => kind === PBFT.stable).map((part) => encode(part));
         const claim = { ...message, view: message.view - 1, sequence, digest: signer.hash([]) };
         if (random.chance(0.5)) kept.push(certificateOf(PBFT.prepared, claim, signer));
-        return [whole({}, joined(kept))];
+        return [whole({}, concat(kept))];
       }
       case PBFT.checkpoint:
         return [certificateOf(PBFT.stable, { ...message, sequence: 2 * message.sequence }, signer)];
@@ -226,7 +219,7 @@ export class Stranger {
     if (bytes[0] === CHUNK) return [falseState(bytes)];
     if (bytes[0] !== TICK) return [bytes];
     const statement = tickStatement(u53At(bytes, 8) + FAR_MS);
-    return [joined([statement, this.#signer.sign(statement)])];
+    return [concat([statement, this.#signer.sign(statement)])];
   }
 
   #sealed(message: PbftMessage): Uint8Array {

@@ -2,7 +2,8 @@
  * Model of what a node's log has made durable, kept outside of the node, where no crash reaches it. What a
  * node tells others (message-invariants.ts) and what it finds after a crash are checked against it.
  */
-import { RunWalk, viewOf } from "../../../cluster/raft-log/entry.ts";
+import { viewOf } from "../../../../protocols/bytes.ts";
+import { RunWalk } from "../../../cluster/raft-log/entry.ts";
 import type {
   RaftLog,
   RaftSave,

@@ -1,4 +1,6 @@
 /** PBFT's messages as values, for whoever forges or reads them (assembly/consensus/pbft/message.ts). */
+
+import { concat } from "../../../../protocols/bytes.ts";
 import { putU32, putU53, u32At, u53At } from "../../../cluster/bytes.ts";
 import { MESSAGE, SIGNATURE_BYTES, type Signer, weakQuorum } from "../../../core/pbft.ts";
 
@@ -54,21 +56,11 @@ export function partsOf(body: Uint8Array): Uint8Array[] {
   return parts;
 }
 
-export function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
-}
-
 /** The batch of one request. */
 export function batchOf(request: Uint8Array): Uint8Array {
   const head = new Uint8Array(8);
   putU32(head, 0, request.length);
-  return joined([head, request]);
+  return concat([head, request]);
 }
 
 /** A certificate in which one replica has signed 2f + 1 times. */
@@ -77,5 +69,5 @@ export function certificateOf(kind: number, claim: PbftMessage, signer: Signer):
   const witness = new Uint8Array(8 + SIGNATURE_BYTES);
   putU32(witness, 0, signer.id);
   witness.set(signer.sign(encode(vote).subarray(0, MESSAGE.signature)), 8);
-  return encode({ ...claim, kind, body: joined(Array(2 * weakQuorum(signer) - 1).fill(witness)) });
+  return encode({ ...claim, kind, body: concat(Array(2 * weakQuorum(signer) - 1).fill(witness)) });
 }

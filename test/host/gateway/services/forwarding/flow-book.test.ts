@@ -7,7 +7,6 @@ import {
   type FlowEvents,
 } from "../../../../../host/gateway/services/forwarding/flow-book.ts";
 import {
-  concat,
   encodeFlow,
   type Flow,
   imageOf,
@@ -15,6 +14,7 @@ import {
   replay,
   TYPE,
 } from "../../../../../host/gateway/services/forwarding/forwarder-records.ts";
+import { concat } from "../../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { codeOf, fake, hex, hexOf, range } from "../../../../support/small-fakes.ts";
 

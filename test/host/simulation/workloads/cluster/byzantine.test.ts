@@ -18,12 +18,12 @@ import {
   certificateOf,
   decode,
   encode,
-  joined,
   PBFT,
   type PbftMessage,
   partsOf,
 } from "../../../../../host/simulation/workloads/cluster/pbft-messages.ts";
 import { simulatedSigner } from "../../../../../host/simulation/workloads/cluster/signers.ts";
+import { concat } from "../../../../../protocols/bytes.ts";
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { loadedDice, standIn } from "../../../../support/stand-in.ts";
 
@@ -72,7 +72,7 @@ test("a censor orders empty batches, and votes for them", () => {
 test("an equivocating primary gives its victim another batch, and votes to each peer for what that one holds", () => {
   const primary = stranger("equivocating", 0.9, PEER_2, 0.9);
   const [proposal, commit, prepare] = [message(PBFT.prePrepare), message(PBFT.commit), message(PBFT.prepare)];
-  const other = withBody(joined([BODY, BODY]));
+  const other = withBody(concat([BODY, BODY]));
   expect(primary.rewrite(2, proposal)).toEqual([
     message(PBFT.prePrepare, other),
     message(PBFT.commit, { ...other, body: NOTHING }),
@@ -156,7 +156,7 @@ describe("a liar", () => {
   test("hides what was prepared in a view change, or claims an empty batch for it", () => {
     const stable = encode(fields(PBFT.stable));
     const claims = (parts: Uint8Array[], choice: number) =>
-      partsOf(forge(message(PBFT.viewChange, { body: joined(parts) }), choice)[0]?.body ?? NOTHING)
+      partsOf(forge(message(PBFT.viewChange, { body: concat(parts) }), choice)[0]?.body ?? NOTHING)
         .map(decode)
         .map(({ kind, view, sequence }) => [kind, view, sequence]);
     const prepared = message(PBFT.prepared, { sequence: 11 });
@@ -190,7 +190,7 @@ describe("a liar", () => {
 
   test("signs a time an hour ahead, and sends a false state whose checksum fits", () => {
     const later = tickStatement(3_600_005);
-    expect(liar().rewrite(2, tickStatement(5))).toEqual([joined([later, signer.sign(later)])]);
+    expect(liar().rewrite(2, tickStatement(5))).toEqual([concat([later, signer.sign(later)])]);
     const chunk = new Uint8Array(120).with(0, CHUNK);
     putU53(chunk, 100, 41);
     const [lie = NOTHING] = liar().rewrite(2, chunk);
@@ -201,9 +201,9 @@ describe("a liar", () => {
   test("that usurps begins a view in which nothing was prepared, and orders empty batches in it", () => {
     const usurper = stranger("lying", 0.9, PEER_2, 0.1, 0.9);
     const empty = message(PBFT.viewChange, { sequence: 0, ...withBody(NOTHING) });
-    const body = joined([2, 3].map((id) => message(PBFT.viewChange, { signer: id })));
+    const body = concat([2, 3].map((id) => message(PBFT.viewChange, { signer: id })));
     expect(usurper.rewrite(3, message(PBFT.newView, { body }))).toEqual([
-      message(PBFT.newView, withBody(joined([empty, empty]))),
+      message(PBFT.newView, withBody(concat([empty, empty]))),
     ]);
     expect(usurper.rewrite(3, message(PBFT.prePrepare, { view: 1 })).map((lie) => decode(lie).body)).toEqual([
       NOTHING,
@@ -227,8 +227,8 @@ test.each([
   [PBFT.prepared, PBFT.prepare],
   [PBFT.stable, PBFT.checkpoint],
 ])("a forged certificate of kind %d has one true vote 2f + 1 times", (kind, vote) => {
-  const witness = joined([Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0), message(vote).subarray(56, 120)]);
-  expect(decode(certificateOf(kind, fields(0), signer)).body).toEqual(joined([witness, witness, witness]));
+  const witness = concat([Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0), message(vote).subarray(56, 120)]);
+  expect(decode(certificateOf(kind, fields(0), signer)).body).toEqual(concat([witness, witness, witness]));
 });
 
 test("a simulated signature holds for one signer and one text", () => {
