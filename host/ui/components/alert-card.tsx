@@ -13,7 +13,7 @@ import { siteName, store } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
 import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";
 import { DeviceLink } from "./device-link.tsx";
-import { Choice, Failure } from "./fields.tsx";
+import { Choice, Failure, Input } from "./fields.tsx";
 import { Prose, Severity } from "./parts.tsx";
 import { DURATIONS, endSilence } from "./silences.tsx";
 
@@ -78,10 +78,12 @@ export function AlertCard({ alert }: Props) {
           <Details alert={alert} />
           {!isOver && (
             <div class="filters">
-              <label class="grow">
-                Comment (optional)
-                <input value={comment} onInput={(event) => setComment(event.currentTarget.value)} />
-              </label>
+              <Input
+                class="grow"
+                label="Comment (optional)"
+                value={comment}
+                onInput={(event) => setComment(event.currentTarget.value)}
+              />
               <Choice label="Silence for" value={duration} options={DURATIONS} onChange={setDuration} />
             </div>
           )}

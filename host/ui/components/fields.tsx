@@ -1,4 +1,5 @@
 /** Controls that several views use. */
+import type { InputHTMLAttributes } from "preact";
 import { useId } from "preact/hooks";
 import { useAction } from "../action.ts";
 import { saveCsv } from "../csv.ts";
@@ -34,18 +35,27 @@ export function Choice(props: FieldProps & { readonly label: string; readonly op
   );
 }
 
+/** An input inside its label. The class goes to the label, and all other attributes to the input. */
+export function Input({ label, class: kind, ...input }: InputHTMLAttributes & { readonly label: string }) {
+  return (
+    <label class={kind}>
+      {label}
+      <input {...input} />
+    </label>
+  );
+}
+
 export function SearchField({ value, onChange, hint }: FieldProps & { readonly hint: string }) {
   return (
-    <label class="grow">
-      Search
-      <input
-        type="search"
-        value={value}
-        placeholder={hint}
-        maxLength={SEARCH_CHARS_MAX}
-        onInput={(event) => onChange(event.currentTarget.value)}
-      />
-    </label>
+    <Input
+      class="grow"
+      label="Search"
+      type="search"
+      value={value}
+      placeholder={hint}
+      maxLength={SEARCH_CHARS_MAX}
+      onInput={(event) => onChange(event.currentTarget.value)}
+    />
   );
 }
 
@@ -57,17 +67,15 @@ export function DeviceField({ value, onChange }: FieldProps) {
     .slice(0, SUGGESTIONS_MAX);
   return (
     <>
-      <label>
-        Device
-        <input
-          list={list}
-          value={value}
-          placeholder="id or name"
-          autocapitalize="none"
-          autocomplete="off"
-          onInput={(event) => onChange(event.currentTarget.value.toLowerCase())}
-        />
-      </label>
+      <Input
+        label="Device"
+        list={list}
+        value={value}
+        placeholder="id or name"
+        autocapitalize="none"
+        autocomplete="off"
+        onInput={(event) => onChange(event.currentTarget.value.toLowerCase())}
+      />
       <datalist id={list}>
         {found.map(({ id, label }) => (
           <option key={id} value={id}>

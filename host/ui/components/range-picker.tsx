@@ -5,7 +5,7 @@ import { nowMs } from "../clock.ts";
 import { dateTimeText, timeText } from "../format.ts";
 import { setParams } from "../route.ts";
 import { durationText, fixed, moved, RECENT, type Span, spanOf, type TimeRange } from "../time-range.ts";
-import { Failure } from "./fields.tsx";
+import { Failure, Input } from "./fields.tsx";
 
 const STEPS = [
   ["Earlier", "‹", [-0.5, -0.5]],
@@ -87,15 +87,15 @@ function Dates({ range, span }: { readonly range: TimeRange; readonly span: Span
   return (
     <form class="filters" onSubmit={show}>
       {Object.entries(typed).map(([label, value]) => (
-        <label key={label} class="date">
-          {label}
-          <input
-            type="datetime-local"
-            required
-            value={value}
-            onInput={(event) => setTyped({ ...typed, [label]: event.currentTarget.value })}
-          />
-        </label>
+        <Input
+          key={label}
+          class="date"
+          label={label}
+          type="datetime-local"
+          required
+          value={value}
+          onInput={(event) => setTyped({ ...typed, [label]: event.currentTarget.value })}
+        />
       ))}
       <button type="submit">Show</button>
       <Failure text={failure} />

@@ -10,7 +10,7 @@ import { boxesOf } from "../site-words.ts";
 import { store, useStore } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
 import { titleOf } from "../triage.ts";
-import { Choice, DeviceField, Failure } from "./fields.tsx";
+import { Choice, DeviceField, Failure, Input } from "./fields.tsx";
 
 export const DURATIONS = ["15m", "1h", "2h", "4h", "8h", "24h", "3d", "7d"].map(
   (one) => [one, durationText(one)] as const,
@@ -121,24 +121,25 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
       {names !== undefined && (
         <Choice label="Which" value={name} options={names} onChange={(one) => set({ name: one })} />
       )}
-      <label class="date">
-        Start (empty: now)
-        <input
-          type="datetime-local"
-          value={start}
-          onInput={(event) => set({ start: event.currentTarget.value })}
-        />
-      </label>
+      <Input
+        class="date"
+        label="Start (empty: now)"
+        type="datetime-local"
+        value={start}
+        onInput={(event) => set({ start: event.currentTarget.value })}
+      />
       <Choice
         label="Duration"
         value={duration}
         options={DURATIONS}
         onChange={(one) => set({ duration: one })}
       />
-      <label class="grow">
-        Reason
-        <input value={comment} onInput={(event) => set({ comment: event.currentTarget.value })} />
-      </label>
+      <Input
+        class="grow"
+        label="Reason"
+        value={comment}
+        onInput={(event) => set({ comment: event.currentTarget.value })}
+      />
       <button type="submit" disabled={refusal !== undefined}>
         {start === "" ? "Start" : "Plan"} maintenance
       </button>

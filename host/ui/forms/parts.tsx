@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Changed } from "../../api/admin/schemas.ts";
 import { messageOf, useAction } from "../action.ts";
 import { every } from "../clock.ts";
-import { Failure } from "../components/fields.tsx";
+import { Failure, Input } from "../components/fields.tsx";
 import { ask, store } from "../store.ts";
 import type { Schema } from "./values.ts";
 
@@ -86,9 +86,12 @@ export function savedText({ unconfirmed, warnings = [] }: Changed): string {
 
 export function Secret({ label, text }: { readonly label: string; readonly text: string }) {
   return (
-    <label class="secret">
-      {label}
-      <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
-    </label>
+    <Input
+      class="secret"
+      label={label}
+      readOnly
+      value={text}
+      onFocus={({ currentTarget }) => currentTarget.select()}
+    />
   );
 }

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { compile, isOwn } from "../../gateway/control/expressions/expression.ts";
 import { messageOf } from "../action.ts";
-import { Choice } from "../components/fields.tsx";
+import { Choice, Input } from "../components/fields.tsx";
 import { Field, type FieldProps } from "../forms/field.tsx";
 import { labelOf, type Values } from "../forms/values.ts";
 import {
@@ -170,15 +170,13 @@ function Comparison({
           onChange={(one) => onChange({ ...clause, limit: one })}
         />
       ) : (
-        <label>
-          Compared with
-          <input
-            value={limit}
-            placeholder={device === CLOCK ? "06:30" : value?.unit}
-            autocapitalize="none"
-            onInput={({ currentTarget }) => onChange({ ...clause, limit: currentTarget.value })}
-          />
-        </label>
+        <Input
+          label="Compared with"
+          value={limit}
+          placeholder={device === CLOCK ? "06:30" : value?.unit}
+          autocapitalize="none"
+          onInput={({ currentTarget }) => onChange({ ...clause, limit: currentTarget.value })}
+        />
       )}
       {value && <span class="count">It is {value.now} now.</span>}
     </>

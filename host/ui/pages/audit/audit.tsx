@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../../io/audit/entry.ts";
 import { submitTo } from "../../action.ts";
+import { Input } from "../../components/fields.tsx";
 import { Empty, TableHead } from "../../components/parts.tsx";
 import { dateTimeText } from "../../format.ts";
 import { type Params, setParams, useRoute } from "../../route.ts";
@@ -40,19 +41,10 @@ export function Audit() {
         )}
       >
         {FIELDS.map(([name, label]) => (
-          <label key={name}>
-            {label}
-            <input name={name} defaultValue={params.get(name) ?? ""} />
-          </label>
+          <Input key={name} label={label} name={name} defaultValue={params.get(name) ?? ""} />
         ))}
-        <label>
-          From
-          <input name="from" type="date" defaultValue={params.get("from") ?? ""} />
-        </label>
-        <label>
-          To
-          <input name="to" type="date" defaultValue={params.get("to") ?? ""} />
-        </label>
+        <Input label="From" name="from" type="date" defaultValue={params.get("from") ?? ""} />
+        <Input label="To" name="to" type="date" defaultValue={params.get("to") ?? ""} />
         <label class="tick">
           <input name="failed" type="checkbox" value="true" defaultChecked={params.has("failed")} /> refused
           or failed only

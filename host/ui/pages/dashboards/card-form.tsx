@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { DEFAULT_HOURS, ITEMS_MAX, LINES_MAX, TITLE_CHARS_MAX } from "../../../model/dashboards/limits.ts";
 import type { Card, Item } from "../../../model/dashboards/schemas.ts";
 import { useAction } from "../../action.ts";
-import { Choice, DeviceField, Failure } from "../../components/fields.tsx";
+import { Choice, DeviceField, Failure, Input } from "../../components/fields.tsx";
 import { wordsOf } from "../../format.ts";
 import { store } from "../../store.ts";
 import { automaticItems, itemKey } from "./automatic.ts";
@@ -59,10 +59,10 @@ export function CardForm({ initial, sections, directory, save, close, ...props }
             <DeviceField value={device} onChange={(id) => setCard({ device: id, ...contents })} />
           )}
           {store.fleet && (
-            <label>
-              Or another tag
-              <input onChange={({ currentTarget }) => setCard({ tag: currentTarget.value, ...contents })} />
-            </label>
+            <Input
+              label="Or another tag"
+              onChange={({ currentTarget }) => setCard({ tag: currentTarget.value, ...contents })}
+            />
           )}
           <Choice
             label="The chart shows"

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
 import { submitTo, useAction } from "../../action.ts";
-import { Choice, Failure } from "../../components/fields.tsx";
+import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { useRefusal } from "../../refusal.ts";
 import { ApiError, ask, store } from "../../store.ts";
 
@@ -43,15 +43,14 @@ export function Naming({ device }: { readonly device: DeviceSummary }) {
       <h2 id="notes">Name and tags</h2>
       <form class="filters" onSubmit={submitTo(save)}>
         {FIELDS.map(({ key, title, hint }) => (
-          <label key={key}>
-            {title}
-            <input
-              value={typed[key] ?? known[key]}
-              placeholder={hint}
-              disabled={refusal !== undefined}
-              onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
-            />
-          </label>
+          <Input
+            key={key}
+            label={title}
+            value={typed[key] ?? known[key]}
+            placeholder={hint}
+            disabled={refusal !== undefined}
+            onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
+          />
         ))}
         <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
           Save
@@ -112,15 +111,13 @@ function ValueLabel({ device, isDisabled }: PartProps) {
         options={names.map((one) => [one, labelOfValue(device, one)] as const)}
         onChange={setName}
       />
-      <label>
-        Its label
-        <input
-          value={label}
-          placeholder="empty: its own"
-          disabled={isDisabled}
-          onInput={(event) => setLabel(event.currentTarget.value)}
-        />
-      </label>
+      <Input
+        label="Its label"
+        value={label}
+        placeholder="empty: its own"
+        disabled={isDisabled}
+        onInput={(event) => setLabel(event.currentTarget.value)}
+      />
       <button type="submit" disabled={isDisabled}>
         Relabel
       </button>

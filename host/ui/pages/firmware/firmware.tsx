@@ -14,7 +14,7 @@ import {
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
 import { DeviceLink } from "../../components/device-link.tsx";
-import { Choice, Failure } from "../../components/fields.tsx";
+import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Empty, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
 import { usePolled } from "../../polled.ts";
@@ -198,15 +198,14 @@ function Releases({ releases, onChange }: Changing & Pick<FirmwareView, "release
         </p>
       ))}
       <div class="filters">
-        <label class="grow">
-          Add a release
-          <input
-            type="file"
-            accept=".wasm"
-            disabled={isOff}
-            onChange={({ currentTarget: { files } }) => files?.[0] && run(() => upload(files[0] as File))}
-          />
-        </label>
+        <Input
+          class="grow"
+          label="Add a release"
+          type="file"
+          accept=".wasm"
+          disabled={isOff}
+          onChange={({ currentTarget: { files } }) => files?.[0] && run(() => upload(files[0] as File))}
+        />
         <Choice
           label="Release"
           value={release}

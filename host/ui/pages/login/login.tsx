@@ -1,6 +1,7 @@
 /** Logging in and out. */
 import { useState } from "preact/hooks";
 import { submitTo } from "../../action.ts";
+import { Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { ApiError, ask, store } from "../../store.ts";
 
@@ -47,20 +48,21 @@ export function Login({ hint = HINT, open = () => store.open() }) {
       <p>
         <Prose text={hint} />
       </p>
-      <label>
-        Name
-        <input
-          name="user"
-          autocomplete="username"
-          autocapitalize="none"
-          autocorrect="off"
-          spellcheck={false}
-        />
-      </label>
-      <label>
-        Password or token
-        <input name="secret" type="password" autocomplete="current-password" required />
-      </label>
+      <Input
+        label="Name"
+        name="user"
+        autocomplete="username"
+        autocapitalize="none"
+        autocorrect="off"
+        spellcheck={false}
+      />
+      <Input
+        label="Password or token"
+        name="secret"
+        type="password"
+        autocomplete="current-password"
+        required
+      />
       <button type="submit" class="primary">
         Log in
       </button>

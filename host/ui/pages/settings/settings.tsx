@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { ConfigService } from "../../../api/config-service.ts";
 import { submitTo } from "../../action.ts";
 import { every } from "../../clock.ts";
+import { Input } from "../../components/fields.tsx";
 import { Empty, TableHead } from "../../components/parts.tsx";
 import { ApiError, ask } from "../../store.ts";
 
@@ -57,19 +58,13 @@ export function Settings() {
           change("api/config", "PATCH", { set: { [key]: typed(String(fields.get("value"))) } });
         })}
       >
-        <label>
-          Key
-          <input name="key" list="keys" required placeholder="log.level" />
-        </label>
+        <Input label="Key" name="key" list="keys" required placeholder="log.level" />
         <datalist id="keys">
           {settings?.settings.map(({ key }) => (
             <option key={key} value={key} />
           ))}
         </datalist>
-        <label>
-          Value
-          <input name="value" />
-        </label>
+        <Input label="Value" name="value" />
         <button type="submit">Set</button>
       </form>
       <p role="status" class="status">

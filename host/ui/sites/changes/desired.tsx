@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import type { DesiredView } from "../../../fleet/types.ts";
 import { submitTo, useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
-import { Choice, Failure } from "../../components/fields.tsx";
+import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Empty, Figure, Prose } from "../../components/parts.tsx";
 import { counted, timeText } from "../../format.ts";
 import { Remove, useAnswer, useBodySchema } from "../../forms/parts.tsx";
@@ -234,20 +234,15 @@ function Editor({ wanted, save }: { readonly wanted?: DesiredView["wanted"]; rea
         run(() => submit(fields));
       })}
     >
-      {wanted === undefined && (
-        <label>
-          Tag
-          <input name="tag" required autocapitalize="none" />
-        </label>
-      )}
-      <label class="grow">
-        Settings
-        <input name="settings" placeholder="fanOnC=27" defaultValue={settingsText(wanted)} />
-      </label>
-      <label class="grow">
-        New release (optional)
-        <input type="file" name="file" accept=".wasm" />
-      </label>
+      {wanted === undefined && <Input label="Tag" name="tag" required autocapitalize="none" />}
+      <Input
+        class="grow"
+        label="Settings"
+        name="settings"
+        placeholder="fanOnC=27"
+        defaultValue={settingsText(wanted)}
+      />
+      <Input class="grow" label="New release (optional)" type="file" name="file" accept=".wasm" />
       {wanted?.rollout && (
         <label class="tick">
           <input type="checkbox" name="any" /> allow any release

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import type { FleetJob } from "../../../fleet/types.ts";
 import { useAction } from "../../action.ts";
 import { nowMs } from "../../clock.ts";
-import { Choice, Failure } from "../../components/fields.tsx";
+import { Choice, Failure, Input } from "../../components/fields.tsx";
 import { Prose } from "../../components/parts.tsx";
 import { parseArguments, timeText } from "../../format.ts";
 import { WATCHES } from "../../pages/firmware/firmware.tsx";
@@ -37,12 +37,7 @@ export function Jobs() {
   const apply = submit(async (fields, tag) => {
     return { settings: { tag, desired: settingsIn(fields) }, watchMs: Number(watch) };
   });
-  const tagField = (
-    <label>
-      Devices with the tag
-      <input name="tag" required />
-    </label>
-  );
+  const tagField = <Input label="Devices with the tag" name="tag" required />;
   return (
     <>
       <h1>Jobs</h1>
@@ -53,10 +48,7 @@ export function Jobs() {
           runs once; to cover later devices too, use a <a href="#/desired">desired state</a>.
         </p>
         <form class="filters" aria-label="Rollout" onSubmit={rollOut}>
-          <label class="grow">
-            Release
-            <input type="file" name="file" accept=".wasm" required />
-          </label>
+          <Input class="grow" label="Release" type="file" name="file" accept=".wasm" required />
           {tagField}
           <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
           <button type="submit" class="primary" {...guard}>
@@ -64,10 +56,7 @@ export function Jobs() {
           </button>
         </form>
         <form class="filters" aria-label="Settings" onSubmit={apply}>
-          <label class="grow">
-            Settings
-            <input name="settings" placeholder="fanOnC=27" required />
-          </label>
+          <Input class="grow" label="Settings" name="settings" placeholder="fanOnC=27" required />
           {tagField}
           <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
           <button type="submit" {...guard}>
