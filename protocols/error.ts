@@ -75,6 +75,6 @@ export function messageOf(error: unknown): string {
 }
 
 /** Returns the error for a request whose content is wrong. */
-export function invalid(message: string): TardigradeError {
+export function requestError(message: string): TardigradeError {
   return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -5,9 +5,9 @@
  */
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
-import { COMPILER_INPUTS, cached, cachedFiles, cacheFolder, digestOf, ENTRIES_MAX } from "./cache.ts";
+import { COMPILER_INPUTS, cached, cachedFiles, cacheFolder, digestOf, removeOldest } from "./cache.ts";
 import { TOOLCHAIN_DIGEST } from "./own-digest.ts";
 
 export interface Cacheable<Result> {
@@ -61,25 +61,9 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
   await writeFile(draft, JSON.stringify(paths));
   // Windows refuses while another build reads the list. The next build then compiles again.
   await rename(draft, index).catch(() => rm(draft, { force: true }));
-  await forgetOldest(folder);
+  // A list has an entry or more, so that there need be no more lists than entries.
+  await removeOldest(folder, await readdir(folder));
   return result;
-}
-
-/** A list has an entry or more, so that there need be no more lists than entries. */
-async function forgetOldest(folder: string): Promise<void> {
-  const names = await readdir(folder);
-  if (names.length <= ENTRIES_MAX) return;
-  const aged = await Promise.all(
-    names.map(async (name) => ({
-      path: join(folder, name),
-      writtenMs: await stat(join(folder, name)).then(
-        ({ mtimeMs }) => mtimeMs,
-        () => 0,
-      ),
-    })),
-  );
-  aged.sort((a, b) => a.writtenMs - b.writtenMs);
-  for (const { path } of aged.slice(0, names.length - ENTRIES_MAX)) await rm(path, { force: true });
 }
 
 function pathsIn(index: string): string[] | undefined {

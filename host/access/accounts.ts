@@ -1,5 +1,5 @@
 /** Adds, changes and revokes users and tokens, in a gateway's file or in a fleet's database. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
 import {
   type AccessFile,
@@ -107,8 +107,7 @@ export class Accounts {
   async #limit(names: Sites): Promise<Pick<User, "sites">> {
     if (names === undefined || names.join() === ALL_SITES) return {};
     const sites = await this.#parts.store.findSites?.(names);
-    if (sites === undefined)
-      throw new TardigradeError("REQUEST_INVALID", "Only a fleet server can limit a log-in to sites.");
+    if (sites === undefined) throw requestError("Only a fleet server can limit a log-in to sites.");
     return { sites };
   }
 

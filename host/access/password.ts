@@ -2,7 +2,7 @@
  * What people type to log in. One place says what is a password, for setting one and for logging in, so that
  * whatever is accepted opens. Names have no letter case, since phones begin with a capital.
  */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 
 export const PASSWORD_CHARS_MIN = 12;
 /** Longer ones would only cost time to hash. */
@@ -28,8 +28,7 @@ export function isPassword(typed: string): boolean {
 export function newPassword(typed: string): string {
   const chars = charsOf(typed);
   if (chars >= PASSWORD_CHARS_MIN && chars <= PASSWORD_CHARS_MAX) return storedForm(typed);
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     `Nothing was changed: a password must have ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} ` +
       `characters, but this one has ${chars}.`,
   );

@@ -5,7 +5,7 @@
  * in constant time, so neither length nor content leaks.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 
 /** Routes for what supervises the process; they tell nothing but a state. */
 export const OPEN_ROUTES: ReadonlySet<string> = new Set(["/startupz", "/healthz", "/readyz"]);
@@ -31,8 +31,7 @@ export function requireSafeListen(host: string, authenticates: boolean): void {
 /** Throws REQUEST_INVALID. */
 export function checkHost(header: string | undefined): void {
   if (header !== undefined && LOCAL_HOST.test(header)) return;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     "The Host header must be localhost, 127.0.0.1 or [::1], because this gateway accepts only requests from its own machine.",
   );
 }

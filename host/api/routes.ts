@@ -1,7 +1,7 @@
 /** The routes under /api that are no operations: the event stream, the upload of a file, and the nodes. */
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { Clock } from "../io/seams.ts";
@@ -76,10 +76,7 @@ function addUploadRoute(app: FastifyInstance, { service }: RouteOptions): void {
     };
     scope.post("/api/releases", { schema, bodyLimit: RELEASE_BYTES_MAX }, ({ body }) => {
       if (body instanceof Uint8Array) return service.addRelease(body);
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `Send the release file as the request body, with Content-Type: ${WASM}.`,
-      );
+      throw requestError(`Send the release file as the request body, with Content-Type: ${WASM}.`);
     });
   });
 }

@@ -1,7 +1,7 @@
 /** Log-in, log-out and who one is. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import type { AccessControl } from "../access/access-control.ts";
 import { nameOf, type Principal, roleOf } from "../access/principal.ts";
 import { NoFields } from "../model/operations/schema-parts.ts";
@@ -40,7 +40,7 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
       return identity.byToken(token, address);
     if (token === undefined && user !== undefined && password !== undefined)
       return access.byPassword(user, password, { address });
-    throw new TardigradeError("REQUEST_INVALID", "Send either a token, or a user and a password.");
+    throw requestError("Send either a token, or a user and a password.");
   };
   app.get(
     "/api/session",

@@ -6,7 +6,7 @@
 import { type TSchema, Type } from "typebox";
 import { Compile } from "typebox/compile";
 import { Value } from "typebox/value";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { problemsOf } from "../model/operations/problems.ts";
 
 export type HttpPart = "body" | "querystring" | "params" | "headers";
@@ -28,7 +28,7 @@ export function validatorOf(
     )
       return { value: {} };
     if (compiled.Check(value)) return { value };
-    return { error: new TardigradeError("REQUEST_INVALID", problemsOf(schema, value, part)) };
+    return { error: requestError(problemsOf(schema, value, part)) };
   };
 }
 

@@ -1,6 +1,6 @@
 /** --on, --from and --to as people type them. */
 
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { timeOfLocal } from "../core/time-zone.ts";
 
 export interface TypedRange {
@@ -14,7 +14,7 @@ export function rangeOf(
   zone?: string,
 ): { readonly fromMs?: number; readonly toMs?: number } {
   if (on !== undefined && (from !== undefined || to !== undefined))
-    throw new TardigradeError("REQUEST_INVALID", "Give either --on, or --from and --to.");
+    throw requestError("Give either --on, or --from and --to.");
   const begin = on ?? from;
   const end = on ?? to;
   return {
@@ -36,8 +36,7 @@ export function timeOf(typed: string, zone?: string): { readonly beginMs: number
   const date = `${year}-${month}-${day ?? "01"}`;
   const atMs = Date.parse(`${date}T${time ?? "00:00"}${offset ?? "Z"}`);
   if (Number.isNaN(atMs) || !new Date(date).toISOString().startsWith(date))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `"${typed.slice(0, 40)}" is not a date or time; write it like 2026-03-03 or "2026-03-03 14:30".`,
     );
   const beginMs = offset === undefined ? timeOfLocal(zone, atMs) : atMs;

@@ -2,7 +2,7 @@
  * What `tardi config set` changes: values by their dotted key, which stand over what tardigrade.yaml says.
  * null takes out what the file has, so that the default counts.
  */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 
 export type Overrides = Readonly<Record<string, unknown>>;
@@ -13,8 +13,7 @@ const KEY_CHARS_MAX = 200;
 /** `serial[0].port` is ["serial", 0, "port"]. Throws REQUEST_INVALID. */
 export function pathOfKey(key: string): Path {
   if (key.length > KEY_CHARS_MAX || !KEY.test(key))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `"${key.slice(0, 60)}" is not a valid key: write one such as mqtt.port or serial[0].baud.`,
     );
   return key
@@ -38,10 +37,7 @@ function withValue(parent: unknown, [part, ...rest]: Path, value: unknown): unkn
   if (typeof part === "number") {
     const list: unknown[] = Array.isArray(parent) ? [...parent] : [];
     if (part > list.length)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `The list has ${list.length} entries, so there is no entry [${part}].`,
-      );
+      throw requestError(`The list has ${list.length} entries, so there is no entry [${part}].`);
     if (rest.length === 0 && value === null) list.splice(part, 1);
     else list[part] = withValue(list[part], rest, value);
     return list;

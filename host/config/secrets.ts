@@ -1,6 +1,6 @@
 /** Hides the settings that the schema marks as `secret`, and keeps them from going to another server. */
 import { isDeepStrictEqual } from "node:util";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 import type { Secrecy } from "../io/yaml/schema-parts.ts";
 import { isSecret, maskSecrets, REDACTED } from "../observe/logger.ts";
@@ -95,10 +95,7 @@ export function unmasked(path: Path, value: unknown, before: unknown, named = do
     return mapInside(value, (item, part) =>
       unmasked([...path, part], item, counterpart(before, part, item), named),
     );
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    `${named(path)}: a part of it is masked, so enter the whole value again`,
-  );
+  throw requestError(`${named(path)}: a part of it is masked, so enter the whole value again`);
 }
 
 /** Returns the secrets that are still masked in `after`, although their section now names another server. */
@@ -141,8 +138,7 @@ export function checkedChange(
     (path) => dotted(path),
   );
   if (moved.length > 0 && valueAt(given, ["bindSecrets"]) === true)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `This change would send ${moved.join(" and ")} to another server. Set that again in the same change, or set it to null.`,
     );
   const entries = Object.entries(set).map(([key, value]) => [

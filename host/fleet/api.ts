@@ -2,7 +2,7 @@
 
 import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import { seldom } from "../api/shared-answer.ts";
 import { listAlerts } from "./alerts/answers.ts";
@@ -98,13 +98,12 @@ function addFleetRoutes(app: FastifyInstance, { database, callers, retention, cl
   );
   app.post("/api/fleet/releases", { bodyLimit: RELEASE_BYTES_MAX }, ({ body }) => {
     if (body instanceof Buffer) return addRelease(query, body);
-    throw new TardigradeError("REQUEST_INVALID", "Send the release file as application/wasm.");
+    throw requestError("Send the release file as application/wasm.");
   });
   app.post<{ Body: JobRequest }>("/api/fleet/jobs", { schema: { body: NewJob } }, async (request) => {
     const { resend } = request.body;
     if (resend !== undefined && resend.fromMs < clock.wallMs() - retention.rawDays * DAY_MS)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Only the last ${retention.rawDays} days can be sent again, because older messages are no longer recognised.`,
       );
     return createJob(pages, await withUsualWatch(query, request.body), {

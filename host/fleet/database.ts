@@ -2,7 +2,7 @@
 
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, requestError, TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
 import { ConnectionShare } from "./connection-share.ts";
@@ -101,8 +101,7 @@ export function forRequests({ query, transaction }: Connections): Connections {
     const code = String(Object(error).code);
     if (isTardigradeError(error) || error instanceof TypeError || code.startsWith("42")) throw error;
     if (isDataError(error))
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         "The request has a value that the database cannot take, such as the character NUL or a time out of range.",
       );
     throw code === "57014"

@@ -1,7 +1,7 @@
 /** Creates and lists jobs, which are rows that every instance works on (job-runner.ts). */
 import { type Static, Type } from "typebox";
 import { summarizeRelease } from "../../boards/toolchain/release/summary.ts";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { policyOf } from "../gateway/services/rollouts/policy.ts";
 import { closed, ShadowValue, Tag, valuesByName } from "../model/operations/schema-parts.ts";
 import { NewRollout } from "../model/schemas/rollouts.ts";
@@ -48,9 +48,8 @@ export async function releaseFile(query: Query, id: string): Promise<Uint8Array>
 /** The job covers the allowed sites that have the target's devices now. Throws REQUEST_INVALID. */
 export async function checkedJob(query: Query, request: JobRequest, allowed: Sites) {
   const { rollout, settings, resend } = request;
-  const invalid = (message: string): Error => new TardigradeError("REQUEST_INVALID", message);
   if ([rollout, settings, resend].filter(Boolean).length !== 1)
-    throw invalid("A job needs exactly one of rollout, settings and resend.");
+    throw requestError("A job needs exactly one of rollout, settings and resend.");
   const { release, target: typed, force, ...policy } = rollout ?? {};
   policyOf(policy);
   const target = typed?.trim().toLowerCase() ?? (settings && `tag:${settings.tag}`) ?? "";
@@ -63,7 +62,7 @@ export async function checkedJob(query: Query, request: JobRequest, allowed: Sit
   const sites = [...new Set(request.sites ?? fitting)];
   const unfit = sites.find((site) => !fitting.includes(site));
   if (unfit !== undefined || sites.length === 0)
-    throw invalid(`You have no site${unfit ? ` "${unfit}"` : ""}${target && ` with ${target}`}.`);
+    throw requestError(`You have no site${unfit ? ` "${unfit}"` : ""}${target && ` with ${target}`}.`);
   const file = release === undefined ? undefined : summarizeRelease(await releaseFile(query, release));
   return { sites, target, release: file };
 }

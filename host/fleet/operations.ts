@@ -5,7 +5,7 @@
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type TObject, Type } from "typebox";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { addOperationRoutes } from "../api/operation-routes.ts";
 import { addReportRoute } from "../api/report-route.ts";
 import { testReceiver } from "../gateway/alerts/test-receiver.ts";
@@ -102,10 +102,7 @@ const ACROSS_SITES: Handlers = {
     requireAllSites(sites);
     const edit = input as DashboardEdit;
     if (hasSiteInEveryId(edit)) return dashboards.save(edit);
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      "Write each device as SITE/DEVICE. A tile of the kind value can also have tag:NAME.",
-    );
+    throw requestError("Write each device as SITE/DEVICE. A tile of the kind value can also have tag:NAME.");
   },
   "dashboard/remove": ({ id }, { dashboards, sites }) => {
     requireAllSites(sites);

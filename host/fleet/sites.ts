@@ -1,6 +1,6 @@
 /** Adds, finds and retires sites. Make each change within a transaction. */
 
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, type TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import type { FleetConfig } from "./config.ts";
 import type { Query } from "./database.ts";
@@ -20,8 +20,7 @@ export async function addSite(query: Query, name: string): Promise<void> {
     [site],
   );
   if (added.length === 0)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `The site ${name} exists already. To give it a new password, run \`tardi fleet password ${name}\`.`,
     );
 }
@@ -47,29 +46,21 @@ export async function findActiveSite(
   const name = (await readNames(query, [id])).nameOf(id);
   if ((await query("select from fleet.sites where site = $1 and retired is null", [id])).length > 0)
     return { id, name };
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    `The site ${name} is retired. Bring it back with \`tardi fleet add ${name}\`.`,
-  );
+  throw requestError(`The site ${name} is retired. Bring it back with \`tardi fleet add ${name}\`.`);
 }
 
 export function requireSiteName(name: string): void {
-  if (!isSite(name))
-    throw new TardigradeError("REQUEST_INVALID", "A site's name has 1 to 31 characters from a-z, 0-9 and -.");
+  if (!isSite(name)) throw requestError("A site's name has 1 to 31 characters from a-z, 0-9 and -.");
 }
 
 /** A site with the server's user name could speak for all sites. */
 export function refuseServerName(name: string, { mqtt }: FleetConfig): void {
   if (name === mqtt?.username)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `${name} is the fleet server's own user at the broker; choose another name.`,
-    );
+    throw requestError(`${name} is the fleet server's own user at the broker; choose another name.`);
 }
 
 export function takenName(name: string, owner: string): TardigradeError {
-  return new TardigradeError(
-    "REQUEST_INVALID",
+  return requestError(
     `The name ${name} belongs to the site ${owner}, which keeps all names that it has had. Choose another name.`,
   );
 }

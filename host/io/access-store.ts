@@ -8,7 +8,7 @@
 import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, requestError, TardigradeError } from "../../protocols/error.ts";
 import { giveToFolder } from "./durable-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
 import type { Clock, Logger } from "./seams.ts";
@@ -98,10 +98,7 @@ async function takeTurn(path: string): Promise<HeldLock> {
 /** All of it or nothing: on a full disk the former text stays. */
 async function replaceText(path: string, text: string): Promise<void> {
   if (Buffer.byteLength(text) > FILE_BYTES_MAX)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `Nothing was changed: ${path} would be too large to be read.`,
-    );
+    throw requestError(`Nothing was changed: ${path} would be too large to be read.`);
   try {
     await replaceWithSpare(path, Buffer.from(text));
   } catch (cause) {

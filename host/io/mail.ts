@@ -1,7 +1,7 @@
 /** One e-mail by SMTP. nodemailer is loaded with the first. */
 import { hostname } from "node:os";
 import { domainToASCII } from "node:url";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { type ClientTls, clientTlsOptions } from "./tls/client-options.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -97,7 +97,7 @@ function addressError(recipients: readonly string[], { accepted = [], rejectedEr
     byAddress.set(
       address,
       responseCode >= 500
-        ? new TardigradeError("REQUEST_INVALID", `${address} was refused (${response}).`)
+        ? requestError(`${address} was refused (${response}).`)
         : new Error(`${address} was deferred (${response}).`),
     );
   }

@@ -1,5 +1,5 @@
 /** Names, values and JSON that people and programs send: shadows, arguments of commands, requests. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { JSON_DEPTH_MAX, parseOutsideJson } from "../io/outside-json.ts";
@@ -33,7 +33,7 @@ export function parseObject(payload: Uint8Array, what: string): Readonly<Record<
     );
   }
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    throw new TardigradeError("REQUEST_INVALID", `${what} must be a JSON object.`);
+    throw requestError(`${what} must be a JSON object.`);
   }
   return value as Readonly<Record<string, unknown>>;
 }

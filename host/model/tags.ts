@@ -1,5 +1,5 @@
 /** Tags: words that people give to devices, by which many are commanded at once. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import type { DeviceNotes } from "./service/devices.ts";
 
 /** Of one device. */
@@ -21,8 +21,7 @@ export function tagOf(text: string): string {
     .trim()
     .replace(/[\s_]+/g, "-");
   if (PATTERN.test(tag)) return tag;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     `"${text.slice(0, 40)}" is not a valid tag: use 1 to 31 characters of a-z, 0-9 and -, and do not begin with -.`,
   );
 }
@@ -41,8 +40,5 @@ export function changedTags(
 function tagsOf(texts: readonly string[]): readonly string[] {
   const tags = [...new Set(texts.map(tagOf))].sort();
   if (tags.length <= TAGS_MAX) return tags;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    `A device can have at most ${TAGS_MAX} tags, not ${tags.length}.`,
-  );
+  throw requestError(`A device can have at most ${TAGS_MAX} tags, not ${tags.length}.`);
 }

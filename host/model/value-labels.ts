@@ -1,5 +1,5 @@
 /** The labels that users give to a device's metrics, states and events. */
-import { invalid } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import { nearest } from "../../protocols/nearest.ts";
 import { MODEL_VALUES_MAX, VALUE_LABEL_CHARS_MAX } from "./device-model.ts";
 import type { DeviceSummary } from "./service/devices.ts";
@@ -17,17 +17,17 @@ export function changedLabels(before: Labels | undefined, change: Labels, device
       const hint = near
         ? `Did you mean "${near}"?`
         : `It has: ${[...new Set(names)].slice(0, 20).join(", ") || "none"}.`;
-      throw invalid(`${id} has no value "${name.slice(0, 40)}". ${hint}`);
+      throw requestError(`${id} has no value "${name.slice(0, 40)}". ${hint}`);
     }
     const label = given.trim();
     if ([...label].length > VALUE_LABEL_CHARS_MAX || /[\p{Cc}\p{Cs}]/u.test(label))
-      throw invalid(
+      throw requestError(
         `The label of "${name}" must be one line of at most ${VALUE_LABEL_CHARS_MAX} characters.`,
       );
     if (label === "") labels.delete(name);
     else labels.set(name, label);
   }
   if (labels.size > MODEL_VALUES_MAX)
-    throw invalid(`A device can have ${MODEL_VALUES_MAX} labels. Remove some by setting them to "".`);
+    throw requestError(`A device can have ${MODEL_VALUES_MAX} labels. Remove some by setting them to "".`);
   return Object.fromEntries(labels);
 }

@@ -1,5 +1,5 @@
 /** Fills in the body and the headers of a webhook. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 import type { Templates } from "../io/seams.ts";
 
 /**
@@ -10,10 +10,7 @@ export function filledIn<T>(template: T, render: ReturnType<Templates["with"]>):
   return JSON.parse(JSON.stringify(template), (key, value: unknown) => {
     const result = typeof value === "string" ? render(value) : value;
     if (!(result instanceof Error)) return result;
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `The template${key && ` of "${key}"`} fails: ${result.message}.`,
-    );
+    throw requestError(`The template${key && ` of "${key}"`} fails: ${result.message}.`);
   });
 }
 

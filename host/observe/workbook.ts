@@ -3,7 +3,7 @@
  * runs as a formula. Import this file only when it is needed, because it loads the library.
  */
 import { writeXlsxStream } from "hucre/xlsx";
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError } from "../../protocols/error.ts";
 
 /** The rows of a sheet in Excel, without the header. */
 export const WORKBOOK_ROWS_MAX = 2 ** 20 - 1;
@@ -43,8 +43,7 @@ export function workbookOf(
 
 export function checkRowCount(count: number): void {
   if (count > WORKBOOK_ROWS_MAX)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "The table has more than the 1,048,576 rows that Excel can open. Choose a shorter time, longer periods or fewer devices, or use CSV.",
     );
 }

@@ -10,7 +10,7 @@
  * A branch is written before it is asked, the decision before it is told, and each write is conditional: of
  * two coordinators on one store, the second takes up what the first decided.
  */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import { Journal } from "./journal.ts";
 import { type Branch, type Decision, type Reply, reasonOf } from "./messages.ts";
@@ -159,8 +159,7 @@ export class Coordinator<Services = unknown> {
   async dismiss(id: string): Promise<Transaction> {
     const entry = await this.#known(id);
     if (entry.parked === undefined)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Transaction ${id} cannot be dismissed, because it needs no manual repair and will finish by itself. dismiss() is only for a transaction that has stopped because of a failure, which its field \`parked\` shows.`,
       );
     return viewOf(await this.#save(entry, { isEnded: true }));

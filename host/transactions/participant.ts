@@ -8,7 +8,7 @@
  * calls nothing (empty rollback), and refuses the prepare that comes after it (suspension). A prepare that
  * began is aborted by its handler even when it threw, since it may have done half.
  */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import { jsonWithin } from "../cluster/records/store.ts";
 import type { Dispose } from "../io/seams.ts";
 import { Journal } from "./journal.ts";
@@ -105,10 +105,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
 
   async handle(request: Request): Promise<Reply> {
     if (!isRequest(request) || request.type === "pass" || request.type === "return")
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        "The request is not a valid message for a participant of a transaction.",
-      );
+      throw requestError("The request is not a valid message for a participant of a transaction.");
     return this.#inTurn(request, async (entry) => {
       if (entry === undefined && this.#journal.isForgotten(request)) return { state: "forgotten" };
       if (request.type === "prepare") return replyOf(await this.#prepare(entry, request));
@@ -201,8 +198,7 @@ export class Participant<Data = unknown, Result = unknown> implements Endpoint<D
   ): Promise<Entry> {
     const state = known?.state ?? "unknown";
     if (state !== news.state && (isDecision(state) || (news.state === "committed" && state !== "prepared")))
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Transaction ${id} is ${state} at this participant and cannot be ${news.state}. Check whether its id was used twice, or a store was lost.`,
       );
     if (known === undefined) return this.#write(undefined, { id, branch, deadlineMs, ...news });

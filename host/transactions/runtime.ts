@@ -1,5 +1,5 @@
 /** Waits, retries and time-outs of one coordinator or participant, all ended by its close(). */
-import { TardigradeError } from "../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../protocols/error.ts";
 import type { Store } from "../cluster/records/store.ts";
 import { growingDelayMs } from "../core/policy/growing-delay.ts";
 import type { Clock, Dispose, Random } from "../io/seams.ts";
@@ -54,10 +54,7 @@ export class Runtime {
         .then((reply) => {
           if (isDecision(reply?.state) || reply?.state === "prepared" || reply?.state === "forgotten")
             resolve(reply);
-          else
-            reject(
-              new TardigradeError("REQUEST_INVALID", `The response of ${participant} has no valid state.`),
-            );
+          else reject(requestError(`The response of ${participant} has no valid state.`));
         }, reject)
         .finally(stop);
     });

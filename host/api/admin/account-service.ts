@@ -1,5 +1,5 @@
 /** Users and tokens, as the HTTP API of a gateway or of a fleet server changes them. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { AccessFile } from "../../access/access-file.ts";
 import { type AccountParts, type AccountStore, Accounts } from "../../access/accounts.ts";
 import { personBehind, secretsKnownTo } from "../../access/known-secrets.ts";
@@ -53,8 +53,7 @@ export function accountService(parts: AccountServiceParts): AccountService {
     addUser: async ({ name, role, password, sites }, caller) =>
       applied(await seenBy(caller).addUser(name.trim().toLowerCase(), role, password, sites)),
     changeUser: async (name, change, caller) => {
-      if (Object.keys(change).length === 0)
-        throw new TardigradeError("REQUEST_INVALID", "Give a role, a password or both.");
+      if (Object.keys(change).length === 0) throw requestError("Give a role, a password or both.");
       await seenBy(caller).changeUser(name, change);
       return applied();
     },
@@ -73,8 +72,5 @@ export function accountService(parts: AccountServiceParts): AccountService {
 function requireAdminLeft(before: AccessFile, after: AccessFile): void {
   const last = before.users.find(({ role }) => role === "admin");
   if (last !== undefined && !after.users.some(({ role }) => role === "admin"))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `${last.name} is the last user with the role admin. Add another admin first.`,
-    );
+    throw requestError(`${last.name} is the last user with the role admin. Add another admin first.`);
 }

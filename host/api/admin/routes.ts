@@ -5,7 +5,7 @@
 
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Static, TObject, TSchema } from "typebox";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { ANONYMOUS, type Principal } from "../../access/principal.ts";
 import { fields, NoFields, Nothing } from "../../model/operations/schema-parts.ts";
 import type { Identity } from "../identity.ts";
@@ -208,10 +208,7 @@ function addRows<Service>(
     who: identity.nameOf(request),
     requireAdminFirst: (role) => {
       if (role !== "admin" && !identity.isRequired)
-        throw new TardigradeError(
-          "REQUEST_INVALID",
-          "The first log-in needs the role admin, because it turns authentication on.",
-        );
+        throw requestError("The first log-in needs the role admin, because it turns authentication on.");
     },
   });
   for (const { at, id, summary, body, response = schemas.Changed, handle } of rows) {

@@ -1,7 +1,7 @@
 /** Reads and unpacks the body of a request, within a limit that holds before and after unpacking. */
 import type { IncomingMessage } from "node:http";
 import { gunzipSync } from "node:zlib";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 
 /** What a chunk takes beside its bytes. A sender can make each byte a chunk. */
 const CHUNK_BYTES = 200;
@@ -14,7 +14,7 @@ export async function readBody(
 ): Promise<Buffer> {
   const encoding = request.headers["content-encoding"]?.toLowerCase() || "identity";
   if (encoding !== "gzip" && encoding !== "identity")
-    throw new TardigradeError("REQUEST_INVALID", "Send the body uncompressed, or with gzip.");
+    throw requestError("Send the body uncompressed, or with gzip.");
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {

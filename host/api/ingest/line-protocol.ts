@@ -1,5 +1,5 @@
 /** Reads InfluxDB's line protocol: `measurement,tag=text field=1.5,count=3i 1700000000000000000`. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { numberOf } from "../../gateway/devices/plain/payload.ts";
 
@@ -22,8 +22,7 @@ export interface Point {
 /** Throws REQUEST_INVALID with the number of the first wrong line, or PAYLOAD_OVERSIZE. */
 export function parseLines(text: string, precision: string): Point[] {
   const unitNs = PRECISIONS.get(precision);
-  if (unitNs === undefined)
-    throw new TardigradeError("REQUEST_INVALID", "The precision must be ns, us, ms, s, m or h.");
+  if (unitNs === undefined) throw requestError("The precision must be ns, us, ms, s, m or h.");
   const scanner = new Scanner(text);
   const points: Point[] = [];
   for (scanner.skip(" \t\r\n"); !scanner.isAtEnd; scanner.skip(" \t\r\n")) {
@@ -120,7 +119,7 @@ class Scanner {
 
   fail(problem: string): never {
     const line = this.#text.slice(0, this.#at).split("\n").length;
-    throw new TardigradeError("REQUEST_INVALID", `Line ${line} ${problem}. No line was stored.`);
+    throw requestError(`Line ${line} ${problem}. No line was stored.`);
   }
 
   #isOneOf(characters: string): boolean {

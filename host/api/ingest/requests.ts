@@ -1,5 +1,5 @@
 /** Turns an HTTP request into the log-in and the messages that an MQTT client would have sent. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { Post } from "../../broker/posts.ts";
 import type { BrokerLogin } from "../../io/seams.ts";
 import { parseLines } from "./line-protocol.ts";
@@ -62,8 +62,7 @@ function topicOf(path: string): string {
 }
 
 function payloadOf({ query, type, body }: Content): Buffer {
-  if (/^multipart\//i.test(type))
-    throw new TardigradeError("REQUEST_INVALID", "Send the form as application/x-www-form-urlencoded.");
+  if (/^multipart\//i.test(type)) throw requestError("Send the form as application/x-www-form-urlencoded.");
   if (body.length === 0) return jsonOf(Object.fromEntries(query));
   // curl and many devices give this type to any body.
   const text = /^application\/x-www-form-urlencoded/i.test(type) ? body.toString().trim() : "";
@@ -74,8 +73,7 @@ function payloadOf({ query, type, body }: Content): Buffer {
 function postsOfLines(key: string, { query, body }: Content): Post[] {
   const bucket = query.get(key) ?? "";
   if (bucket === "" || bucket.length > BUCKET_CHARS_MAX)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `Give the parameter ${key} a name of 1 to ${BUCKET_CHARS_MAX} characters, such as that of the device.`,
     );
   const points = parseLines(new TextDecoder().decode(body), query.get("precision") || "ns");

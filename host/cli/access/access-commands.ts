@@ -1,6 +1,6 @@
 /** `tardi user|token|device …` and `tardi access`. A secret is printed when it is made and never again. */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { ROLES, type Role } from "../../access/access-file.ts";
 import { type Accounts, ALL_SITES, type CredentialKind } from "../../access/accounts.ts";
 import type { WayIn } from "../../access/authentication.ts";
@@ -35,10 +35,7 @@ function credentials({ data }: AccessOptions): Credentials {
 function roleNamed(name: string): Role {
   const role = ROLES.find((known) => known === name);
   if (role !== undefined) return role;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    `"${name.slice(0, 20)}" is not a role: use ${ROLES.join(", ")}.`,
-  );
+  throw requestError(`"${name.slice(0, 20)}" is not a role: use ${ROLES.join(", ")}.`);
 }
 
 export async function userAdd(

@@ -1,5 +1,5 @@
 /** `tardi audit`: reads the data folder, so that it works beside a running gateway and without one. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit/entry.ts";
 import { checkAuditIn, exportAuditFile, searchAuditIn } from "../../server/access/audit-files.ts";
 import { green, print, printJson, red, table } from "../../terminal/output.ts";
@@ -24,10 +24,7 @@ export async function auditSearch(
 ): Promise<void> {
   const { who, device, via, failed = false, limit } = options;
   if (via !== undefined && !WAYS.includes(via))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `--via ${via} is not a known interface; use ${WAYS.join(", ")}.`,
-    );
+    throw requestError(`--via ${via} is not a known interface; use ${WAYS.join(", ")}.`);
   const entries = await searchAuditIn(options.data, {
     ...rangeOf(options),
     ...(who === undefined ? {} : { who }),

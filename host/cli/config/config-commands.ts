@@ -3,7 +3,7 @@
  * half a second; then waits and tells how that went.
  */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT, isText } from "../../config/load.ts";
 import { pathOfKey } from "../../config/overrides.ts";
@@ -72,8 +72,7 @@ export function configGet(key: string | undefined, options: ConfigOptions & { re
 }
 
 export async function configSet(pairs: readonly string[], options: ConfigOptions): Promise<void> {
-  if (pairs.length % 2 !== 0)
-    throw new TardigradeError("REQUEST_INVALID", `${pairs.at(-1)} has no value: write KEY VALUE KEY VALUE.`);
+  if (pairs.length % 2 !== 0) throw requestError(`${pairs.at(-1)} has no value: write KEY VALUE KEY VALUE.`);
   const given: Record<string, unknown> = {};
   for (let at = 0; at < pairs.length; at += 2) {
     const [key = "", text = ""] = pairs.slice(at, at + 2);

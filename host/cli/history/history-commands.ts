@@ -1,5 +1,5 @@
 /** `tardi history`. */
-import { invalid, isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { BridgeClient } from "../../client/bridge-client.ts";
 import { type CsvOptions, type CsvSeries, readCsv } from "../../client/csv/readings.ts";
 import { readCsvFile } from "../../client/csv/table.ts";
@@ -23,7 +23,7 @@ export function deleteCommand(
   options: Options & TypedRange & { readonly all?: boolean },
 ): Promise<void> {
   if (!options.all && !options.on && !(options.from && options.to))
-    throw invalid("Say what to delete with --on, with --from and --to, or with --all.");
+    throw requestError("Say what to delete with --on, with --from and --to, or with --all.");
   return withBridge(options, async (bridge) => {
     const { timeZone } = await bridge.request("history/metrics");
     const { fromMs = 0, toMs = END_MS } = rangeOf(options, timeZone);
@@ -45,7 +45,7 @@ export function joinCommand(
     const { timeZone, metrics } = await bridge.request("history/metrics", { device });
     const wanted = options.metric ?? old.metrics.filter((name) => metrics.includes(name));
     if (wanted.length === 0)
-      throw invalid(
+      throw requestError(
         `${oldDevice} and ${device} have no metric in common. Name one with --metric OLD=NEW. ${oldDevice} has: ${old.metrics.join(", ") || "none"}.`,
       );
     const requests = wanted.map((pair) => {
@@ -72,7 +72,7 @@ export function joinCommand(
 
 export async function importCommand(file: string, options: Options & Partial<CsvOptions>): Promise<void> {
   if (options.timeZone !== undefined && !isTimeZone(options.timeZone))
-    throw invalid(`"${options.timeZone}" is not a time zone. Give a name such as Europe/Berlin or UTC.`);
+    throw requestError(`"${options.timeZone}" is not a time zone. Give a name such as Europe/Berlin or UTC.`);
   const bytes = await readCsvFile(file);
   const timeZone =
     options.timeZone ?? (await withBridge(options, (bridge) => bridge.request("history/metrics"))).timeZone;

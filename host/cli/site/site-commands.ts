@@ -1,5 +1,5 @@
 /** Commands that ask a running gateway: devices, monitor, command, shadow. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { argumentValue } from "../../../protocols/typed-value.ts";
@@ -97,10 +97,7 @@ export function parsePairs(pairs: readonly string[], nullable: boolean): Record<
     if (at < 1) {
       const example = nullable ? "fanOnC=27.5" : "seconds=5";
       const blanks = pairs.includes("=") ? " Leave out the spaces around =." : "";
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `"${pair}" is not name=value, for example ${example}.${blanks}`,
-      );
+      throw requestError(`"${pair}" is not name=value, for example ${example}.${blanks}`);
     }
     const text = pair.slice(at + 1);
     values[pair.slice(0, at)] = text === "null" && nullable ? null : argumentValue(text);

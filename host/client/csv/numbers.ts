@@ -1,5 +1,5 @@
 /** Reads the numbers of a CSV file, which all have the same decimal mark. */
-import { invalid } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { Table } from "./table.ts";
 
 export type DecimalMark = "point" | "comma";
@@ -40,7 +40,7 @@ export function decimalMarkOf({ rows, separator }: Table, columns: readonly numb
       if (isPoint && (separator === "," ? /,/ : /[.,]/).test(text)) doubtful ??= `Line ${line}: "${text}"`;
     }
   if (doubtful === undefined) return "point";
-  throw invalid(
+  throw requestError(
     `${doubtful} may have a decimal mark or a mark for thousands. Add --decimal point or --decimal comma.`,
   );
 }

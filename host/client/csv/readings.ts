@@ -3,7 +3,7 @@
  * it, or the columns `metric` and `value`, as `tardi export` does. Errors are REQUEST_INVALID.
  */
 
-import { invalid } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { HOUR_MS, MINUTE_MS, type Resolution } from "../../store/history/streams.ts";
 import { type DecimalMark, decimalMarkOf, isMissing, isNumber, numberOf } from "./numbers.ts";
 import { type Row, readTable, type Table } from "./table.ts";
@@ -64,7 +64,7 @@ export function readCsv(
   for (const [at, row] of table.rows.entries()) {
     const { line, cells } = row;
     if (cells.slice(table.header.length).some(Boolean))
-      throw invalid(
+      throw requestError(
         `Line ${line} has more cells than the header. If its numbers have decimal commas, save the file with semicolons between the cells.`,
       );
     for (const { columns, nameOf } of fields) {
@@ -74,7 +74,7 @@ export function readCsv(
       }
       const name = { device: deviceOf(row), ...nameOf(row) };
       if (!name.device || !name.metric)
-        throw invalid(`Line ${line} lacks its device or its metric. Fill in every row.`);
+        throw requestError(`Line ${line} lacks its device or its metric. Fill in every row.`);
       const key = `${name.device}/${name.metric}/${name.unit}`;
       const series = all.get(key) ?? { ...name, rows: [] };
       all.set(key, series);
@@ -86,7 +86,7 @@ export function readCsv(
     }
   }
   if (all.size === 0)
-    throw invalid(
+    throw requestError(
       "The file has times, but no column of numbers. Remove units and other text from the values.",
     );
   if (missing > 0) notes.push(`Cells left out because they have no value: ${missing}.`);
@@ -102,7 +102,7 @@ function valueIn({ line, cells }: Row, column: number, mark: DecimalMark): numbe
   const text = cells[column] ?? "";
   const value = numberOf(text, mark);
   if (Number.isFinite(value)) return value;
-  throw invalid(
+  throw requestError(
     `Line ${line}: "${text.slice(0, 40)}" is not a number with a decimal ${mark}. Correct or empty that cell.`,
   );
 }
@@ -128,7 +128,7 @@ function timeCellsOf({ header, rows }: Table): { cells: TimeCell[]; columns: num
 function resolutionOf(cells: readonly TimeCell[], times: readonly (readonly number[])[]): Resolution {
   const areWhole = (unitMs: number): boolean => times.every(([timeMs = 0]) => timeMs % unitMs === 0);
   if (!areWhole(MINUTE_MS) || !cells.some(({ text }) => text.includes(":")))
-    throw invalid(
+    throw requestError(
       "The file has summaries that are not of minutes or hours. Export it with --resolution raw, minute or hour.",
     );
   return areWhole(HOUR_MS) ? "hour" : "minute";
@@ -140,8 +140,8 @@ function exportFields(table: Table, options: CsvOptions): Field[] | undefined {
   const unit = columnOf(table, "unit");
   const columns = (columnOf(table, "value") < 0 ? SUMMARY : ["value"]).map((name) => columnOf(table, name));
   if (columns.includes(-1))
-    throw invalid(`A file with the column metric also needs value, or all of ${SUMMARY.join(", ")}.`);
-  if (options.column) throw invalid("This file names a metric in each row, so leave out --column.");
+    throw requestError(`A file with the column metric also needs value, or all of ${SUMMARY.join(", ")}.`);
+  if (options.column) throw requestError("This file names a metric in each row, so leave out --column.");
   return [{ columns, nameOf: ({ cells }) => ({ metric: cells[metric] ?? "", unit: cells[unit] ?? "" }) }];
 }
 
@@ -164,7 +164,7 @@ function columnFields(
         [one.heading, one.metric].some((name) => name.toLowerCase() === wanted.toLowerCase()),
       );
       if (found !== undefined) return { ...found, metric: metric ?? found.metric };
-      throw invalid(
+      throw requestError(
         `The file has no column "${wanted}". It has: ${all.map(({ heading }) => heading).join(", ")}.`,
       );
     }) ??
@@ -177,16 +177,17 @@ function columnFields(
       `Columns left out because they have no numbers: ${others.map(({ heading }) => heading).join(", ")}.`,
     );
   const twice = chosen.find((one) => chosen.some((other) => other !== one && other.metric === one.metric));
-  if (twice) throw invalid(`Two columns are named "${twice.metric}". Rename one, or choose with --column.`);
+  if (twice)
+    throw requestError(`Two columns are named "${twice.metric}". Rename one, or choose with --column.`);
   return chosen.map(({ at, metric, unit }) => ({ columns: [at], nameOf: () => ({ metric, unit }) }));
 }
 
 function devicesOf(table: Table, { device }: CsvOptions): (row: Row) => string {
   const at = columnOf(table, "device");
   if (at < 0 && device === undefined)
-    throw invalid("The file has no column device. Name the device with --device.");
+    throw requestError("The file has no column device. Name the device with --device.");
   if (device !== undefined && table.rows.some(({ cells }) => cells[at] !== table.rows[0]?.cells[at]))
-    throw invalid(
+    throw requestError(
       "The file has several devices, which --device would mix. Leave it out, or divide the file.",
     );
   return ({ cells }) => device ?? cells[at] ?? "";

@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFile, stat } from "node:fs/promises";
 import papaparse from "papaparse";
-import { invalid, TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 
 const SEPARATORS = ["\t", ";", ",", "|"];
 /** The header must be among this many lines. */
@@ -32,7 +32,7 @@ export async function readCsvFile(file: string): Promise<Uint8Array> {
     );
   };
   if ((await stat(file).catch(unreadable)).size > FILE_MB_MAX * 2 ** 20)
-    throw invalid(`${file} has more than ${FILE_MB_MAX} MB. Divide it, and import each part.`);
+    throw requestError(`${file} has more than ${FILE_MB_MAX} MB. Divide it, and import each part.`);
   return readFile(file).catch(unreadable);
 }
 
@@ -54,7 +54,7 @@ export function readTable(bytes: Uint8Array, isTime: (cell: string) => boolean, 
     if (best !== undefined) break;
   }
   if (best === undefined)
-    throw invalid(
+    throw requestError(
       "The file has no table of readings. It needs a header line such as time,temperature, and below it rows such as 2026-03-01 14:30,21.5. If its dates are plain numbers, format them as dates first.",
     );
   const { separator, header } = best;
@@ -68,7 +68,7 @@ export function readTable(bytes: Uint8Array, isTime: (cell: string) => boolean, 
 function rowsOf(text: string, delimiter: string, preview = 0): Row[] {
   const { data, errors } = papaparse.parse<string[]>(text, { delimiter, newline: "\n", preview });
   if (preview === 0 && errors[0] !== undefined)
-    throw invalid(
+    throw requestError(
       `Line ${(errors[0].row ?? 0) + 1} has a quotation mark without its partner. Add or remove one.`,
     );
   return data
@@ -83,11 +83,11 @@ function cleaned(cell: string): string {
 
 function decode(bytes: Uint8Array, encoding = encodingOf(bytes)): string {
   if (["504b0304", "d0cf11e0"].includes(Buffer.from(bytes.subarray(0, 4)).toString("hex")))
-    throw invalid("The file is a workbook or an archive. Save its sheet as CSV, and import that.");
+    throw requestError("The file is a workbook or an archive. Save its sheet as CSV, and import that.");
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).normalize();
   } catch {
-    throw invalid(
+    throw requestError(
       `The file cannot be read as ${encoding}. Name its encoding, as in --encoding windows-1250.`,
     );
   }

@@ -1,6 +1,6 @@
 /** Reads the times of a CSV file. What could mean two times is an error, unless other rows decide it. */
 
-import { invalid } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { timesOfLocal, zoneOffsetMs } from "../../core/time-zone.ts";
 
 const DAY_MS = 86_400_000;
@@ -40,7 +40,7 @@ export function readTimes(
       return [Math.round(Number(text.replace(",", ".")) * (/^\d{13}$/.test(text) ? 1 : 1000))];
     const { localMs, offsetMs } = parse(text, order);
     if (!(localMs >= DAY_MS))
-      throw invalid(
+      throw requestError(
         `Line ${line}: "${text.slice(0, 40)}" is not a time since 1970. Write it like 2026-03-01 14:30:05, or remove the line.`,
       );
     const day = Math.floor(localMs / DAY_MS);
@@ -48,7 +48,7 @@ export function readTimes(
       return [localMs - (offsetMs ?? offsetOn(day))];
     const times = timesOfLocal(zone, localMs);
     if (times.length > 0) return times;
-    throw invalid(
+    throw requestError(
       `Line ${line}: ${text} does not exist in ${zone}, where summer time began then. If the logger ignores summer time, name a fixed zone, such as --time-zone Etc/GMT-1 for UTC+1.`,
     );
   });
@@ -70,7 +70,7 @@ export function chooseTimes(
     const steps = night.map(({ early }, at) => early - (night[at - 1]?.early ?? 0));
     const isJump = steps.some((ms) => ms < 0) ? (ms: number) => ms < 0 : (ms: number) => ms === 0;
     if (steps.filter(isJump).length !== 1)
-      throw invalid(
+      throw requestError(
         `Line ${night[0]?.line}: this time occurred twice, because summer time ended, and the order of the rows does not show which is meant. Add an offset such as +02:00 to the times of that hour, or name a zone without summer time with --time-zone.`,
       );
     for (const { at, late } of night.slice(steps.findIndex(isJump))) chosen[at] = late;
@@ -88,7 +88,7 @@ function orderOf(cells: readonly TimeCell[]): DateOrder {
     if (Number(first) !== Number(second)) doubtful ??= cell;
   }
   if (doubtful === undefined) return "dmy";
-  throw invalid(
+  throw requestError(
     `Line ${doubtful.line}: "${doubtful.text}" may begin with the day or with the month. Add --date-order dmy or --date-order mdy.`,
   );
 }

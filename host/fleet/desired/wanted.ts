@@ -4,7 +4,7 @@
  */
 import { type Static, Type } from "typebox";
 import { summarizeRelease } from "../../../boards/toolchain/release/summary.ts";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { checkedRules, FleetRules } from "../../gateway/services/fleet-rules/index.ts";
 import { policyOf } from "../../gateway/services/rollouts/policy.ts";
 import { fields, ShadowValue, Tag, valuesByName } from "../../model/operations/schema-parts.ts";
@@ -81,15 +81,11 @@ export function saveDesired(
     );
     const before = all.find(({ tag }) => tag === wanted.tag)?.job ?? 0;
     if (before !== (request.replaces ?? before))
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Somebody has changed the desired state of ${wanted.tag}. Look at it, and repeat your change.`,
       );
     if (before === 0 && all.length >= DESIRED_MAX)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `At most ${DESIRED_MAX} tags can have a desired state; remove one.`,
-      );
+      throw requestError(`At most ${DESIRED_MAX} tags can have a desired state; remove one.`);
     const sites = await query(
       "select distinct site from fleet.devices where presence <> 'removed' and status->'tags' ? $1",
       [wanted.tag],

@@ -1,7 +1,7 @@
 /** Shows a person how a server that is behind differs from the sites, and carries out their choice. */
 import { hash } from "node:crypto";
 import { type Static, Type } from "typebox";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { Generation } from "../../../protocols/uplink.ts";
 import { fields, oneOf } from "../../model/operations/schema-parts.ts";
 import type { Connections, Query } from "../database.ts";
@@ -81,17 +81,11 @@ export function choose(database: Connections, { keep, seen }: Static<typeof Choi
     await query(LOCK_HOLD);
     const reasons = await query<Reason>(BEHIND);
     if (reasons.length === 0)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        "The server is not behind its sites, so there is nothing to choose.",
-      );
+      throw requestError("The server is not behind its sites, so there is nothing to choose.");
     // Keeping what the sites have is safe whatever has changed since.
     if (keep === "sites") await query(`update fleet.jobs j set is_stopped = true where ${IS_OPEN}`);
     else if (seen !== (await showBehind(query))?.seen)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        "The difference has changed since you read it. Read it again, and then choose.",
-      );
+      throw requestError("The difference has changed since you read it. Read it again, and then choose.");
     for (const { key, value } of reasons)
       if (value.generation) await addGeneration(query, key, value.generation);
     await query("delete from fleet.records where kind = 'behind' and key = any($1)", [

@@ -1,6 +1,6 @@
 /** Gives a site another name. Only an admin can, because it decides whose history a sender continues. */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { FleetConfig } from "../config.ts";
 import type { Query } from "../database.ts";
 import { msOf } from "../queries.ts";
@@ -43,8 +43,7 @@ export async function renameSite(
   if (other?.isUnused) await forgetSite(query, name);
   else if (other !== undefined) {
     if (!merge)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `A site has already reported as ${name}. If that is the same site as ${present}, join the two with \`tardi fleet rename ${present} ${name} --merge\`, which cannot be undone. Otherwise choose another name.`,
       );
     await mergeSites(query, [name, id], config.readings !== undefined);

@@ -5,7 +5,7 @@
  * resumes them. The row names the table that it was written to, and a restored dump has a new table. A copy
  * of the database's files has the same one, so there only a running instance notices, by the revision.
  */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import { type AccessFile, EMPTY_ACCESS } from "../../access/access-file.ts";
 import type { AccountStore } from "../../access/accounts.ts";
 import type { Connections, Query } from "../database.ts";
@@ -106,9 +106,6 @@ async function applyEdit(query: Query, edit: (access: AccessFile) => AccessFile)
     throw new TardigradeError(error.code, error.message.replace("`tardi ", "`tardi fleet "));
   }
   if ([...access.users, ...access.tokens].some(({ role, sites }) => role === "admin" && sites))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      "An admin always has all sites. Choose another role, or give * as the sites.",
-    );
+    throw requestError("An admin always has all sites. Choose another role, or give * as the sites.");
   await query(merge(`'access', $1::text::jsonb, 'revision', ${NEXT_REVISION}`), [JSON.stringify(access)]);
 }

@@ -1,6 +1,6 @@
 /** Silences and maintenance windows, as people ask for them. */
 
-import { invalid, TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { nearest } from "../../../protocols/nearest.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
@@ -56,11 +56,11 @@ export class Silences {
     const createdMs = clock.wallMs();
     const { kind, fromMs = createdMs, forMs } = request;
     if (!(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
-      throw invalid(
+      throw requestError(
         "A silence must last between a second and a year. To ignore an alert permanently, use the setting alerts.ignore.",
       );
     if (!(fromMs + forMs > createdMs && fromMs <= createdMs + SILENCE_MS_MAX))
-      throw invalid(
+      throw requestError(
         "A silence must end in the future and begin within a year. fromMs is in milliseconds since 1970.",
       );
     if (this.list().length >= SILENCES_MAX)
@@ -88,7 +88,7 @@ export class Silences {
 
   async end(id: string, { by }: Remark): Promise<void> {
     if (this.#recurring().some((one) => one.id === id))
-      throw invalid("This maintenance window recurs. To end it, change the setting alerts.maintenance.");
+      throw requestError("This maintenance window recurs. To end it, change the setting alerts.maintenance.");
     const silence = this.list().find((one) => one.id === id);
     if (silence === undefined)
       throw new TardigradeError("NOT_FOUND", `There is no silence "${id.slice(0, 40)}"; it may have ended.`);
@@ -137,7 +137,7 @@ export class Silences {
     return Object.fromEntries(
       Object.entries(match).map(([key, text]) => {
         if (Object.hasOwn(known, key) && typeof text === "string") return [key, known[key]?.(text)];
-        throw invalid(
+        throw requestError(
           `"match" accepts strings for the keys ${Object.keys(known).join(", ")}; the entry "${key.slice(0, 40)}" is not valid.`,
         );
       }),
@@ -148,7 +148,7 @@ export class Silences {
 /** Throws REQUEST_INVALID. */
 export function checkedRemark({ by, comment = "" }: Remark): Remark {
   if (comment.length > COMMENT_CHARS_MAX)
-    throw invalid(`A comment can have at most ${COMMENT_CHARS_MAX} characters.`);
+    throw requestError(`A comment can have at most ${COMMENT_CHARS_MAX} characters.`);
   return { by: by.slice(0, 100), ...(comment.trim() && { comment: comment.trim() }) };
 }
 
@@ -156,5 +156,5 @@ function among(what: string, text: string, names: readonly string[]): string {
   const found = names.find((name) => name.toLowerCase() === text.trim().toLowerCase());
   if (found !== undefined) return found;
   const near = nearest(text, names);
-  throw invalid(`There is no ${what} "${text.slice(0, 40)}"${near ? `; did you mean "${near}"?` : "."}`);
+  throw requestError(`There is no ${what} "${text.slice(0, 40)}"${near ? `; did you mean "${near}"?` : "."}`);
 }

@@ -3,7 +3,7 @@
  * others answered by features.
  */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { finish, mapInSteps, STEP_ITEMS, type Steps } from "../../core/steps.ts";
 import type { Clock } from "../../io/seams.ts";
@@ -229,10 +229,7 @@ export class Queries {
     }
     const { fromMs, toMs, limit } = query;
     if (!(fromMs >= 0) || !(toMs >= fromMs) || !(limit >= 1)) {
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        "History needs 0 <= fromMs <= toMs and a limit of at least 1.",
-      );
+      throw requestError("History needs 0 <= fromMs <= toMs and a limit of at least 1.");
     }
     return row;
   }
@@ -244,8 +241,7 @@ export class Queries {
       ...(row.model?.states ?? []).map(({ name }) => name),
     ];
     if (!known.includes(query.state) && wordsOf(row.stateWords, query.state) === undefined)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `${row.id} has no state "${query.state.slice(0, 40)}". Its states are: ${[...new Set(known)].slice(0, 20).join(", ") || "none"}.`,
       );
     const toMs = Math.min(query.toMs, TIME_MS_MAX);
@@ -317,5 +313,5 @@ function shortText(what: string, text: string): string {
   const bytes = new TextEncoder().encode(text).length;
   if (text.isWellFormed() && bytes <= LIMITS.LABEL_BYTES_MAX) return text.trim();
   const message = `A ${what} can have at most ${LIMITS.LABEL_BYTES_MAX} bytes of UTF-8, but this one has ${bytes}.`;
-  throw new TardigradeError("REQUEST_INVALID", message);
+  throw requestError(message);
 }

@@ -1,6 +1,6 @@
 /** Who calls, by the site's tokens and certificates, and whether a route lets them in. */
 import type { FastifyRequest } from "fastify";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AccessControl } from "../../access/access-control.ts";
 import { ANONYMOUS, type Principal, requireRole } from "../../access/principal.ts";
 import { bearerOf, isLoopback } from "../../api/access.ts";
@@ -73,8 +73,7 @@ export function admit(
     );
   // A stranger's page can make a browser call this machine, by the page's own name too (DNS rebinding).
   if (principal === ANONYMOUS && route.host === undefined && !isLoopback(hostOf(request)))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "Without users, the proxy serves only localhost, 127.0.0.1, [::1] and the hosts that its routes name. Use one of those, or add a user.",
     );
   if (byToken === undefined && !reads && isCrossOrigin(request))

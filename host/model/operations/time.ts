@@ -1,5 +1,5 @@
 /** Times in a query. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 
 /** ISO 8601 or milliseconds since 1970; a time without zone is UTC. */
 export const TIME_PATTERN =
@@ -13,7 +13,7 @@ export function timeMsOf(name: string, text: string): number {
   const day = text.slice(0, 10);
   // Date.parse makes the 30th of February the 2nd of March.
   if (Number.isNaN(timeMs) || new Date(`${day}T00:00:00Z`).toISOString().slice(0, 10) !== day) {
-    throw new TardigradeError("REQUEST_INVALID", `querystring/${name}: ${text} is not a valid time`);
+    throw requestError(`querystring/${name}: ${text} is not a valid time`);
   }
   return timeMs;
 }

@@ -3,7 +3,7 @@
  * A running gateway reads the files again within half a second.
  */
 import { join } from "node:path";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import {
   type AccessFile,
   EMPTY_ACCESS,
@@ -101,8 +101,7 @@ export class Credentials {
   async turnOffAuthentication(): Promise<void> {
     const { users, tokens, devices } = countsOf(readAccess(this.#data) ?? EMPTY_ACCESS);
     if (users + tokens + devices > 0) {
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Authentication stays on, because ${counted(users, "user")}, ${counted(tokens, "token")} and ` +
           `${counted(devices, "device")} can still log in; revoke them first.`,
       );

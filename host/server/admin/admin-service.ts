@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { resolve } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { AdminService } from "../../api/admin/schemas.ts";
 import type { ConfigPlace } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
@@ -46,17 +46,16 @@ export function adminService(
     },
     backup: async () => (await import("./backup-download.ts")).backupForDownload(data),
     createSite: async (node) => {
-      if (isSite()) throw new TardigradeError("REQUEST_INVALID", "This gateway is part of a site already.");
+      if (isSite()) throw requestError("This gateway is part of a site already.");
       if (config.store.state === "memory")
-        throw new TardigradeError("REQUEST_INVALID", "A node of a site needs the setting store.state: lmdb.");
+        throw requestError("A node of a site needs the setting store.state: lmdb.");
       await requireFreePort(node.port ?? MEMBER_PORT);
       await beginSite(data, site, node);
     },
     invite: async () => {
       const membership = readMembership(data);
       if (membership !== undefined) return inviteTo(data, membership);
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         isSite()
           ? "The nodes of this site join through their section `cluster`, and need no invitation."
           : "Make this gateway the first node of a site before you invite another.",
@@ -69,10 +68,7 @@ export function adminService(
 async function requireFreePort(port: number): Promise<void> {
   const server = createServer().listen(port, "127.0.0.1");
   await once(server, "listening").catch(() => {
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `The port ${port} is in use or not allowed. Choose another.`,
-    );
+    throw requestError(`The port ${port} is in use or not allowed. Choose another.`);
   });
   await once(server.close(), "close");
 }

@@ -1,6 +1,6 @@
 /** Edits one entry of a list in the settings. In a site, the list is changed for all nodes. */
 
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { AlertEdit, Changed, ListService } from "../../api/admin/schemas.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import { overridden, pathOfKey, valueAt } from "../../config/overrides.ts";
@@ -99,7 +99,7 @@ function maskedEntry(list: AlertEdit["list"], entry: Entry): Entry {
 function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit): readonly Entry[] {
   if (replaces === undefined) {
     if (entry !== undefined) return [...entries, entry];
-    throw new TardigradeError("REQUEST_INVALID", "Give entry, replaces or both.");
+    throw requestError("Give entry, replaces or both.");
   }
   const at = entries.findIndex(({ name }) => name === replaces);
   const before = entries[at];
@@ -113,10 +113,7 @@ function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit)
   const field = (inside: Path): string => `body/${inside[path.length]}`;
   const [moved] = movedSecrets(path, entry, before);
   if (moved !== undefined)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `${field(moved)}: the address names another server, so enter this again`,
-    );
+    throw requestError(`${field(moved)}: the address names another server, so enter this again`);
   return entries.with(at, unmasked(path, entry, before, field) as Entry);
 }
 

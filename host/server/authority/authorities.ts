@@ -2,7 +2,7 @@
  * What a node knows of its site's certificate authorities. Ranks and lists only grow, so nodes that merge
  * their knowledge in any order end with the same, and an old backup undoes nothing.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 
 export interface Authority {
   readonly id: string;
@@ -73,8 +73,7 @@ export function switchTo(all: Authorities, id: string): Authorities {
 export function retireReplaced(all: Authorities): Authorities {
   const retired = inState(all, "replaced").map(({ id }) => id);
   if (retired.length > 0) return merge(all, { retired });
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     "No authority has been replaced, so none can be retired. Use `tardi authority switch` first.",
   );
 }

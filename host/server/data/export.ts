@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
 import { isGroup, tagOf } from "../../model/tags.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
@@ -44,12 +44,10 @@ export async function exportHistory(
 ): Promise<{ readonly series: number; readonly rows: number }> {
   const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
   const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
-  if (range.toMs <= range.fromMs) throw new TardigradeError("REQUEST_INVALID", "--to must be after --from.");
+  if (range.toMs <= range.fromMs) throw requestError("--to must be after --from.");
   const { site, markEstimates, states } = options;
-  if (markEstimates && resolution !== "raw")
-    throw new TardigradeError("REQUEST_INVALID", "--mark-estimates needs --resolution raw.");
-  if (site !== undefined && format !== "influx")
-    throw new TardigradeError("REQUEST_INVALID", "--site needs --format influx.");
+  if (markEstimates && resolution !== "raw") throw requestError("--mark-estimates needs --resolution raw.");
+  if (site !== undefined && format !== "influx") throw requestError("--site needs --format influx.");
   const path = join(options.data, "state");
   if (!existsSync(join(path, DATABASE)))
     throw new TardigradeError(
@@ -112,5 +110,5 @@ function idsOf(name: string, series: readonly Series[], devices: ReadonlyMap<str
   if (!isGroup(name)) return [name];
   const ids = series.map(({ device }) => device).filter((id) => devices.get(id)?.tags?.includes(tagOf(name)));
   if (ids.length > 0) return [...new Set(ids)];
-  throw new TardigradeError("REQUEST_INVALID", `No device with history has the tag "${tagOf(name)}".`);
+  throw requestError(`No device with history has the tag "${tagOf(name)}".`);
 }

@@ -1,5 +1,5 @@
 /** Selects series of the history, and turns them into pages of text on several threads. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { taskPool } from "../../concurrency/tasks/pool.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { HistoryQuery } from "../../store/history/history.ts";
@@ -23,11 +23,10 @@ export function chooseSeries(
         part === "metric"
           ? `is a state. Export it with --states ${unknown}`
           : "has only states. Add --states";
-      throw new TardigradeError("REQUEST_INVALID", `"${unknown}" ${advice}.`);
+      throw requestError(`"${unknown}" ${advice}.`);
     }
     if (unknown !== undefined)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `There is no history for the ${part === "metric" ? noun : part} "${unknown}". Some that have history: ${[...known].slice(0, 8).join(", ")}.`,
       );
     series = series.filter((one) => wanted.includes(one[part]));

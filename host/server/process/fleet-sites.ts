@@ -1,7 +1,7 @@
 /** The commands of `tardi fleet` for sites. They work on the database, whether or not an instance runs. */
 
 import { stringify } from "yaml";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import { appendAudit } from "../../fleet/audit-table.ts";
 import { DEFAULTS, type FleetConfig, readFleetConfig } from "../../fleet/config.ts";
 import type { Query } from "../../fleet/database.ts";
@@ -53,10 +53,7 @@ export async function addCommand(site: string, options: SiteOptions): Promise<vo
 export async function passwordCommand(given: string, options: SiteOptions): Promise<void> {
   const config = readFleetConfig(options.config, ONLY_DATABASE);
   if (config.mqtt?.url === undefined)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      "The embedded broker has no passwords. Set mqtt.url to use another broker.",
-    );
+    throw requestError("The embedded broker has no passwords. Set mqtt.url to use another broker.");
   const password = systemSecrets().secret();
   const site = await change(
     config,

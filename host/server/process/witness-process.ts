@@ -3,7 +3,7 @@
  * always on, such as a NAS; it stores who belongs and who serves what, and nothing that a device says.
  */
 import { resolve } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
 import { readMembership } from "../../config/membership-file.ts";
 import { openCore } from "../../core/core.ts";
@@ -27,8 +27,7 @@ export async function witnessCommand(
   await mendSmallFiles(config.data);
   const membership = readMembership(config.data);
   if (membership?.isWitness !== true)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "This folder does not belong to a witness yet: run `tardi cluster invite` on a node, and pass the " +
         "invitation to this command.",
     );

@@ -1,6 +1,6 @@
 /** New versions of the settings, checked as tardigrade.yaml is; and where each value comes from. */
 import { isDeepStrictEqual } from "node:util";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import type { ConfigFile } from "../../config/config-file.ts";
 import type { Place } from "../../config/items.ts";
 import { inOrder, requireKey } from "../../config/load.ts";
@@ -52,7 +52,7 @@ export interface Edited {
 export async function editSettings(file: ConfigFile, edit: Edit, author: Author): Promise<Edited> {
   const { set = {}, unset = [] } = edit;
   const keys = [...Object.keys(set), ...unset];
-  if (keys.length === 0) throw new TardigradeError("REQUEST_INVALID", "Give at least one setting to change.");
+  if (keys.length === 0) throw requestError("Give at least one setting to change.");
   for (const key of keys) requireOwn(key, file.source);
   return change(file, author, (all) => {
     const before = latest(all).overrides;
@@ -121,8 +121,7 @@ export function changesBetween(before: unknown, after: unknown): readonly Change
 
 function requireOwn(key: string, source: string): void {
   if (pathOfKey(key)[0] !== "data") return;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     "The data folder (the key `data`) cannot be changed this way, because the changed settings are stored in that folder. Change it in " +
       `${source === "defaults" ? "tardigrade.yaml" : source}, or use --data.`,
   );

@@ -1,5 +1,5 @@
 /** Takes new boxes in: whoever has an invitation becomes a member, with a node that learns first. */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { Admission, Request } from "../../cluster/members/greeting.ts";
 import { isInvited, redeem } from "../../cluster/members/invitations.ts";
 import { addMember, type Member, membersOf, nextNode, removeMember } from "../../cluster/members/member.ts";
@@ -82,8 +82,7 @@ function mustBeUnknown(devices: readonly string[], gateway: Pick<NodeGateway, "k
 }
 
 function siteFull(): TardigradeError {
-  return new TardigradeError(
-    "REQUEST_INVALID",
+  return requestError(
     `The site is full: it can have at most ${RAFT_MEMBERS_MAX} nodes, counting witnesses and nodes that are ` +
       "joining. List them with `tardi cluster status`, remove one with `tardi cluster remove NAME`, and join " +
       "again. This invitation has not been used up.",

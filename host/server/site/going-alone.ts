@@ -2,7 +2,7 @@
  * `tardi cluster alone`: of two boxes without a witness the first decides. Where it is gone for good, this
  * takes the second out of the site; its gateway notices, and serves all devices.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
 import { readMembership, setMembershipAside } from "../../config/membership-file.ts";
 import { nextStep } from "../../terminal/next-step.ts";
@@ -16,14 +16,14 @@ export async function aloneCommand(options: {
 }): Promise<void> {
   const { config } = configOf(options.config, options.data);
   const membership = readMembership(config.data);
-  if (membership === undefined) throw refusal("This gateway already runs alone.");
+  if (membership === undefined) throw requestError("This gateway already runs alone.");
   if (membership.isWitness === true)
-    throw refusal("This is a witness, which serves no devices: run this command on the surviving node.");
+    throw requestError("This is a witness, which serves no devices: run this command on the surviving node.");
   const { boxes } = await askMembers(config.data, membership);
   const others = boxes.filter(({ gateway }) => gateway !== membership.gateway);
   const alive = others.filter(({ status }) => status !== undefined).map(({ gateway }) => gateway);
   if (alive.length > 0)
-    throw refusal(
+    throw requestError(
       `${alive.join(" and ")} is still running, and two separate gateways with the same devices would ` +
         "store everything twice. Stop it first, or check `tardi cluster status`.",
     );
@@ -34,8 +34,4 @@ export async function aloneCommand(options: {
       `Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. To ` +
       `create a new site, run \`${invite}\` while the gateway is running.`,
   );
-}
-
-function refusal(message: string): TardigradeError {
-  return new TardigradeError("REQUEST_INVALID", message);
 }

@@ -3,7 +3,7 @@
  * node of the site, and notices that by itself.
  */
 import { resolve } from "node:path";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { invite } from "../../cluster/members/invitations.ts";
 import type { Member } from "../../cluster/members/member.ts";
@@ -37,10 +37,7 @@ export async function createInvitation(options: BoxOptions): Promise<string> {
   const { config } = configOf(options.config, options.data);
   const before = readMembership(config.data);
   if (before?.isWitness === true)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      "A witness cannot invite nodes: run this command on a node with a gateway.",
-    );
+    throw requestError("A witness cannot invite nodes: run this command on a node with a gateway.");
   await mustRun(config.data);
   const membership = before ?? (await beginSite(config.data, config.site, options));
   const line =
@@ -84,10 +81,7 @@ async function mustRun(data: string): Promise<void> {
     if (isTardigradeError(error) && error.code === "LOG_LOCKED") return;
     throw error;
   }
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    `No gateway is running on ${data}: start it, then run this command again.`,
-  );
+  throw requestError(`No gateway is running on ${data}: start it, then run this command again.`);
 }
 
 export async function beginSite(data: string, site: string, options: BoxOptions): Promise<Membership> {

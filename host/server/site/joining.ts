@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError, TardigradeError } from "../../../protocols/error.ts";
 import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
@@ -53,8 +53,7 @@ export async function takeUp(
     if (!isTardigradeError(error) || error.code !== "AUTH_REQUIRED") throw error;
   }
   if (isMember(data) && readRemoval(data) === undefined)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       `This folder belongs to a node of a site already: run \`tardi gateway run\`. To move the node, run \`tardi cluster remove\` on its site while it is running, then join.`,
     );
   const { name: gateway = ownName(), port = MEMBER_PORT, host } = options;

@@ -1,6 +1,6 @@
 /** What a box calls itself where nobody has said. */
 import { hostname, networkInterfaces } from "node:os";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError } from "../../../protocols/error.ts";
 
 export function addressAt(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
@@ -28,10 +28,7 @@ export function ownHost(): string {
   );
   const [best] = found.sort((one, other) => one.rank - other.rank);
   if (best !== undefined) return best.address;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
-    "This machine has no address that other nodes can reach: give one with --host.",
-  );
+  throw requestError("This machine has no address that other nodes can reach: give one with --host.");
 }
 
 /** Of containers and tunnels. */

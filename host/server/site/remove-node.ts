@@ -1,5 +1,5 @@
 /** `tardi cluster remove` for a node of a site. What the removed node does is in removal.ts. */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
@@ -31,8 +31,7 @@ export function mustLeaveMajority(boxes: readonly AskedBox[], gateway: string): 
   const left = boxes.filter((box) => box.gateway !== gateway);
   const silent = left.filter(({ status }) => status === undefined).map((box) => box.gateway);
   if (left.length === 0 || silent.length < left.length / 2) return;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     `Without ${gateway} the site would have no majority, because ${silent.join(" and ")} does not ` +
       "answer: start that node, or remove it first.",
   );

@@ -15,7 +15,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { requestError, type TardigradeError } from "../../../protocols/error.ts";
 import { accessPath, noteAuthentication, readAuthentication } from "../../config/access-files.ts";
 import { isMember } from "../../config/membership-file.ts";
 import { decodeRecord } from "../../gateway/data/ingest/record.ts";
@@ -51,8 +51,7 @@ export async function examineFolder(data: string): Promise<UsedFolder> {
 }
 
 export function unmergeable(data: string, reason: string): TardigradeError {
-  return new TardigradeError(
-    "REQUEST_INVALID",
+  return requestError(
     `The data in ${data} cannot be merged into the site. ${reason} Stop the folder's gateway, rename the folder to ${data}.old, ` +
       `and run this command again; the invitation is still good. \`tardi export old.csv --data ${data}.old\` reads the old readings.`,
   );

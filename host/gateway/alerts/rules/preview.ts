@@ -1,11 +1,16 @@
 /** Finds when a rule would have fired, with the same checks and the same replay that raise its alerts. */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { mapInSteps, type Steps } from "../../../core/steps.ts";
 import { DEFAULT_SETTINGS, type Rule } from "../../../model/alerts/settings.ts";
 import { ENOUGH_MS } from "../../../model/long-reads.ts";
-import type { Firing, RulePreview } from "../../../model/service/rule-preview.ts";
-import { DEVICES_MAX, LISTED_MAX, SPAN_MS } from "../../../model/service/rule-preview.ts";
+import {
+  DEVICES_MAX,
+  type Firing,
+  LISTED_MAX,
+  type RulePreview,
+  SPAN_MS,
+} from "../../../model/service/rule-preview.ts";
 import type { Sources } from "../../control/expressions/sources.ts";
 import { readStoredSamples, type Stored } from "../../control/expressions/stored-samples.ts";
 import { isCombined, SUBJECTS } from "./checks.ts";
@@ -18,9 +23,9 @@ import { unitOf } from "./verdicts.ts";
 export function* previewRule(rule: Omit<Rule, "name">, sources: Sources): Steps<RulePreview> {
   const [{ host }, named] = [sources, { ...rule, name: "" }];
   const [key, invalid] = expressionProblemsOf(rule)[0] ?? [];
-  if (key !== undefined) throw new TardigradeError("REQUEST_INVALID", `body/${key} ${invalid}`);
+  if (key !== undefined) throw requestError(`body/${key} ${invalid}`);
   const problem = problemOf(rule);
-  if (problem !== undefined) throw new TardigradeError("REQUEST_INVALID", `A preview needs ${problem}.`);
+  if (problem !== undefined) throw requestError(`A preview needs ${problem}.`);
   const plans = new Plans({ ...DEFAULT_SETTINGS, rules: [named] }, host.meanings);
   const rows = [...host.projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
   const planned = yield* mapInSteps(rows, (row) =>

@@ -1,5 +1,5 @@
 /** People's decisions on boards, brought to this box's links; and the alert that some wait. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import type { EnrolmentService } from "../../../model/service/enrolment.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import type { SealedLinks } from "./sealed-links.ts";
@@ -10,8 +10,7 @@ export const enrolment: Feature<
 > = ({ monitor, ownership, sealedLinks: links }) => {
   const registry = (): SealedLinks["registry"] => {
     if (links !== undefined) return links.registry;
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.",
     );
   };

@@ -8,7 +8,7 @@
  * In a site the list is in the replicated store, which needs a majority. Storing readings must not, so each
  * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
  */
-import { invalid } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { Proof } from "../../../io/devices/noise.ts";
 import type { Clock, Random } from "../../../io/seams.ts";
@@ -95,7 +95,7 @@ export class Registry {
         .slice(0, 8)
         .map((one) => `${one.key.slice(0, 16)} (${one.standing})`)
         .join(", ");
-      throw invalid(
+      throw requestError(
         keys === ""
           ? `No board has requested enrolment as "${device.slice(0, 40)}".`
           : `Say which board you mean by giving one of the keys of ${device}: ${keys}.`,
@@ -110,7 +110,7 @@ export class Registry {
 
   async addCode(digest: string): Promise<void> {
     if (!/^[0-9a-f]{64}$/.test(digest))
-      throw invalid(
+      throw requestError(
         "The digest of an enrolment code must have 64 hexadecimal digits; use `tardi enrol code` to create a code.",
       );
     await this.#store.swap(
@@ -165,7 +165,7 @@ export class Registry {
     // Where this fails, another change has said it.
     await this.#store.swap(CHANGED, await this.#store.get(CHANGED), String(this.#random.u32()));
     if (!isDone)
-      throw invalid(
+      throw requestError(
         `Someone else has just accepted or revoked ${is.device}; check its status and try again.`,
       );
     return is;

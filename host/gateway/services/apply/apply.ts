@@ -1,5 +1,5 @@
 /** `config apply`, loaded by the gateways that have use for it; and what devices were at a time. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { ApplyService } from "../../../model/service/apply.ts";
 import { pastOf } from "../../data/state/device-past.ts";
 import type { Feature } from "../../feature-api/feature.ts";
@@ -42,8 +42,7 @@ export const apply: Feature<keyof ApplyService> = async (host) => {
     answers: {
       applyGroup: async (tag, request) => {
         if (host.ownership.isShared && shared === undefined)
-          throw new TardigradeError(
-            "REQUEST_INVALID",
+          throw requestError(
             "Gateways that share devices must be opened with the option `transactions` to apply settings to a group.",
           );
         return (await open()).apply(tag, request);

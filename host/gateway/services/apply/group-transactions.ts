@@ -8,7 +8,7 @@
  * coordinator that has been replaced, cannot undo a later change.
  */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
@@ -84,8 +84,7 @@ export class GroupTransactions {
       [TURN, ...devicesWith(this.#host.projection, tagOf(tag))].map((participant) => ({ participant }));
     const devices = branches.length - 1;
     if (devices > DEVICES_MAX)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `One change can apply to at most ${DEVICES_MAX} devices, not ${devices}: split the group.`,
       );
     const done = await this.#coordinator.twoPhase(branches, {
@@ -240,13 +239,13 @@ export class GroupTransactions {
 }
 
 function checkRequest(desired: Desired, id: string | undefined): void {
-  const invalid = (why: string): TardigradeError => new TardigradeError("REQUEST_INVALID", why);
   if (id !== undefined && !ID.test(id))
-    throw invalid("An id must have 1 to 128 letters, digits or the characters _.:-");
-  if (Object.keys(desired).length === 0) throw invalid("Give a setting and its value, such as fanOnC=27");
+    throw requestError("An id must have 1 to 128 letters, digits or the characters _.:-");
+  if (Object.keys(desired).length === 0)
+    throw requestError("Give a setting and its value, such as fanOnC=27");
   for (const [key, value] of Object.entries(desired)) {
     const problem =
       value === null ? "needs a value; to remove a setting, use `tardi shadow set`" : problemOf(key, value);
-    if (problem !== undefined) throw invalid(`"${key.slice(0, 40)}" ${problem}.`);
+    if (problem !== undefined) throw requestError(`"${key.slice(0, 40)}" ${problem}.`);
   }
 }

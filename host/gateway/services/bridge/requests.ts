@@ -6,7 +6,7 @@
  */
 import { type TObject, Type } from "typebox";
 import { Value } from "typebox/value";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { type ListedOperation, type OperationTable, verbsOf } from "../../../model/operations/operation.ts";
 import { problemsOf } from "../../../model/operations/problems.ts";
@@ -70,7 +70,7 @@ export function checkedRequest(
   if (operation.isForGroup) mustFitGroup(table, operation, given);
   if (!Value.Check(schema, given)) {
     const message = `${problemsOf(schema, given, "request")}. The fields of ${verb} are: ${fieldsText(table, verb)}.`;
-    throw new TardigradeError("REQUEST_INVALID", message);
+    throw requestError(message);
   }
   const { device: _device, ...withoutDevice } = given;
   const input = "device" in operation.input.properties ? given : withoutDevice;
@@ -87,7 +87,7 @@ export function forwardedBy({ forwarded }: Request, delivery: Delivery): Forward
   if (delivery.sender !== undefined)
     throw new TardigradeError("FORBIDDEN", 'Only the nodes of a site may send the field "forwarded".');
   if (!Value.Check(ForwardedField, forwarded))
-    throw new TardigradeError("REQUEST_INVALID", problemsOf(ForwardedField, forwarded, "request/forwarded"));
+    throw requestError(problemsOf(ForwardedField, forwarded, "request/forwarded"));
   // An external broker names no sender, so any of its clients could have written this.
   return delivery.storeAt === "elsewhere"
     ? forwarded
@@ -99,8 +99,7 @@ function mustFitGroup(table: OperationTable, { mqtt, input }: ListedOperation, g
   const single = findOperation(table, mqtt.verb, {})?.input.properties ?? {};
   const field = Object.keys(given).find((name) => Object.hasOwn(single, name) && !(name in input.properties));
   if (field === undefined || typeof given.tag !== "string") return;
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     field === "device"
       ? 'Give either "device", for one device, or "tag", for a group.'
       : `"${field}" works only with "device", and not for the devices of a tag.`,

@@ -1,6 +1,6 @@
 /** Answers for meters' consumption and corrections. The calculation is loaded when it is first needed. */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { knownDevice } from "../../../model/known-device.ts";
 import {
   CORRECTIONS_MAX,
@@ -37,13 +37,13 @@ export const consumption: Feature<keyof ConsumptionService> = (host) => {
         const correction = correctionOf(host, request, meterOf(host, request));
         if (correctionsOf(device).length < CORRECTIONS_MAX) return store(device, correction);
         const message = `${device} has the maximum of ${CORRECTIONS_MAX} corrections. Repair the meter, or connect it under a new id.`;
-        throw new TardigradeError("REQUEST_INVALID", message);
+        throw requestError(message);
       },
       undoCorrection: async (device, id, { by }) => {
         const found = correctionsOf(device).find((one) => one.id === id);
         if (found === undefined) {
           const message = `${device} has no correction "${id.slice(0, 40)}". \`tardi corrections list ${device}\` shows them.`;
-          throw new TardigradeError("REQUEST_INVALID", message);
+          throw requestError(message);
         }
         return found.undone
           ? found
@@ -58,8 +58,7 @@ function meterOf(host: GatewayHost, query: Pick<ConsumptionQuery, "device" | "me
   const metric = metrics.find(({ name }) => name === query.metric);
   if (metric !== undefined && isMeter(metric)) return metric;
   const meters = metrics.filter(isMeter).map(({ name }) => name);
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     metric === undefined
       ? `${id} has no metric "${query.metric.slice(0, 40)}". Its counters are: ${meters.slice(0, NAMED_MAX).join(", ") || "none"}.`
       : `${metric.name} of ${id} is not a counter, so it has no consumption. If it is one, add ` +

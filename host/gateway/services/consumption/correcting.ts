@@ -1,5 +1,5 @@
 /** Checks an operator's correction, and finds the reading that it is about. */
-import { invalid } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { timeOfLocal } from "../../../core/time-zone.ts";
 import {
   COMMENT_CHARS_MAX,
@@ -23,15 +23,18 @@ type Host = Pick<GatewayHost, "history" | "state" | "clock" | "random" | "timeZo
 export function correctionOf(host: Host, request: CorrectionRequest, described: MetricSummary): Correction {
   const { metric, kind, value, until, by, comment } = request;
   if (!CORRECTION_KINDS.includes(kind))
-    throw invalid(`The kind must be one of ${CORRECTION_KINDS.join(", ")}.`);
+    throw requestError(`The kind must be one of ${CORRECTION_KINDS.join(", ")}.`);
   if (kind === "value" ? !Number.isFinite(value) : value !== undefined)
-    throw invalid("A correction of the kind `value` needs the true value, and the other kinds take none.");
-  if (described.kind === "counter" && (value ?? 0) < 0) throw invalid("A counter cannot be negative.");
-  if (until !== undefined && kind !== "exclude") throw invalid("Only an exclusion takes the time `until`.");
+    throw requestError(
+      "A correction of the kind `value` needs the true value, and the other kinds take none.",
+    );
+  if (described.kind === "counter" && (value ?? 0) < 0) throw requestError("A counter cannot be negative.");
+  if (until !== undefined && kind !== "exclude")
+    throw requestError("Only an exclusion takes the time `until`.");
   if ((comment?.length ?? 0) > COMMENT_CHARS_MAX)
-    throw invalid(`A comment can have ${COMMENT_CHARS_MAX} characters.`);
+    throw requestError(`A comment can have ${COMMENT_CHARS_MAX} characters.`);
   const [timeMs, toMs] = [timeOf(host, request.at), timeOf(host, until ?? request.at)];
-  if (toMs < timeMs) throw invalid(`The end, ${until}, is before the start.`);
+  if (toMs < timeMs) throw requestError(`The end, ${until}, is before the start.`);
   const isOneReading = until === undefined && kind !== "replaced";
   return {
     id: host.random.u32().toString(16).padStart(8, "0"),
@@ -57,7 +60,7 @@ function readingAt(
     .filter((one) => distanceOf(one) < REACH_MS)
     .sort((a, b) => distanceOf(a) - distanceOf(b));
   if (nearest === undefined && kind === "exclude" && wantedMs > clock.wallMs() - history.retentionMs.raw)
-    throw invalid(
+    throw requestError(
       `${metric} has no reading within a minute of ${at}. Give its exact time, or a range with \`until\`.`,
     );
   const timeMs = Math.round(nearest?.timeMs ?? wantedMs);
@@ -75,9 +78,9 @@ function timeOf({ timeZone, clock }: Host, given: string | number): number {
   const writtenMs = isDay ? Date.parse(`${day}T${time}${offset ?? "Z"}`) : Number.NaN;
   const isCount = /^\d{12,14}$/.test(text);
   if (!isCount && !(writtenMs >= 0))
-    throw invalid(`"${text.slice(0, 40)}" is not a time; write it like "2026-03-01 14:30:05".`);
+    throw requestError(`"${text.slice(0, 40)}" is not a time; write it like "2026-03-01 14:30:05".`);
   const timeMs = isCount ? Number(text) : offset === undefined ? timeOfLocal(timeZone, writtenMs) : writtenMs;
   if (timeMs > clock.wallMs())
-    throw invalid(`${text} is in the future. Times without an offset are in the site's time zone.`);
+    throw requestError(`${text} is in the future. Times without an offset are in the site's time zone.`);
   return timeMs;
 }

@@ -1,5 +1,5 @@
 /** The hours, days and months of a time zone. A day can have 23 or 25 hours, and an hour 30 minutes. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { timeOfLocal, zoneOffsetMs } from "../../../core/time-zone.ts";
 import {
   type ConsumptionQuery,
@@ -25,12 +25,12 @@ export function* eachPeriod(
   if (from === undefined)
     for (let count = 1; count < USUAL_COUNT[by]; count += 1) fromMs = startOf(zone, by, fromMs - 1);
   else if (spanOf(zone, from).fromMs > lastMs)
-    throw new TardigradeError("REQUEST_INVALID", `The start, ${from}, is after the end or in the future.`);
+    throw requestError(`The start, ${from}, is after the end or in the future.`);
   let count = 0;
   for (const period of periodsIn(zone, by, fromMs, lastMs)) {
     if (count === PERIODS_MAX) {
       const message = `The range has more than ${PERIODS_MAX} ${by}s. Ask for a shorter range or for longer periods.`;
-      throw new TardigradeError("REQUEST_INVALID", message);
+      throw requestError(message);
     }
     count += 1;
     yield period;
@@ -88,7 +88,7 @@ function spanOf(zone: Zone, text: string): Pick<Period, "fromMs" | "toMs"> {
   const first = new Date(Date.UTC(Number(year), Number(month ?? 1) - 1, Number(day ?? 1)));
   if (!(first.getTime() >= 0) || !first.toISOString().startsWith(text.trim())) {
     const message = `"${text.slice(0, 40)}" is not a day, month or year; write it like 2026-03-01, 2026-03 or 2026.`;
-    throw new TardigradeError("REQUEST_INVALID", message);
+    throw requestError(message);
   }
   const nextMs = day === undefined ? Date.UTC(Number(year), Number(month ?? 12)) : first.getTime() + DAY_MS;
   return { fromMs: timeOfLocal(zone, first.getTime()), toMs: timeOfLocal(zone, nextMs) };

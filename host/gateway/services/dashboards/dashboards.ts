@@ -1,6 +1,6 @@
 /** The saved dashboards of a site or of a fleet, which are one record. */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import { problemsOf } from "../../../model/dashboards/layout.ts";
 import type { Dashboard, DashboardEdit, DashboardService } from "../../../model/dashboards/schemas.ts";
@@ -43,13 +43,12 @@ export class Dashboards implements DashboardService {
 
   async save(dashboard: DashboardEdit): Promise<Dashboard> {
     const [problem] = problemsOf(dashboard);
-    if (problem) throw new TardigradeError("REQUEST_INVALID", `The dashboard's ${problem.message}.`);
+    if (problem) throw requestError(`The dashboard's ${problem.message}.`);
     const saved = { ...dashboard, tiles: dashboard.tiles ?? [], version: dashboard.version + 1 };
     await this.#change((all) => {
       const at = all.findIndex(({ id }) => id === saved.id);
       if ((all[at]?.version ?? 0) !== dashboard.version)
-        throw new TardigradeError(
-          "REQUEST_INVALID",
+        throw requestError(
           "Somebody else has changed or removed this dashboard. Look at it again, and repeat your change.",
         );
       return at < 0 ? [...all, saved] : all.with(at, saved);

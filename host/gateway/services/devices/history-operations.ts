@@ -1,6 +1,6 @@
 /** The operations that read what devices have sent: readings, states, histograms and logs. */
 import { Type } from "typebox";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { checkDeviceId } from "../../../../protocols/topic.ts";
 import { knownDevice } from "../../../model/known-device.ts";
@@ -234,6 +234,6 @@ function openRange(from: string | undefined, to: string | undefined): ReturnType
 }
 
 function range(fromMs: number, toMs: number): { readonly fromMs: number; readonly toMs: number } {
-  if (fromMs > toMs) throw new TardigradeError("REQUEST_INVALID", "querystring/from: is later than `to`");
+  if (fromMs > toMs) throw requestError("querystring/from: is later than `to`");
   return { fromMs, toMs };
 }

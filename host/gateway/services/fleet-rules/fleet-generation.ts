@@ -2,7 +2,7 @@
  * Remembers the generation of the last change that a fleet server has made here, and refuses older ones. The
  * record is the site's, so it outlasts a restart and a failover, and a restore rolls it back with the data.
  */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { type Generation, isGeneration } from "../../../../protocols/uplink.ts";
 import { reportError } from "../../../model/ports.ts";
 import { type FleetGenerationService, READ_EVERY_MS } from "../../../model/service/fleet-rules.ts";
@@ -25,8 +25,7 @@ export const fleetGeneration: Feature<keyof FleetGenerationService, { readonly f
     }
   };
   const take = async (given: unknown): Promise<void> => {
-    if (!isGeneration(given))
-      throw new TardigradeError("REQUEST_INVALID", "A generation needs an epoch and a whole number.");
+    if (!isGeneration(given)) throw requestError("A generation needs an epoch and a whole number.");
     const next = { epoch: given.epoch, number: given.number };
     await record.change((before = "null") => {
       present = JSON.parse(before);

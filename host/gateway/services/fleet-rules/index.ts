@@ -1,7 +1,7 @@
 /** Fleet rules: a site that has `forward.acceptRules` also checks the alert rules of its fleet server. */
 import { type Static, Type } from "typebox";
 import { Value } from "typebox/value";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { operation } from "../../../model/operations/operation.ts";
 import { fields, NoFields, Nothing, Tag, valuesByName } from "../../../model/operations/schema-parts.ts";
 import { Alerts, checkAlerts } from "../../alerts/config.ts";
@@ -17,7 +17,7 @@ export const FleetRules = Type.Array(
 export function checkedRules(rules: Static<typeof FleetRules>): Static<typeof Alerts>["rules"] {
   const alerts = Value.Default(Alerts, { rules }) as Static<typeof Alerts>;
   checkAlerts(alerts, (_path, message) => {
-    throw new TardigradeError("REQUEST_INVALID", message.replace(/^alerts\./, ""));
+    throw requestError(message.replace(/^alerts\./, ""));
   });
   return alerts.rules;
 }

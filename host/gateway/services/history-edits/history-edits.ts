@@ -3,7 +3,7 @@
  * the next is read. It can be repeated after any interruption, and then does only what is left.
  */
 import type { Static } from "typebox";
-import { invalid, TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { type Steps, waitFor } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import {
@@ -60,7 +60,7 @@ function* deleteRange(host: GatewayHost, request: Static<typeof Deletion>): Step
   const { device, metric, fromMs } = request;
   const job = new Job(host, request);
   mustHave(rowOf(host, device), metric);
-  if (fromMs >= request.toMs) throw invalid("The range must end after it begins.");
+  if (fromMs >= request.toMs) throw requestError("The range must end after it begins.");
   const newestMs = Math.max(host.clock.wallMs(), host.row(device)?.values[metric]?.timeMs ?? 0);
   const range = { fromMs, toMs: Math.min(request.toMs, Math.floor(newestMs) + 1) };
   for (const edgeMs of [fromMs, range.toMs]) {
@@ -68,7 +68,7 @@ function* deleteRange(host: GatewayHost, request: Static<typeof Deletion>): Step
     const [lastMs = 0, , summary] = job.read(job.series, { fromMs: edgeMs, toMs: hourMs + HOUR_MS })[0] ?? [];
     const startMs = startOf(lastMs, summary?.unitMs ?? 1);
     if (summary !== undefined && startMs < edgeMs)
-      throw invalid(
+      throw requestError(
         `Only a summary is left of the readings from ${iso(startMs)} to ${iso(startMs + summary.unitMs)}, and it cannot be divided. Begin or end the range at one of those times.`,
       );
   }
@@ -93,7 +93,8 @@ function* join(host: GatewayHost, request: Static<typeof Join>): Steps<EditOutco
   const old = rowOf(host, oldDevice);
   const oldSeries = seriesKey(oldDevice, oldMetric);
   mustHave(old, oldMetric);
-  if (oldSeries === job.series) throw invalid("The old and the new series are the same. Name two devices.");
+  if (oldSeries === job.series)
+    throw requestError("The old and the new series are the same. Name two devices.");
   const unit = agreedUnit(rowOf(host, device), metric, old.values[oldMetric]?.unit);
   const all = { device, metric, fromMs: 0, toMs: END_MS };
   const [hour] = host.history.rollup(host.state, { ...all, resolution: "hour", limit: 1 }).points;
@@ -117,9 +118,9 @@ function* importRows(host: GatewayHost, request: Static<typeof Import>): Steps<E
   const entries = rows.map((row): Entry => {
     const [timeMs = 0, value = 0, min = 0, max = 0, count = 0] = row;
     if (!Number.isInteger(timeMs) || timeMs < 0 || timeMs > END_MS)
-      throw invalid(`${timeMs} is not a time in whole milliseconds since 1970.`);
+      throw requestError(`${timeMs} is not a time in whole milliseconds since 1970.`);
     if (timeMs > nowMs)
-      throw invalid(`${iso(timeMs)} is in the future. Check the time zone, and the gateway's clock.`);
+      throw requestError(`${iso(timeMs)} is in the future. Check the time zone, and the gateway's clock.`);
     if (unitMs === 1 && row.length === 2) return [timeMs, value];
     if (
       unitMs === 1 ||
@@ -130,7 +131,7 @@ function* importRows(host: GatewayHost, request: Static<typeof Import>): Steps<E
       min > max ||
       !Number.isFinite(value * count)
     )
-      throw invalid(
+      throw requestError(
         `The row for ${iso(timeMs)} does not fit the resolution "${resolution}". A reading has a time and a value. A summary has the start of its minute or hour in UTC, a mean, a minimum, a maximum and a count.`,
       );
     // A summary does not say what its last reading was, but a counter's is its highest.
@@ -155,10 +156,11 @@ class Job {
   constructor(host: GatewayHost, target: Target) {
     const { appender, clock, history, projection, time } = host;
     if (!appender.format.isNewest())
-      throw invalid(
+      throw requestError(
         "A node of this site has a version that cannot change its history. Upgrade all nodes first.",
       );
-    if (!time.isSet) throw invalid("The gateway's clock is not set. Set it before you change the history.");
+    if (!time.isSet)
+      throw requestError("The gateway's clock is not set. Set it before you change the history.");
     if (projection.holes.progress !== undefined)
       throw new TardigradeError(
         "QUEUE_FULL",
@@ -234,7 +236,7 @@ function rowOf(host: GatewayHost, device: string): DeviceRow {
 function mustHave(row: DeviceRow, metric: string): void {
   if (Object.hasOwn(row.values, metric) || editsOf(row, metric) !== undefined) return;
   const names = Object.keys(row.values).slice(0, NAMED_MAX).join(", ");
-  throw invalid(
+  throw requestError(
     `${row.id} has no readings of "${metric.slice(0, 40)}". Its metrics are: ${names || "none"}.`,
   );
 }
@@ -242,12 +244,12 @@ function mustHave(row: DeviceRow, metric: string): void {
 /** Returns the unit for readings that are added to a metric, which may be a new one. */
 function agreedUnit({ id, values }: DeviceRow, metric: string, given = ""): string {
   if (metric in Object.prototype || /\p{Cc}/u.test(metric))
-    throw invalid(`${JSON.stringify(metric)} cannot be the name of a metric. Choose another.`);
+    throw requestError(`${JSON.stringify(metric)} cannot be the name of a metric. Choose another.`);
   const own = values[metric]?.unit;
   if (own === undefined && Object.keys(values).length >= METRICS_MAX)
-    throw invalid(`${id} has ${METRICS_MAX} metrics already. Use one of those.`);
+    throw requestError(`${id} has ${METRICS_MAX} metrics already. Use one of those.`);
   if (own && given && ucumOf(own) !== ucumOf(given))
-    throw invalid(
+    throw requestError(
       `${metric} of ${id} is in ${own}, but these readings are in ${given}. Convert them in a spreadsheet, and import that.`,
     );
   return own ?? ucumOf(given);

@@ -1,5 +1,5 @@
 /** The series that are forecast: the disk, batteries, flash, and any metric that somebody asks for. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import type { Timed } from "../../../insight/even-steps.ts";
 import type { ForecastQuery, Learning, Outlook } from "../../../model/service/insight.ts";
 import { duration } from "../../../model/wording/amounts.ts";
@@ -73,7 +73,7 @@ export class Forecasts {
 
   async forecast(query: ForecastQuery): Promise<Outlook> {
     if (query.above !== undefined && query.below !== undefined)
-      throw new TardigradeError("REQUEST_INVALID", "Give only one limit for a forecast: above or below.");
+      throw requestError("Give only one limit for a forecast: above or below.");
     return outlookOf(this.#question(query), this.#learning);
   }
 
@@ -86,8 +86,7 @@ export class Forecasts {
     if (points.length < ENOUGH) points = read("raw");
     const values = row(device)?.values ?? {};
     if (!Object.hasOwn(values, metric))
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `${device} has no metric "${metric.slice(0, 40)}"; it has ${Object.keys(values).join(", ") || "none"}.`,
       );
     return { part: `device:${device}`, metric, unit: values[metric]?.unit ?? "", points, ...limit };

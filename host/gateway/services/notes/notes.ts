@@ -1,5 +1,5 @@
 /** Checks and lists notes, and puts a period's report together. */
-import { invalid, TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import {
   NOTES_MAX,
@@ -87,12 +87,12 @@ class Notes implements NoteService {
     const row = this.#rowOf(device);
     const all = await this.#current(device);
     const before = all.get(id)?.content;
-    if (before !== undefined && version === 0) throw invalid("This note is saved already.");
+    if (before !== undefined && version === 0) throw requestError("This note is saved already.");
     if (before === undefined && contentsOf(all).length >= NOTES_MAX)
-      throw invalid(`${device} has ${NOTES_MAX} notes already. Remove old ones first.`);
+      throw requestError(`${device} has ${NOTES_MAX} notes already. Remove old ones first.`);
     const givenMs = input.fromMs ?? before?.fromMs;
     if (givenMs === undefined && !time.isSet)
-      throw invalid("The gateway's clock is not set, so give the note's time.");
+      throw requestError("The gateway's clock is not set, so give the note's time.");
     const fromMs = givenMs ?? Math.floor(clock.wallMs());
     const authors = before === undefined ? { by } : { by: before.by, changedBy: by };
     const note = checked({ ...input, ...authors, note: id, version: version + 1, fromMs }, row);
@@ -174,7 +174,7 @@ class Notes implements NoteService {
 
   async #write({ device, note }: OfNote, entry: Entry<Note>): Promise<void> {
     if (!(await this.#book.write(`note/${device}/${note}`, entry)))
-      throw invalid(
+      throw requestError(
         "Somebody else has changed or removed this note. Look at it again, and repeat your change.",
       );
   }
@@ -193,11 +193,11 @@ function checked(note: Note, { values }: DeviceRow): Note {
   const { text = "", fromMs, toMs, metric, value } = note;
   const isPeriod = note.isPeriod === true || toMs !== undefined;
   if ((metric === undefined) !== (value === undefined))
-    throw invalid("A reading by hand needs a metric and a value.");
-  if (metric === undefined && text.trim() === "") throw invalid("A note needs a text.");
+    throw requestError("A reading by hand needs a metric and a value.");
+  if (metric === undefined && text.trim() === "") throw requestError("A note needs a text.");
   if (metric !== undefined && isPeriod)
-    throw invalid("A reading by hand has one time, and cannot be a period.");
-  if (toMs !== undefined && toMs <= fromMs) throw invalid("A period must end after it begins.");
+    throw requestError("A reading by hand has one time, and cannot be a period.");
+  if (toMs !== undefined && toMs <= fromMs) throw requestError("A period must end after it begins.");
   if (metric === undefined) return isPeriod ? { ...note, isPeriod } : note;
   return { ...note, unit: ucumOf(note.unit ?? values[metric]?.unit ?? "") };
 }

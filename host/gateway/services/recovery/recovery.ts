@@ -7,7 +7,7 @@
  *   plugin    host/gateway/devices/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
  *   takeover  host/cluster/ownership          not before the box's lease has ended  always
  */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import type { RecoveryChange, RecoveryService, RecoveryView } from "../../../model/service/recovery.ts";
 import type { RecoveryLog } from "../../data/errors/recovery-log.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
@@ -44,14 +44,12 @@ export const recovery: Feature<keyof RecoveryService, { readonly supervisor: Rec
 async function setSwitch({ queries }: GatewayHost, log: RecoveryLog, change: RecoveryChange): Promise<void> {
   const { kind, target = "", enabled, by } = change;
   if (kind === "takeover")
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "Takeovers cannot be turned off, because the failed node's devices would have no owner. To undo a " +
         "takeover, restart that node.",
     );
   if (kind === "app" && target === "")
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "Name a device. A restarted app drives its outputs again, so app restarts must be turned on for each device separately.",
     );
   if (kind === "app") await queries.note(target, { [enabled ? "addTags" : "removeTags"]: [RESTART_TAG] });

@@ -1,6 +1,6 @@
 /** Puts a page of a report together, in the same way at a gateway and at a fleet server. */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { listInSteps, mapInSteps, type Steps } from "../../../core/steps.ts";
 import { nameOfZone } from "../../../core/time-zone.ts";
 import type { Clock } from "../../../io/seams.ts";
@@ -49,11 +49,10 @@ export function* reportPage(
   clock: ReportClock,
 ): Steps<ReportPage> {
   const { target, metric, above, below, after } = query;
-  const invalid = (message: string): Error => new TardigradeError("REQUEST_INVALID", message);
   if (above !== undefined && below !== undefined && above < below)
-    throw invalid(`Every value is above ${above} or below ${below}; swap the two limits.`);
+    throw requestError(`Every value is above ${above} or below ${below}; swap the two limits.`);
   if (subjects.length === 0 && after === undefined && (target ?? metric) !== undefined)
-    throw invalid(
+    throw requestError(
       `There are no readings${metric ? ` of "${metric}"` : ""}${target ? ` for "${target}"` : ""}. Give a device's id or tag:NAME, and a metric's name.`,
     );
   const series: ReportSeries[] = [];

@@ -1,5 +1,5 @@
 /** A rollout's policy as it comes from outside, checked; and its hours. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { DEFAULT_POLICY, type RolloutPolicy } from "../../../model/service/rollouts.ts";
 
 const WAVES_MAX = 10;
@@ -66,5 +66,5 @@ function isIn(value: unknown, low: number, high: number): boolean {
 }
 
 export function must(holds: boolean, otherwise: string): asserts holds {
-  if (!holds) throw new TardigradeError("REQUEST_INVALID", otherwise);
+  if (!holds) throw requestError(otherwise);
 }

@@ -1,5 +1,5 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { isOpen, type ReleaseTools, type RolloutService } from "../../../model/service/rollouts.ts";
 import type { Feature, GatewayHost } from "../../feature-api/feature.ts";
@@ -17,8 +17,7 @@ export const rollouts: Feature<keyof RolloutService, { readonly releases?: Relea
   let isClosed = false;
   const open = async (): Promise<OpenRollouts> => {
     if (tools === undefined || (host.ownership.isShared && shared === undefined))
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         "Rollouts need a gateway that is opened with the option `releases`, and also `transactions` if " +
           "several gateways share devices.",
       );

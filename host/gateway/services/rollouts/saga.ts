@@ -9,7 +9,7 @@
  *      └───────────┴──► reverting ◄┴──────────┘
  *                           └──► reverted
  */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { type RolloutAction, waveName } from "../../../model/service/rollouts.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 
@@ -73,10 +73,7 @@ export function steered(
   const { to, from, already, word } = ACTIONS[action];
   if (already.some((state) => state === rollout.state)) return rollout;
   if (!from.some((state) => state === rollout.state))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      `Rollout ${rollout.id} is ${rollout.state}, and cannot be ${word.toLowerCase()}.`,
-    );
+    throw requestError(`Rollout ${rollout.id} is ${rollout.state}, and cannot be ${word.toLowerCase()}.`);
   const reason = rollout.state === "reverted" ? rollout.reason : `${word} by ${by}.`;
   return {
     ...moved(rollout, to, nowMs),

@@ -1,5 +1,5 @@
 /** Sends a frame to a board, and waits for its answer. It stores nothing, and reads only the header. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import { deviceTopic } from "../../../../protocols/topic.ts";
 import {
   FRAME_MARK,
@@ -43,8 +43,7 @@ export const openWifiRelay: Serving<WifiRelay> = (host) => {
         `${device} is not an ESP32 or Pico W that runs Tardigrade, so it takes no settings from the gateway.`,
       );
     const frame = Uint8Array.of(FRAME_MARK, WIFI_ACTIONS.indexOf(action), ...decodeBase64(base64));
-    if (frame.length < HEADER_BYTES)
-      throw new TardigradeError("REQUEST_INVALID", "The frame is damaged. Use `tardi wifi change`.");
+    if (frame.length < HEADER_BYTES) throw requestError("The frame is damaged. Use `tardi wifi change`.");
     return new Promise((resolve) => {
       const end = (answer?: string): void => {
         cancel();

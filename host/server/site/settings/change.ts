@@ -1,6 +1,6 @@
 /** Changes the settings that all nodes of a site share, and waits until the nodes have tried them. */
 import { setTimeout as wait } from "node:timers/promises";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import type { KvClient } from "../../../cluster/client/kv-client.ts";
 import type { Coordination } from "../../../cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../../cluster/coordination/kv-coordination.ts";
@@ -42,8 +42,7 @@ async function withSite<T>(file: ConfigFile, work: (site: Site) => Promise<T>): 
   const membership = readMembership(file.data);
   const { config } = file.load(effective(latest(readVersions(file.data))));
   if (membership === undefined && config.cluster === undefined)
-    throw new TardigradeError(
-      "REQUEST_INVALID",
+    throw requestError(
       "This gateway is not part of a site with several nodes: leave out --site, or create such a site with `tardi cluster invite`.",
     );
   const kv =

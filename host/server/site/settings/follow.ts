@@ -5,7 +5,7 @@
  *   settings   in the store: all versions as JSON, replaced by compare-and-set
  */
 import { isDeepStrictEqual } from "node:util";
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Coordination, Entry } from "../../../cluster/coordination/coordination.ts";
 import { follow } from "../../../cluster/coordination/followed.ts";
 import { VALUE_BYTES_MAX } from "../../../cluster/kv/limits.ts";
@@ -130,8 +130,7 @@ function serialize(site: SiteVersions): Uint8Array {
     const value = utf8.encode(JSON.stringify({ ...site, versions }));
     if (value.length <= VALUE_BYTES_MAX && versions.length <= VERSIONS_MAX) return value;
     if (versions.length <= 1)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
+      throw requestError(
         `Site-wide settings can have at most ${VALUE_BYTES_MAX} bytes: set long lists on each node instead.`,
       );
     const current = siteInForce(site);

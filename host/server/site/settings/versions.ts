@@ -9,7 +9,7 @@
  * A box tries a version by way of its own settings (versions.ts), of which the site's are one layer.
  */
 
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { requestError } from "../../../../protocols/error.ts";
 import { FEATURE_SECTIONS } from "../../../config/feature-sections.ts";
 import { leavesOf, type Overrides, pathOfKey } from "../../../config/overrides.ts";
 import {
@@ -75,8 +75,7 @@ export function requireShared(key: string, value?: unknown): void {
   const own = OWN.find((one) => leaves.some((leaf) => meets(one, leaf)));
   if (own === undefined) return;
   const name = own.join(".");
-  throw new TardigradeError(
-    "REQUEST_INVALID",
+  throw requestError(
     own.length > path.length
       ? `${key} contains ${name}, which is specific to one node: set the other keys of ${key} one by one.`
       : `${key} is specific to one node, like all ports, files, folders and names: set it on that node, without --site.`,

@@ -1,5 +1,5 @@
 /** Carries out the requests that come down the uplink, with the role that the site has given it. */
-import { TardigradeError } from "../../../../../protocols/error.ts";
+import { requestError, TardigradeError } from "../../../../../protocols/error.ts";
 import { TICKET_MS } from "../../../../../protocols/uplink.ts";
 import { type Audit, audited, auditOf } from "../../../../access/audit.ts";
 import { reported } from "../../../../model/group-report.ts";
@@ -100,7 +100,7 @@ export class UplinkRequests {
   #ticketResponse(verb: string, transaction: unknown): Response {
     const message = `Nothing was done yet. To confirm the request, send it again within ${TICKET_MS / 1000} s, with the field "ticket" of this response.`;
     return {
-      ...errorResponse(transaction, new TardigradeError("REQUEST_INVALID", message)),
+      ...errorResponse(transaction, requestError(message)),
       ticket: this.#tickets.issue(verb),
       generation: this.#host.queries.fleetGeneration(),
     };
