@@ -311,3 +311,28 @@ test("strangers, former members and a closed mesh have no links", async () => {
   expect([to("b"), from.b, await dial("b")].map((link) => link.isClosed())).toEqual([true, true, true]);
   expect([isAcknowledged(), clock.waiting]).toEqual([true, []]);
 });
+
+test("retained messages are offered on each new connection, and sent when they are wanted", async () => {
+  const { clock, accept, to } = await open();
+  await accept(packetOf("kept", { qos: 0, retain: true }));
+  await settle();
+  expect(to("b").heard("retained").length).toBe(1);
+  to("b").cut();
+  await clock.pass(500);
+  await to("b").say(["alive", 2]);
+  expect(to("b").heard("have")).toMatchObject([["have", [["kept", expect.anything()]]]]);
+  await to("b").say(["want", ["kept"]]);
+  await settle();
+  expect(to("b").heard("retained")[0]?.[1].topic).toBe("kept");
+});
+
+test("the other brokers learn whether a publisher waits for its acknowledgement", async () => {
+  const { mesh, accept, to } = await open();
+  mesh.publish(packetOf("t"), undefined);
+  for (const isPatient of [true, false]) await accept(packetOf("t"), { isPatient });
+  expect(
+    to("b")
+      .heard("publish")
+      .map(([, , , { isPatient }]) => isPatient),
+  ).toEqual([true, true, false]);
+});

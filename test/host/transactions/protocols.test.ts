@@ -332,6 +332,7 @@ test.each([
   ["vote commit", "committed forgotten"],
   ["prepare", "prepared prepared"],
   ["inquire", "aborted aborted"],
+  ["inquire abort", "aborted forgotten"],
 ])(
   "after %s, a record is kept for keepMs beyond its deadline, and longer unless the coordinator has told it",
   async (names, states) => {
@@ -381,4 +382,16 @@ test("a service parks a saga that it cannot pass on, resumes it, and commits whe
   await service.handle({ type: "return", ...ADDRESS, decision: "committed" });
   await clock.pass(0);
   expect([called(), await service.unfinished()]).toEqual(["prepare commit", []]);
+});
+
+test.each([
+  [new Error("away"), "committed"],
+  [new TardigradeError("DISK_FULL", ""), "committed"],
+  [new TardigradeError("DISK_IO", ""), "DISK_IO"],
+])("a store that fails once with %s leaves a saga as %s", async (error, expected) => {
+  const { clock, coordinator, options } = coordinated();
+  vi.spyOn(options.store, "swap").mockRejectedValueOnce(error);
+  const outcome = track(coordinator.saga(stepsOf("a")).then(({ state }) => state));
+  await clock.pass(50);
+  expect(outcome()).toBe(expected);
 });

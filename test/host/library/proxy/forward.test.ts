@@ -341,3 +341,12 @@ test("a request keeps its services open across a reload, and no longer", async (
   for (const call of calls) await call.answer(200);
   expect(closes.map(({ mock }) => mock.calls.length)).toEqual([1, 1, 1]);
 });
+
+test.each([
+  ["", "has no urls"],
+  ["a", "keeps failing"],
+])("a service at %j without an instance to ask says that it %s", async (hosts, words) => {
+  const { parts, service } = open(hosts);
+  service.take = () => undefined;
+  expect((await forward(parts, service, playedExchange().exchange))?.message).toContain(words);
+});
