@@ -59,6 +59,9 @@ class ExternalBroker implements ExternalBrokerLink {
     this.#options.meter.count("tardigrade_broker_dropped_total"),
   );
   readonly #stateListeners = new Set<(up: boolean) => void>();
+  /** The filters that the broker should have for this client. */
+  readonly #filters = new Map<string, { readonly qos: 0 | 1 }>();
+  #hasConnected = false;
   #up = false;
   #inFlight = 0;
   #reportedProblem = "";
@@ -91,6 +94,11 @@ class ExternalBroker implements ExternalBrokerLink {
     if (options.backoff !== undefined) reconnectWithBackoff(this.#client, options.backoff);
     this.#client.on("connect", ({ sessionPresent }) => {
       this.#reportedProblem = "";
+      // mqtt.js subscribes again only to a new session. But an attempt that has timed out, or was cut before it
+      // subscribed, leaves a session without filters, in which the gateway would be deaf for ever.
+      if (sessionPresent && this.#hasConnected && this.#filters.size > 0)
+        this.#client.subscribe(Object.assign(Object.fromEntries(this.#filters), { resubscribe: true }));
+      this.#hasConnected = true;
       this.#setUp(true);
       this.#mark(sessionPresent);
     });
@@ -162,6 +170,7 @@ class ExternalBroker implements ExternalBrokerLink {
     // A second subscription replaces the first at the broker, so it must not lower a lasting one's QoS.
     const qos = isRepeated || (isTemporary && sharing().every((other) => other.isTemporary)) ? 0 : 1;
     this.#subscriptions.add(subscription);
+    if (isTemporary || this.#filters.get(filter)?.qos !== 1) this.#filters.set(filter, { qos });
     // The answer comes when the broker is reached, which may be much later than the gateway's start.
     // With `resubscribe`, mqtt.js sends a filter that it has sent before.
     const wanted = isTemporary
@@ -173,7 +182,9 @@ class ExternalBroker implements ExternalBrokerLink {
     });
     return () => {
       const wasOpen = this.#subscriptions.delete(subscription);
-      if (wasOpen && isTemporary && sharing().length === 0) this.#client.unsubscribe(filter, () => {});
+      if (!wasOpen || !isTemporary || sharing().length > 0) return;
+      this.#filters.delete(filter);
+      this.#client.unsubscribe(filter, () => {});
     };
   }
 

@@ -2,12 +2,14 @@
  * What the gateway's log says of a broker that does not let it in: whoever is called at night reads it first.
  */
 import { Socket } from "node:net";
+import { connectAsync } from "mqtt";
 import { expect, test, vi } from "vitest";
 import { ANONYMOUS } from "../../../host/access/principal.ts";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
 import { topicRules } from "../../../host/server/access/acl.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
+import { openTcpProxy } from "../../support/tcp-proxy.ts";
 import { until } from "../../support/until.ts";
 
 test("a refused password and a broker that is away are told once each, with what to change", async () => {
@@ -69,6 +71,42 @@ test("a small packet does not wait until the one before is confirmed", async () 
   } finally {
     spy.mockRestore();
     await client.close();
+    await server.close();
+  }
+});
+
+test("the gateway subscribes again to a session that the broker has kept without its filters", async () => {
+  const quiet = { meter: new RecordingMeter(), logger: quietLogger };
+  const rules = { port: 0, rules: topicRules("lab"), authenticate: () => ANONYMOUS };
+  const server = await openEmbeddedBroker({ ...rules, ...quiet });
+  const link = await openTcpProxy(server.port);
+  const clientId = "the-gateway";
+  const client = openExternalBroker({
+    url: `mqtt://127.0.0.1:${link.port}`,
+    clientId,
+    backoff: () => 5,
+    ...quiet,
+  });
+  const heard: string[] = [];
+  const hears = (text: string) =>
+    until(`it hears "${text}"`, () => {
+      client.publish("tele/plug/STATE", text);
+      return heard.includes(text);
+    });
+  try {
+    await client.subscribe("tele/#", ({ payload }) => heard.push(new TextDecoder().decode(payload)));
+    await hears("before");
+    link.hold();
+    link.cut();
+    // The broker loses the session, and an attempt that gets no further than CONNECT makes a new one.
+    for (const clean of [true, false])
+      await (await connectAsync(`mqtt://127.0.0.1:${server.port}`, { clientId, clean })).endAsync();
+    link.release();
+    await hears("after");
+    expect(heard.at(-1)).toBe("after");
+  } finally {
+    await client.close();
+    await link.end();
     await server.close();
   }
 });
