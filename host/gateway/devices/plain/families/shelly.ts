@@ -43,8 +43,14 @@ export function shelly(layouts: readonly string[]): Decoder {
       // Only the later generations have components, such as `switch:0`.
       if (!fields.some((field) => field.includes(":")))
         return [{ topic: `shellies/${name}/command`, payload: "update" }];
-      const base = switchTopic === undefined ? name : baseOf({ topic: switchTopic });
-      return [{ topic: `${base}/command`, payload: "status_update" }];
+      const bases = switchTopic
+        ? [baseOf({ topic: switchTopic })]
+        : layouts.map((layout) => layout.replace("{device}", () => name)).filter((one) => !/[+#]/.test(one));
+      // Each component is asked, because the whole device would answer on a topic that no decoder reads.
+      const parts = [...new Set(fields.map((field) => field.split(".")[0]))];
+      return bases.flatMap((base) =>
+        parts.map((part) => ({ topic: `${base}/command/${part}`, payload: "status_update" })),
+      );
     },
     learn: (topic, payload) => {
       const name = /(?:^|\/)([^/]+)\/events\/rpc$/.exec(topic)?.[1];

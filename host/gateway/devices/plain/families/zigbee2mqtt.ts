@@ -81,6 +81,8 @@ class Bridge implements Decoder {
   #devices = new Map<string, Listed>();
   /** By cause, the times between which the bridge sends its cache. */
   readonly #cacheTimes = new Map<object, { readonly fromMs: number; readonly toMs: number }>();
+  /** The bridge is not asked for its cache again until this time. */
+  #cacheAwaitedMs = 0;
 
   constructor(options: BridgeOptions) {
     this.#options = options;
@@ -149,8 +151,8 @@ class Bridge implements Decoder {
     if (asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
     if (asked.length > 0)
       return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
-    if (fields.length === 0 || this.#nowMs() < (this.#cacheTimes.get(CACHE_AFTER_BIRTH)?.toMs ?? 0))
-      return [];
+    if (fields.length === 0 || this.#nowMs() < this.#cacheAwaitedMs) return [];
+    this.#cacheAwaitedMs = this.#nowMs() + CACHE_AFTER_BIRTH.toMs;
     this.#started("online", {}, CACHE_AFTER_BIRTH);
     return statusTopics.slice(0, 1).map((topic) => ({ topic, payload: "online" }));
   }
@@ -177,6 +179,8 @@ class Bridge implements Decoder {
   #bridgeState(payload: Json, options: DecodeOptions): void {
     const state = isRecord(payload) ? payload.state : payload;
     this.#started(state, options, CACHE_AFTER_START);
+    // A bridge that has just connected has not heard an earlier request for its cache.
+    if (state === "online") this.#cacheAwaitedMs = 0;
     if (state === "offline" || state === "online")
       this.#context?.bridgeChanged(FAMILY, state === "online", this.#options.isOwn);
   }
