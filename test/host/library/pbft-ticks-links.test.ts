@@ -1,4 +1,4 @@
-/** The small parts of PBFT: the log's time, kept replies, a client's links, and the driver's view of a replica. */
+/** The small parts of PBFT: the log's time, kept replies, a client's links, and the driven replica. */
 import { expect, test, vi } from "vitest";
 import type { KvChannel } from "../../../host/cluster/client/channel.ts";
 import { encodeResponse } from "../../../host/cluster/service/protocol.ts";

@@ -1,4 +1,4 @@
-/** Coordinators, participants and choreographed services, each against partners whose replies the test writes. */
+/** Coordinators, participants and choreographed services, against partners that the test plays. */
 import { expect, test, vi } from "vitest";
 import { SagaService } from "../../../host/library/transactions/choreography.ts";
 import { Coordinator } from "../../../host/transactions/coordinator.ts";
