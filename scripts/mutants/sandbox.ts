@@ -1,6 +1,6 @@
 /**
  * A copy of the repository in build/mutants, which holds one mutant at a time. The working files are only read.
- * Each run copies them anew, but to the same paths, so the compile caches stay valid.
+ * Each run copies them again, but to the same paths, so the compile caches stay valid.
  */
 import { execFileSync } from "node:child_process";
 import {

@@ -259,7 +259,7 @@ async function storeAndSend(
     if ((offset === undefined && earlierOffset < 0) || (isSafe && host.log.state === "full"))
       throw new TardigradeError(
         "DISK_FULL",
-        `The change is being sent to ${device.id}, but the gateway cannot store it yet. It is lost if the gateway restarts before its disk has room.`,
+        `The change is being sent to ${device.id}, but the gateway cannot write it to its log yet. Free some space on its disk.`,
       );
     await host.appender.durable(Math.max(offset ?? -1, earlierOffset));
   } finally {
