@@ -188,8 +188,8 @@ export const gaps: Feature = async (host) => {
       present.heard(device, entriesOf(entries), true);
       arrived(device);
     },
-    observed: (device, { states }) => {
-      present.heard(device, states);
+    observed: (device, { states, isWhole }) => {
+      present.heard(device, states, isWhole);
       arrived(device);
     },
     measured: (device, metric, value) => {

@@ -3,6 +3,8 @@ import type { Value } from "../../../protocols/messages.generated.ts";
 
 export interface Observation {
   readonly states: Readonly<Record<string, Value>>;
+  /** The device has no other states. */
+  readonly isWhole?: boolean;
   /** How long ago the device started, if the message says so. */
   readonly uptimeMs?: number | undefined;
   /** Asks a polled device again. A change at such a device may be as old as the answer before. */

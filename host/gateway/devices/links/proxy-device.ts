@@ -300,7 +300,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   report(entries: Readonly<Record<string, Value>>, readOnly: readonly string[] = [], isOld = false): void {
-    if (this.#options.handlers.onWrite === undefined && !isOld) this.observed({ states: entries });
+    if (this.#options.handlers.onWrite === undefined && !isOld)
+      this.observed({ states: entries, isWhole: true });
     this.#isReportOld = isOld;
     this.readOnly = readOnly;
     this.#reported = { ...entries };

@@ -155,7 +155,7 @@ export class ModbusDevice {
     // A state that could not be read must not keep its old value.
     const read = new Set(this.#unverified.size === 0 ? values.map(({ register }) => register.name) : []);
     for (const name of this.#states.keys()) if (!read.has(name)) this.#states.delete(name);
-    if (this.#unverified.size === 0) this.#observe(values);
+    this.#observe(this.#unverified.size === 0 ? values : [], true);
     this.#report();
     this.#alert("modbus", undefined);
     this.#alert("modbus-map", mismatch && { code: "MODBUS_MAP", message: mismatch });
@@ -197,12 +197,12 @@ export class ModbusDevice {
     if (isState(register)) this.#states.set(name, value);
   }
 
-  #observe(values: readonly Pick<Poll["values"][number], "register" | "value">[]): void {
+  #observe(values: readonly Pick<Poll["values"][number], "register" | "value">[], isWhole = false): void {
     const states: Record<string, Value> = {};
     for (const { register, value } of values)
       if (value !== undefined && isState(register) && !this.#setter.isWriting(register))
         states[register.name] = value;
-    this.#port.observed?.({ states, pollNow: () => this.#pollNow() });
+    this.#port.observed?.({ states, isWhole, pollNow: () => this.#pollNow() });
   }
 
   #report(): void {
