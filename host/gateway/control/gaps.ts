@@ -188,7 +188,8 @@ export const gaps: Feature = async (host) => {
       present.heard(device, entriesOf(entries), true);
       arrived(device);
     },
-    observed: (device, { states, isWhole }) => {
+    observed: (device, { states, isWhole, late }) => {
+      if (late !== undefined) present.overtaken(device, late);
       present.heard(device, states, isWhole);
       arrived(device);
     },

@@ -3,6 +3,8 @@ import type { Value } from "../../../protocols/messages.generated.ts";
 
 export interface Observation {
   readonly states: Readonly<Record<string, Value>>;
+  /** These states are the newest that are known, but the device has sent them some time ago. */
+  readonly late?: Readonly<Record<string, Value>> | undefined;
   /** The device has no other states. */
   readonly isWhole?: boolean;
   /** How long ago the device started, if the message says so. */

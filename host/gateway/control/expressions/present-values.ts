@@ -22,6 +22,9 @@ import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { SeriesName } from "./stored-samples.ts";
 
+/** A stored reading whose time is at most so much later than that of a heard one may be the same. */
+const ECHO_MS = 100;
+
 interface Reading {
   readonly value: number;
   /** When it was measured, by passedMs(). */
@@ -90,6 +93,15 @@ export class PresentValues {
     }
   }
 
+  /** Takes states that are newer than the table's, but too late to be good. Those that differ come from the row. */
+  overtaken(device: string, states: Readonly<Record<string, Value>>): void {
+    const { good, held } = this.#open(device);
+    for (const [name, value] of Object.entries(states)) {
+      if (good.get(name) !== value) good.delete(name);
+      if (held?.get(name)?.[0] !== value) held?.delete(name);
+    }
+  }
+
   /** Takes a reading. One without an age has just arrived. */
   measured(device: string, metric: string, value: number, ageMs?: number): void {
     const present = this.#open(device);
@@ -109,14 +121,16 @@ export class PresentValues {
     if (one.type === "history") present?.readings?.delete(one.metric);
     if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
     // Another node hears the device now, or the device has sent changes that this node has missed.
-    if (one.type === "reported" && present && (one.isBacklog || (!isOwn && !ownership.serves(id))))
+    if (one.type === "reported" && present && !isOwn && (one.isBacklog || !ownership.serves(id)))
       for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
     if (one.type !== "readings" || !isRead) return;
     for (const { metric, value, timeMs } of one.readings) {
       const known = present?.readings?.get(metric);
       const ageMs = Math.max(clock.wallMs() - timeMs, 0);
-      const isOlder = one.isBacklog && known !== undefined && passedMs(clock) - known.atMs < ageMs;
-      const isEcho = isOwn && known?.isHeard;
+      const newerMs = known === undefined ? Number.POSITIVE_INFINITY : passedMs(clock) - known.atMs - ageMs;
+      const isOlder = one.isBacklog && newerMs < 0;
+      // A late message is stored without having been heard.
+      const isEcho = isOwn && known?.isHeard && newerMs < ECHO_MS;
       if (!isOld(ageMs, one.isBacklog) && !isOlder && !isEcho) this.measured(id, metric, value, ageMs);
     }
   }

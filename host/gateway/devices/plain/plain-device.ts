@@ -324,8 +324,10 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     timeMs: number,
     live?: Freshness,
     storeAt?: Delivery["storeAt"],
+    isRetained = false,
   ): void {
     let fresh: Record<string, Value> | undefined;
+    let late: Record<string, Value> | undefined;
     let hasRestarted = false;
     const [taken, leftOut] = [[] as string[], [] as string[]];
     const nowMs = this.#host.clock.wallMs();
@@ -345,6 +347,9 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       if (isFresh || (live && cached && this.#controller?.isAnswer(name, state.value))) {
         fresh ??= {};
         fresh[name] = state.value;
+      } else if (!isRetained) {
+        late ??= {};
+        late[name] = state.value;
       }
       // A default may be months old. Only a change to it shows a restart.
       if (state.isDefault && this.states[name] === !state.value) hasRestarted = true;
@@ -356,6 +361,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     if (storeAt !== "elsewhere") this.#leftOut(leftOut);
     const isNow = live === "fresh" && !isOld(nowMs - timeMs);
     this.#observe(fresh, isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined);
+    if (late !== undefined) this.port.observed?.({ states: {}, late });
     if (states.length === 0) return;
     const wasOld = this.#isOld;
     this.#isOld = isOld(nowMs - timeMs);

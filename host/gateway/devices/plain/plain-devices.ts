@@ -217,7 +217,7 @@ export class PlainDevices {
         device.port.setTrace?.(undefined);
       }
       if (takesStates && statesMs !== undefined)
-        device.report(decoded, statesMs, isAttended ? live : undefined, statesAt);
+        device.report(decoded, statesMs, isAttended ? live : undefined, statesAt, retain);
     });
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });

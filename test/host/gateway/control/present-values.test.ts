@@ -1,7 +1,9 @@
 /** The table of present values must not keep a value that something later has replaced. */
 import { expect, test } from "vitest";
-import { AutomatedSite } from "../../../support/automations/site.ts";
+import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
+import { AutomatedSite, worldOfTest } from "../../../support/automations/site.ts";
 import { PLUG, rig } from "../../../support/outputs/plug-rig.ts";
+import { addBridge } from "../../../support/outputs/zigbee-bridge.ts";
 
 const PUMP = { device: PLUG, state: "power" };
 const COLD = {
@@ -38,5 +40,52 @@ test("a Modbus state that can no longer be read is unknown", async () => {
   expect(pump.isOn).toBe(true);
   bits = [];
   await site.pass(90);
+  expect(pump.isOn).toBe(false);
+});
+
+test.each([
+  ["state", "water_leak", { water_leak: true }],
+  ["reading", "temperature > 50", { temperature: 80 }],
+])("a %s that another node has delayed engages an interlock", async (_, condition, values) => {
+  const world = worldOfTest();
+  let isLate = false;
+  const site = new SimulatedSite(world, {
+    set: {
+      "plain.families": ["tasmota", "zigbee2mqtt"],
+      interlocks: [{ ...PUMP, name: "stop", while: `device("zigbee2mqtt-floor").${condition}` }],
+    },
+    adjust: (options) => {
+      const subscribe = options.broker.subscribe.bind(options.broker);
+      options.broker.subscribe = (filter, handler, ...rest) =>
+        subscribe(filter, (delivery) => handler({ ...delivery, isLate }), ...rest);
+      return options;
+    },
+  });
+  const pump = site.addTasmotaPlug("plug", { startsOn: true });
+  const bridge = site.addMqttDevice("bridge", {});
+  await site.open();
+  const say = (more = {}) => {
+    bridge.publish("zigbee2mqtt/floor", { water_leak: false, temperature: 20, ...more });
+    return world.pass("5s");
+  };
+  for (let count = 0; count < 4; count += 1) await say();
+  expect(pump.isOn).toBe(true);
+  isLate = true;
+  await say(values);
+  expect(pump.isOn).toBe(false);
+});
+
+test("a contact that bounces behind a bridge with a slow clock keeps its interlock", async () => {
+  const flood = { ...PUMP, name: "flood", while: 'device("zigbee2mqtt-floor").water_leak' };
+  const site = new AutomatedSite({ interlocks: [{ ...flood, ifUnknown: "release" }] });
+  const pump = site.addTasmotaPlug("plug", { startsOn: true });
+  const bridge = addBridge(site, { clockOffMs: -90_000 });
+  await site.open();
+  for (const burst of [[false], [false], [true, false, true]]) {
+    for (const water_leak of burst) bridge.report("floor", { water_leak });
+    await site.pass(5);
+  }
+  expect(pump.isOn).toBe(false);
+  await site.pass(60);
   expect(pump.isOn).toBe(false);
 });
