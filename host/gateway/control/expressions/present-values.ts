@@ -121,8 +121,10 @@ export class PresentValues {
     if (one.type === "history") present?.readings?.delete(one.metric);
     if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
     // Another node hears the device now, or the device has sent changes that this node has missed.
-    if (one.type === "reported" && present && !isOwn && (one.isBacklog || !ownership.serves(id)))
+    if (one.type === "reported" && present && !isOwn && (one.isBacklog || !ownership.serves(id))) {
       for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
+      present.held = undefined;
+    }
     if (one.type !== "readings" || !isRead) return;
     for (const { metric, value, timeMs } of one.readings) {
       const known = present?.readings?.get(metric);

@@ -1,5 +1,8 @@
 /** The table of present values must not keep a value that something later has replaced. */
 import { expect, test } from "vitest";
+import { PresentValues } from "../../../../host/gateway/control/expressions/present-values.ts";
+import type { Applied } from "../../../../host/gateway/data/state/apply-message.ts";
+import type { DeviceRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
 import { AutomatedSite, worldOfTest } from "../../../support/automations/site.ts";
 import { PLUG, rig } from "../../../support/outputs/plug-rig.ts";
@@ -88,4 +91,17 @@ test("a contact that bounces behind a bridge with a slow clock keeps its interlo
   expect(pump.isOn).toBe(false);
   await site.pass(60);
   expect(pump.isOn).toBe(false);
+});
+
+test("a state that was unstored at a handover ends with the new owner's report", () => {
+  const row = { id: "floor", reported: { entries: { wet: true } } } as unknown as DeviceRow;
+  const present = new PresentValues({ row: () => row, ownership: { serves: () => false } } as never);
+  present.heard("floor", { wet: false });
+  present.lostSight("floor");
+  const seen = [false, true].map((wet) => {
+    row.reported = { version: 0, entries: { wet } };
+    present.stored({ type: "reported", row, entries: { wet } } as unknown as Applied, false, true);
+    return present.read({ row, subject: "state", name: "wet" }, 0);
+  });
+  expect(seen).toEqual([false, true]);
 });
