@@ -149,6 +149,8 @@ export class Gaps {
         host.ownership.serves(device) &&
         !sources.present.isGood(device, series.name) &&
         !isVariable(series.row.reported, series.name) &&
+        // A computed state is worked out again after a gap, and is reported only if it changes.
+        series.row.app !== VIRTUAL_APP &&
         !series.row.isOutOfService,
     );
     const byDevice = Map.groupBy(unconfirmed, ([, { device }]) => device);

@@ -105,3 +105,11 @@ test("a state that was unstored at a handover ends with the new owner's report",
   });
   expect(seen).toEqual([false, true]);
 });
+
+test("a computed state needs no confirmation after a restart", async () => {
+  const { site, heat } = await rig(COLD);
+  await heat(10, 15);
+  site.inject("crash", { at: site.node, for: "2s" });
+  for (let step = 0; step < 9; step += 1) await heat(10, 15);
+  expect(site.openAlerts()).toEqual([]);
+});
