@@ -144,7 +144,7 @@ export class Reserve {
     this.#text = text;
   }
 
-  /** The space is taken at the first decision, so a gateway that controls nothing needs none. */
+  /** A gateway that controls nothing needs no space. */
   async #prepare(): Promise<DiskFile> {
     const { disk } = this.#sources.host;
     this.#file ??= await disk.open(CONTROL_RESERVE, { create: true });

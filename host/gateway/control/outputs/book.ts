@@ -22,7 +22,7 @@ export class Book {
   /** It is called when an output gets a doubt. */
   onDoubt: () => void = () => undefined;
   onChange: () => void = () => undefined;
-  /** An output has changed since the start. */
+  /** Something has looked after an output since the start, even if it has changed nothing. */
   isUsed = false;
   readonly #host: GatewayHost;
   readonly #pages = new Map<string, Page>();
@@ -47,6 +47,7 @@ export class Book {
   }
 
   change(device: string, state: string, edit: (output: Output, nowMs: number) => Output): Output {
+    this.isUsed = true;
     const outputs = this.all(device);
     const before = outputIn(outputs, state);
     const after = edit(before, Math.floor(this.#host.clock.wallMs()));
@@ -62,7 +63,6 @@ export class Book {
       unwritten: mergeOutputs(this.#pages.get(device)?.unwritten, { [state]: changed }),
       offset: -1,
     });
-    this.isUsed = true;
     this.onChange();
     if (changed.doubt?.reason !== undefined) this.onDoubt();
     return after;

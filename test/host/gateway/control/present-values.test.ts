@@ -5,7 +5,7 @@ import type { Applied } from "../../../../host/gateway/data/state/apply-message.
 import type { DeviceRow } from "../../../../host/gateway/data/state/device-row.ts";
 import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
 import { AutomatedSite, worldOfTest } from "../../../support/automations/site.ts";
-import { PLUG, rig } from "../../../support/outputs/plug-rig.ts";
+import { LEAK, PLUG, rig } from "../../../support/outputs/plug-rig.ts";
 import { addBridge } from "../../../support/outputs/zigbee-bridge.ts";
 
 const PUMP = { device: PLUG, state: "power" };
@@ -112,4 +112,9 @@ test("a computed state needs no confirmation after a restart", async () => {
   site.inject("crash", { at: site.node, for: "2s" });
   for (let step = 0; step < 9; step += 1) await heat(10, 15);
   expect(site.openAlerts()).toEqual([]);
+});
+
+test("the reserve exists before an interlock's first decision", async () => {
+  const { site } = await rig({ interlocks: [LEAK] });
+  expect(await site.settle(site.node.storage.disk.list("."))).toContain("control-reserve");
 });
