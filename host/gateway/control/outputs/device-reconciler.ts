@@ -21,7 +21,7 @@ import {
 } from "../../../model/arbiter/arbiter.ts";
 import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
 import { reportError } from "../../../model/ports.ts";
-import { isEqualAnswer } from "../../../model/value-answers.ts";
+import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
 import { passedMs } from "../../../model/wall-clock.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
 import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
@@ -255,7 +255,7 @@ export class DeviceReconciler {
       if (uptimeMs !== undefined) {
         const output = this.change(state, (one) => this.deliveryOf(state).started(one, uptimeMs, this.now));
         if (output.seen?.value === undefined && before[state]?.seen?.value !== undefined)
-          this.#relayOf(state)?.mayHaveStopped(passedMs(this.#parts.host.clock));
+          this.#relayOf(state)?.mayBe(false, passedMs(this.#parts.host.clock));
       }
       if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
     }
@@ -348,13 +348,17 @@ export class DeviceReconciler {
       this.unstored.size > 0 && host.appender.accepts && !all.some(({ value }) => isOff(value)) ? [] : all;
     if (isFinal) this.#removeReplaced(now);
     const isComplete = isFinal && this.unstored.size === 0;
+    const sends = unsent.map(({ delivery }) => delivery.sends);
     const sendMs =
       now.boot === undefined
         ? this.#adapter.send(unsent, isComplete, now)
         : this.#board.send(row, unsent, isComplete, now);
-    for (const { state, value, dueMs } of unsent)
-      if (isOff(value) && dueMs <= now.monotonicMs)
-        this.#relayOf(state)?.mayHaveStopped(passedMs(host.clock));
+    for (const [at, { state, value, delivery }] of unsent.entries())
+      if (delivery.sends > (sends[at] as number))
+        this.#relayOf(state)?.mayBe(
+          value === this.#parts.minimumsOf(this.id, state)?.on,
+          passedMs(host.clock),
+        );
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
     const isCalm = [...this.#deliveries.values()].every(
@@ -417,7 +421,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     const delivery = this.deliveryOf(state);
     this.#postponed.delete(state);
-    this.#relayOf(state)?.reported(report.value, passedMs(host.clock));
+    this.#relayOf(state)?.reported(this.#runs(state, report.value), passedMs(host.clock));
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
@@ -482,9 +486,18 @@ export class DeviceReconciler {
       const ageMs = last && earlier ? Math.max(host.clock.wallMs() - last.timeMs, 0) : NEVER;
       const value = this.reported(state);
       const atMs = passedMs(host.clock) - (last === undefined || last.value === value ? ageMs : 0);
-      this.#relays.set(state, new RelayChanges(value === undefined ? undefined : { value, atMs }));
+      this.#relays.set(
+        state,
+        new RelayChanges(value === undefined ? undefined : { isOn: this.#runs(state, value), atMs }),
+      );
     }
     return this.#relays.get(state);
+  }
+
+  /** Returns whether a reported value shows that a machine with minimum times runs. */
+  #runs(state: string, value: Value | undefined): boolean {
+    const { on = true } = this.#parts.minimumsOf(this.id, state) ?? {};
+    return isNearAnswer(on, value, this.#parts.host.meanings.ofState(this.row, state).accepts);
   }
 
   #forgetPast(): void {

@@ -62,3 +62,43 @@ test("the command set is refused while the machine rests", async () => {
   await expect(site.settle(start)).rejects.toThrow("its minimum off time holds power for another 5 min");
   await staysFor(298);
 });
+
+test("a relay that does not open is tried again at once, and is named", async () => {
+  const { plug, heat, alerts } = await running();
+  const obey = plug.switch.bind(plug);
+  plug.switch = () => obey(true);
+  await heat(25, 110);
+  expect(alerts()).toEqual([expect.stringContaining("OUTPUT_DIFFERS")]);
+  plug.switch = obey;
+  expect(await heat(25, 31)).toBe(false);
+});
+
+test("a start whose report is lost gets its minimum on time", async () => {
+  const { plug, heat } = await running();
+  await heat(25, 310);
+  const { publish } = plug;
+  plug.publish = () => true;
+  expect(await heat(10)).toBe(true);
+  expect(await heat(25, 100)).toBe(true);
+  plug.publish = publish;
+  expect(await heat(25, 30)).toBe(false);
+});
+
+test("a level that the device rounds gets its minimum on time", async () => {
+  const entry = { ...HEATING, device: "fan", state: "level", value: 50.4, otherwise: 0, minOnSeconds: 120 };
+  const { site, heat } = await rig({ outputs: [entry] });
+  const fan = site.board("fan");
+  let level = 0;
+  Object.defineProperty(fan.reported, "level", {
+    enumerable: true,
+    get: () => level,
+    set: (value: number) => (level = Math.round(value)),
+  });
+  await heat(25, 20);
+  await heat(10, 10);
+  expect(level).toBe(50);
+  await heat(25, 100);
+  expect(level).toBe(50);
+  await heat(25, 20);
+  expect(level).toBe(0);
+});
