@@ -23,7 +23,7 @@ export function pausesOf(
   edit: (names: Set<string>) => void = () => undefined,
 ): Pauses {
   const entries: readonly string[] = JSON.parse(text ?? "[]");
-  const stored = entries.find((entry) => entry.startsWith(TARGETS));
+  const stored = entries.find((entry) => entry.startsWith(`${TARGETS}[`));
   const before = new Map<string, string[]>(JSON.parse(stored?.slice(TARGETS.length) ?? "[]"));
   const now = new Map(automations.map((one) => [one.name, targetsOf(one)]));
   const names = new Set(entries.filter((entry) => entry !== stored));

@@ -50,3 +50,9 @@ test("a renamed automation starts no pump, also after a restart, until it is res
   await wet(true, 5);
   expect(plug.isOn).toBe(true);
 });
+
+test("an automation whose name begins with the word targets can be paused", () => {
+  const automations = [{ name: "targets reached", device: "pump", steps: [] }];
+  const { text } = pausesOf('["targets reached"]', automations);
+  expect([...pausesOf(text, automations).names]).toEqual(["targets reached"]);
+});
