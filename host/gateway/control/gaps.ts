@@ -36,13 +36,15 @@ interface Gap {
 }
 
 export class Gaps {
-  /** Returns the states that switch outputs directly, each with the interlock or the condition that reads it. */
+  /** Returns the values that switch outputs directly, each with the interlock or the condition that reads it. */
   inputs: () => Iterable<readonly [by: string, source: Source]> = () => [];
   readonly #parts: AlertParts;
   readonly #reconciler: Reconciler;
   /** The last gap of all devices, and the later ones of single devices. */
   #allMs: number;
   readonly #gaps = new Map<string, Gap>();
+  /** The devices that the present round of questions has not reached yet. */
+  #round: string[] = [];
   #stopAsking: Dispose | undefined;
 
   constructor(parts: AlertParts, reconciler: Reconciler) {
@@ -116,35 +118,31 @@ export class Gaps {
 
   /** Returns whether it has asked a device. Those that switch outputs directly come first. */
   #askNext(): boolean {
-    const { host, sources } = this.#parts;
-    const nowMs = host.clock.monotonicMs();
-    const urgent = Array.from(this.inputs(), ([, { device }]) => device);
-    for (const device of new Set([
-      ...urgent,
-      ...this.#reconciler.devices.keys(),
-      ...sources.devices.keys(),
-    ])) {
-      const gap = this.#gaps.get(device) ?? { endedMs: this.#allMs, asks: 0 };
-      const isDue = nowMs - gap.endedMs >= (ASKED_AFTER_MS[gap.asks] ?? Number.POSITIVE_INFINITY);
-      if (!isDue || host.row(device)?.model === undefined) continue;
-      const states = this.#unconfirmedOf(device);
-      gap.asks =
-        states.length === 0
-          ? ASKED_AFTER_MS.length
-          : ASKED_AFTER_MS.filter((ms) => ms <= nowMs - gap.endedMs).length;
-      this.#gaps.set(device, gap);
-      if (states.length === 0) continue;
-      host.ask(device, states);
-      return true;
-    }
+    for (const [, { device }] of this.inputs()) if (this.#askIfDue(device)) return true;
+    if (this.#round.length === 0)
+      this.#round = [...this.#parts.sources.devices.keys(), ...this.#reconciler.devices.keys()];
+    while (this.#round.length > 0) if (this.#askIfDue(this.#round.pop() as string)) return true;
     return false;
+  }
+
+  #askIfDue(device: string): boolean {
+    const { host } = this.#parts;
+    const gap = this.#gaps.get(device) ?? { endedMs: this.#allMs, asks: 0 };
+    const sinceMs = host.clock.monotonicMs() - gap.endedMs;
+    const dueAsks = ASKED_AFTER_MS.filter((ms) => ms <= sinceMs).length;
+    if (dueAsks <= gap.asks || host.row(device)?.model === undefined) return false;
+    const states = this.#unconfirmedOf(device);
+    this.#gaps.set(device, { ...gap, asks: states.length === 0 ? ASKED_AFTER_MS.length : dueAsks });
+    if (states.length > 0) host.ask(device, states);
+    return states.length > 0;
   }
 
   #raiseNotice(): void {
     const { host, sources, findings, alerting } = this.#parts;
     if (!alerting.site.records.isLoaded) return;
     const unconfirmed = [...this.inputs()].filter(
-      ([, { device, series }]) =>
+      ([, { device, series, isState }]) =>
+        isState &&
         series &&
         host.ownership.serves(device) &&
         !sources.present.isGood(device, series.name) &&
@@ -176,7 +174,9 @@ export const gaps: Feature = async (host) => {
   const { sources } = parts;
   const { present } = sources;
   const service = new Gaps(parts, reconciler);
-  const reserve = await Reserve.open(sources, reconciler.book);
+  const reserve = await Reserve.open(sources, reconciler.book, () =>
+    Array.from(service.inputs(), ([, { device }]) => device),
+  );
   const arrived = (device: string): void => {
     if (!sources.devices.has(device)) return;
     sources.arrived(device);

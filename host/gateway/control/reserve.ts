@@ -36,6 +36,8 @@ export function isLogFull({ log, monitor }: Pick<GatewayHost, "log" | "monitor">
 export class Reserve {
   readonly #sources: Sources;
   readonly #book: Book;
+  /** Returns the devices whose values switch outputs. The values that only alert rules read would not fit. */
+  readonly #inputs: () => readonly string[];
   readonly #stopListening: Dispose;
   #file: DiskFile | undefined;
   #serial = 0;
@@ -45,7 +47,8 @@ export class Reserve {
   #writing: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(sources: Sources, book: Book) {
+  private constructor(sources: Sources, book: Book, inputs: () => readonly string[]) {
+    this.#inputs = inputs;
     this.#sources = sources;
     this.#book = book;
     book.onChange = () => this.changed();
@@ -58,8 +61,8 @@ export class Reserve {
   }
 
   /** Gives the book and the table of present values back what the log has lacked. */
-  static async open(sources: Sources, book: Book): Promise<Reserve> {
-    const reserve = new Reserve(sources, book);
+  static async open(sources: Sources, book: Book, inputs: () => readonly string[]): Promise<Reserve> {
+    const reserve = new Reserve(sources, book, inputs);
     const { disk, row } = sources.host;
     if (!(await disk.list(".")).includes(CONTROL_RESERVE)) return reserve;
     const { outputs, values } = await reserve.#load(await disk.open(CONTROL_RESERVE));
@@ -117,10 +120,10 @@ export class Reserve {
   }
 
   async #save(): Promise<void> {
-    const { host, present, devices } = this.#sources;
+    const { host, present } = this.#sources;
     const file = await this.#prepare();
     if (!isLogFull(host) && !this.#hasContent) return;
-    const values = [...devices.keys()].flatMap((device) => {
+    const values = [...new Set(this.#inputs())].flatMap((device) => {
       const unstored = present.unstored(device);
       return unstored === undefined ? [] : [[device, unstored] as const];
     });

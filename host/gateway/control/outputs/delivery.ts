@@ -417,11 +417,12 @@ export class Delivery {
 
   /**
    * A change that nobody has witnessed may be a default after a power cut, so a lasting decision is sent again. A
-   * timed one is not, because its time is unknown. Neither is one from a backup, or one that could unlock a door.
+   * timed one is not, because its time is unknown. Neither is an open command, one from a backup, or one that could
+   * unlock a door.
    */
   #outlastsGuess(winner: Decision, { doubt }: Output): boolean {
     const isKnown = winner.source !== "device" && !winner.isUncertain && doubt?.reason !== "restored";
-    return isKnown && !isRunning(winner) && !this.#traits.isLock;
+    return isKnown && winner.delivery !== "command" && !isRunning(winner) && !this.#traits.isLock;
   }
 
   /** Returns the values that this node or another may have sent since the last report that counted. */

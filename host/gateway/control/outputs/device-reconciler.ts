@@ -477,7 +477,7 @@ export class DeviceReconciler {
   /** The wall clock is asked only once, for the change from before this node has looked. */
   #relayOf(state: string): RelayChanges | undefined {
     const { host } = this.#parts;
-    if (this.#parts.minimumsOf(this.id, state) === undefined) {
+    if (this.#parts.minimumsOf(this.id, state) === undefined || this.#parts.roleFor(this.id) === "none") {
       this.#relays.delete(state);
       return undefined;
     }

@@ -117,10 +117,10 @@ export class Conditions implements ConditionParts {
     this.onChange(watcher);
   }
 
-  /** Returns the states that interlocks and followed conditions read, each with the name of its entry. */
+  /** Returns the values that interlocks and followed conditions read, each with the name of its entry. */
   *inputs(): Generator<readonly [by: string, source: Source]> {
     for (const { by, formulas } of this.#holders())
-      for (const source of formulas.flatMap(({ sources }) => sources)) if (source.isState) yield [by, source];
+      for (const source of formulas.flatMap(({ sources }) => sources)) yield [by, source];
   }
 
   look(): void {
