@@ -35,6 +35,7 @@ export class Story {
       const text = `${alert.code} ${alert.summary}`;
       this.#say(`notification: ${text}`);
       this.counts.notifications += 1;
+      this.#watch();
       if (!this.#isTrue(alert)) this.falseNotifications.push(text);
     });
   }
