@@ -8,18 +8,24 @@ import type { Source } from "./source.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+const WEEK_MS = 7 * DAY_MS;
 /** The values of a series that never sleeps must reach back over this share of a window. */
 const COVERED_MIN = 0.8;
 /** They must be known for this share of the usual time. A sensor that reports only changes leaves long gaps. */
 const KNOWN_MIN = 0.5;
+
+interface Hour {
+  readonly timeMs: number;
+  readonly count: number;
+}
 
 export class Coverage {
   readonly #host: Pick<GatewayHost, "history" | "state">;
   readonly #source: Source;
   readonly #spanMs: number;
   readonly #maxAgeMs: number;
-  /** For each earlier window, its hours with readings. They are read again when the window's end has a new hour. */
-  readonly #earlier = new Map<number, { key: string; hours: readonly { timeMs: number; count: number }[] }>();
+  /** The hours with readings before `toMs`. Each earlier window ends a day ago or more, so they serve for a day. */
+  #earlier: { readonly toMs: number; readonly resets: number; readonly hours: readonly Hour[] } | undefined;
 
   constructor(
     host: Pick<GatewayHost, "history" | "state">,
@@ -40,27 +46,31 @@ export class Coverage {
   ): boolean {
     const spanMs = this.#spanMs;
     if (timeMs - firstMs >= COVERED_MIN * spanMs && knownMs >= KNOWN_MIN * spanMs) return true;
+    const hours = this.#hoursBefore(timeMs);
     // The window of a week before is for a machine that rests at weekends.
-    return [DAY_MS, 7 * DAY_MS].some((periodMs) => {
-      const usualMs = this.#knownMsUntil(timeMs - Math.ceil(spanMs / periodMs) * periodMs, periodMs);
+    return [DAY_MS, WEEK_MS].some((periodMs) => {
+      const usualMs = this.#knownMsIn(hours, timeMs - Math.ceil(spanMs / periodMs) * periodMs);
       return usualMs > 0 && usualMs < COVERED_MIN * spanMs && knownMs >= KNOWN_MIN * usualMs;
     });
   }
 
-  /** Estimates from the hourly roll-ups for how long the value was known in an earlier window. */
-  #knownMsUntil(endMs: number, periodMs: number): number {
+  #hoursBefore(timeMs: number): readonly Hour[] {
     const { series, isState, device, resets } = this.#source;
-    if (series === undefined || isState || endMs <= 0) return 0;
-    const toMs = Math.ceil(endMs / HOUR_MS) * HOUR_MS;
-    const key = `${toMs} ${resets}`;
-    if (this.#earlier.get(periodMs)?.key !== key) {
-      const limit = Math.ceil(this.#spanMs / HOUR_MS) + 1;
-      const query = { device, metric: series.name, fromMs: Math.max(toMs - limit * HOUR_MS, 0), toMs, limit };
-      const { points } = this.#host.history.newest(this.#host.state, { ...query, resolution: "hour" });
-      this.#earlier.set(periodMs, { key, hours: points });
-    }
+    if (series === undefined || isState) return [];
+    const toMs = Math.floor(timeMs / HOUR_MS) * HOUR_MS;
+    const kept = this.#earlier;
+    if (kept?.resets === resets && toMs >= kept.toMs && toMs < kept.toMs + DAY_MS) return kept.hours;
+    const limit = Math.ceil((2 * this.#spanMs + WEEK_MS) / HOUR_MS) + 1;
+    const query = { device, metric: series.name, fromMs: Math.max(toMs - limit * HOUR_MS, 0), toMs, limit };
+    const { points: hours } = this.#host.history.newest(this.#host.state, { ...query, resolution: "hour" });
+    this.#earlier = { toMs, resets, hours };
+    return hours;
+  }
+
+  /** Estimates from the hourly roll-ups for how long the value was known in an earlier window. */
+  #knownMsIn(hours: readonly Hour[], endMs: number): number {
     let knownMs = 0;
-    for (const { timeMs, count } of this.#earlier.get(periodMs)?.hours ?? []) {
+    for (const { timeMs, count } of hours) {
       const insideMs = Math.min(timeMs + HOUR_MS, endMs) - Math.max(timeMs, endMs - this.#spanMs);
       knownMs += Math.max(insideMs, 0) * Math.min((count * this.#maxAgeMs) / HOUR_MS, 1);
     }
