@@ -1,3 +1,4 @@
+// @module-tag own-process
 /** What commands write to a terminal and to a pipe: lines of progress, tables, errors, the live table and rollouts. */
 import { EventEmitter } from "node:events";
 import { afterEach, describe, expect, test, vi } from "vitest";

@@ -100,7 +100,10 @@ describe("observations", () => {
     await world.clock.advance(600_000);
     const time = new Date(world.clock.wallMs() - 300_000).toISOString();
     await say("tele/p/STATE", { Time: time, POWER: "ON", UptimeSec: 5 });
-    expect(tap.observations).toEqual(Array(2).fill({ states: { power: false } }));
+    expect(tap.observations).toEqual([
+      ...Array(2).fill({ states: { power: false } }),
+      ...[false, true].map((power) => ({ states: {}, late: { power } })),
+    ]);
   });
 
   test("a bridge's cache does not count, but its answer to a write that changes nothing does", async () => {
@@ -111,7 +114,7 @@ describe("observations", () => {
     await report();
     await tap.write("state", true);
     await report();
-    expect(tap.observations.slice(1)).toEqual([{ states: { state: true } }]);
+    expect(tap.observations.slice(1).map(({ states }) => states)).toEqual([{}, { state: true }, {}]);
   });
 
   test.for([

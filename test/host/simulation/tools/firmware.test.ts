@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parsePairs } from "../../../../host/cli/site/site-commands.ts";
 import { buildFirmware } from "../../../../host/exports/testing.ts";
 
-const build = (folder: string) => buildFirmware(new URL(`../../../${folder}/app.ts`, import.meta.url));
+const build = (folder: string) => buildFirmware(new URL(`../../../../${folder}/app.ts`, import.meta.url));
 const station = await build("firmware/apps/weather-station");
 
 test("a trap fails the wait and each after it, without a link too, unless it is allowed", async () => {

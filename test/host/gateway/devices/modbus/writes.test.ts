@@ -40,5 +40,9 @@ test("a desired value that the device has is confirmed without a write", async (
   const { world, bus, tap } = await polling();
   await world.settle(tap.write("limit", 20, { isDesired: true }));
   expect(bus.writes).toEqual([]);
-  expect(tap.observations.at(-1)).toEqual({ states: { limit: 20 }, pollNow: expect.any(Function) });
+  expect(tap.observations.at(-1)).toEqual({
+    states: { limit: 20 },
+    isWhole: false,
+    pollNow: expect.any(Function),
+  });
 });
