@@ -155,7 +155,12 @@ function serialFrames(mutator: Mutator): Uint8Array[] {
   });
 }
 
-function write(line: Awaited<ReturnType<typeof listen>>, frames: readonly Uint8Array[]): Promise<number> {
+/** The gateway closes a line that does not greet it, so this may have to wait for its next attempt. */
+async function write(
+  line: Awaited<ReturnType<typeof listen>>,
+  frames: readonly Uint8Array[],
+): Promise<number> {
+  await until("the gateway has opened the line", () => line.current() !== undefined, { limitMs: 90_000 });
   return new Promise(
     (resolve) => line.current()?.write(Buffer.concat(frames), () => resolve(frames.length)) ?? resolve(0),
   );
