@@ -143,7 +143,7 @@ export function dataParts(
   return { history, retentionMs, row, projection, state, time, appender, tracer, copies, events, meanings };
 }
 
-/** Tells the features of applied records. The owner of a third-party device acts on its readings, whoever stored them. */
+/** Tells the features of applied records. A third-party device's owner acts on its readings, whoever stored them. */
 function dispatcherOf(
   clock: Clock,
   { features, ownership }: CommonParts,

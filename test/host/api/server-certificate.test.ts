@@ -33,7 +33,7 @@ function site(days: number) {
   };
 }
 
-test("renewed files are taken up within ten seconds, and files that do not fit raise an alert after a minute", () => {
+test("renewed files are loaded within ten seconds, and files that do not fit raise an alert after a minute", () => {
   const { clock, issue, config } = site(2);
   const certificates = openCertificates(config, { clock, logger });
   const alerts = new Map<string, string>();

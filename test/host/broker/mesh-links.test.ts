@@ -231,7 +231,7 @@ test("a new connection repeats what is not acknowledged, and hides it from the g
   ]);
 });
 
-test("a silent broker is dialled anew, holds publishers for six seconds, and keeps their messages for a minute", async () => {
+test("a silent broker is dialled again, holds publishers for six seconds, and keeps their messages for a minute", async () => {
   const { clock, meter, accept, to, from } = await open();
   const first = to("b");
   const isAcknowledged = await accept(packetOf("t"));

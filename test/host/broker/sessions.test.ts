@@ -134,7 +134,7 @@ test("what has expired or is too large counts as delivered, but a repetition nev
   expect(pump(session, 99)).toEqual(["d3 again"]);
 });
 
-test("a stored session sends at QoS 2 once the disk has it, and takes up its flows after a break", () => {
+test("a stored session sends at QoS 2 once the disk has it, and resumes its flows after a break", () => {
   const { connect, offer, pump, disk, notes, sessions, heldMessages } = open();
   const { session } = connect("c", { expiryS: 9 });
   for (const qos of [2, 1, 0] as const) offer(session, qos);

@@ -60,7 +60,7 @@ describe("a request", () => {
     expect([outcomes, clock.waiting]).toEqual([["right"], []]);
   });
 
-  test("waits anew after each sign of progress, and hears nothing after its time", async () => {
+  test("waits again after each sign of progress, and hears nothing after its time", async () => {
     const onProgress = vi.fn();
     const { clock, outcomes, answer } = ask({ timeoutMs: 2000, onProgress });
     await clock.advance(1999);

@@ -43,7 +43,7 @@ function frameOf({
   ]);
 }
 
-/** The board answers all frames but the pieces by the steps, and repeats the last one. Its silence takes four seconds. */
+/** The steps answer all frames but the pieces, and the last step repeats. A silence takes four seconds. */
 async function change(steps: readonly Step[], waitSeconds = 0) {
   const [clock, left, sent] = [new HastyClock(), [...steps], [] as string[]];
   const gatewayOf = (mark: string) => ({

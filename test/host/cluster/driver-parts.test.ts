@@ -127,7 +127,7 @@ function chunk(offset: number, { index = 9, term = 2, total = 4 } = {}): Uint8Ar
   return message;
 }
 
-test("a snapshot is whole when its chunks have come in order", () => {
+test("a snapshot is complete when its chunks have come in order", () => {
   const incoming = new IncomingSnapshot(4);
   const held = [
     chunk(0, { total: 5 }),

@@ -1,4 +1,4 @@
-/** What a developer sees of a simulated board: the app's variables in a debugger, and its parts and pins on the page. */
+/** A developer sees a simulated board's variables in a debugger, and its parts and pins on the page. */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Circuit } from "../../../boards/parts/circuit.ts";
 import { AppValues } from "../../../host/develop/app-values.ts";

@@ -12,7 +12,7 @@ import { HastyClock } from "../../support/hasty-clock.ts";
 
 type Args = Record<string, number>;
 
-/** Returns a session whose board answers each command at once. A wait for something that is not so takes its whole time. */
+/** Returns a session whose board answers each command at once. A wait that fails takes its whole time. */
 function sessionOf(answer: (name: string, args: Args) => number) {
   const clock = new HastyClock();
   const until = async (ms: number, holds: () => boolean): Promise<boolean> => {

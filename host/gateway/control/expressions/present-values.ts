@@ -157,7 +157,7 @@ export class PresentValues {
     return unstored?.states.length || unstored?.readings.length ? unstored : undefined;
   }
 
-  /** Takes back what unstored() has returned before a restart. */
+  /** Restores the values that unstored() has returned before a restart. */
   restore(device: string, { states, readings }: Unstored): void {
     const { clock, row } = this.#host;
     this.#open(device).held = new Map(states);

@@ -46,7 +46,7 @@ test("each listener first hears that it has missed something, and then the chang
   expect([await after(), watches.length, clock.waiting]).toEqual([["b p/b/y", "c p/b/y"], 1, []]);
 });
 
-test("a watch goes on behind its last event after a growing pause, and anew if that is forgotten", async () => {
+test("a watch goes on behind its last event after a growing pause, and starts over if that is forgotten", async () => {
   const { listen, send, after, watches } = open();
   listen("a", "p/");
   await after();
