@@ -1,10 +1,16 @@
 /** A broker that lets everybody do everything, on this machine. */
-import { type EmbeddedBroker, openEmbeddedBroker } from "./embedded-broker.ts";
+import { type EmbeddedBroker, type EmbeddedBrokerOptions, openEmbeddedBroker } from "./embedded-broker.ts";
 
-/** Port 0 takes a free one. */
-export function openPlainBroker(port: number, host = "127.0.0.1"): Promise<EmbeddedBroker<object>> {
+/** Port 0 takes a free one. Without a port, clients come through accept() alone. */
+export function openPlainBroker(
+  port: number | undefined,
+  host = "127.0.0.1",
+  seams: Pick<EmbeddedBrokerOptions<object>, "clock" | "random"> = {},
+): Promise<EmbeddedBroker<object>> {
   return openEmbeddedBroker<object>({
-    ...{ host, port },
+    ...seams,
+    host,
+    port,
     rules: { publish: () => "route", subscribe: () => undefined, receive: () => true, name: () => "" },
     authenticate: () => ({}),
     meter: { count: ignore, gauge: ignore, duration: ignore },

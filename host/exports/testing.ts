@@ -80,11 +80,16 @@ export type {
   ModbusAddress,
   ModbusModel,
   MqttModel,
+  RelayOptions,
   SiteBoard,
   SiteDevice,
   SiteMqttDevice,
+  SiteRelay,
   TasmotaOptions,
   TasmotaPlug,
+  ZigbeeBridge,
+  ZigbeeBridgeOptions,
+  ZigbeeDevice,
   ZigbeeSensor,
 } from "../simulation/tools/site/device-types.ts";
 export type {

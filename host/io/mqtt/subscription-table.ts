@@ -6,7 +6,8 @@
  * the gateway has read the descriptions again. Such a message waits here for the subscription that wants it.
  */
 import { topicMatches } from "../../../protocols/topic-filter.ts";
-import type { Delivery } from "../seams.ts";
+import { systemClock } from "../clock.ts";
+import type { Clock, Delivery } from "../seams.ts";
 
 const UNCLAIMED_BYTES_MAX = 32 * 1024 * 1024;
 const UNCLAIMED_MS = 60_000;
@@ -26,9 +27,11 @@ export class SubscriptionTable {
   readonly #wildcards = new Set<Subscription>();
   readonly #unclaimed = new Map<string, Delivery[]>();
   readonly #onDropped: () => void;
+  readonly #clock: Clock;
   #unclaimedBytes = 0;
 
-  constructor(onDropped: () => void) {
+  constructor(onDropped: () => void, clock: Clock = systemClock()) {
+    this.#clock = clock;
     this.#onDropped = onDropped;
   }
 
@@ -44,10 +47,11 @@ export class SubscriptionTable {
     const waiting = this.#unclaimed.get(filter);
     if (waiting === undefined) return;
     this.#unclaimed.delete(filter);
-    setTimeout(() => {
+    const redeliver = (): void => {
       for (const delivery of waiting)
         if (set.has(subscription)) handler({ ...delivery, isRedelivered: true });
-    }, CLAIM_MS).unref();
+    };
+    this.#clock.alarm(CLAIM_MS, redeliver, { background: true });
   }
 
   /** Returns whether it was there. */
@@ -80,11 +84,11 @@ export class SubscriptionTable {
   }
 
   #keep(delivery: Delivery, isHeard: boolean): void {
-    if (this.#unclaimedBytes === 0)
-      setTimeout(() => {
-        this.#unclaimed.clear();
-        this.#unclaimedBytes = 0;
-      }, UNCLAIMED_MS).unref();
+    const forget = (): void => {
+      this.#unclaimed.clear();
+      this.#unclaimedBytes = 0;
+    };
+    if (this.#unclaimedBytes === 0) this.#clock.alarm(UNCLAIMED_MS, forget, { background: true });
     this.#unclaimedBytes += delivery.payload.length + OVERHEAD_BYTES;
     if (this.#unclaimedBytes > UNCLAIMED_BYTES_MAX) return isHeard ? undefined : this.#onDropped();
     const waiting = this.#unclaimed.get(delivery.topic) ?? [];

@@ -1,10 +1,10 @@
 /** Connects a simulated process to the models of what lies outside its site. Nothing leaves this computer. */
 
 import { systemClock } from "../../../io/clock.ts";
+import type { ExternalBrokerLink, ExternalBrokerOptions } from "../../../io/mqtt/external-broker.ts";
 import type { SerialPorts } from "../../../io/seams.ts";
 import { noticeEndsOf } from "../../../model/alerts/receiver-config.ts";
 import { type Connections, SYSTEM_CONNECTIONS } from "../../../server/node/connections.ts";
-import type { SimulatedClient } from "../../machine/broker.ts";
 import type { ProcessClock } from "./heartbeats.ts";
 import type { Surroundings } from "./surroundings.ts";
 
@@ -13,7 +13,7 @@ export interface ConnectedProcess {
   readonly ports: SerialPorts;
   /** The process is alive, and its machine has a network. */
   readonly isOnline: () => boolean;
-  readonly connectToBroker: () => SimulatedClient;
+  readonly connectToBroker: (options: ExternalBrokerOptions) => ExternalBrokerLink;
   /** These run when the process ends. */
   readonly closers: (() => unknown)[];
 }
@@ -27,7 +27,7 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
   const releases = () => import("../../../server/tasks/release-tasks.ts");
   const learning = () => import("../../../server/tasks/learning-tasks.ts");
   return {
-    externalBroker: async () => Object.assign(process.connectToBroker(), { begin: () => undefined }),
+    externalBroker: async (options) => process.connectToBroker(options),
     uplink: async () => (store, live) => site.uplink.link({ store, live, clock, isOnline }),
     receiver: (config) => ({
       ...config,

@@ -12,7 +12,7 @@ export interface SiteDevice {
 export interface DeviceOptions {
   /** It keeps running in a power cut of the whole site. A board with a battery has no last will. */
   readonly hasBattery?: boolean;
-  /** The nodes that it tries, in this order. The default is all of them, from a random one on. */
+  /** The nodes that it tries, in this order. The default is all of them, from a random one on. An external broker replaces them. */
   readonly nodes?: readonly { readonly name: string }[];
   readonly onPower?: (hasPower: boolean) => void;
 }
@@ -38,14 +38,18 @@ export interface SiteBoard<Wired> extends SiteDevice {
 export interface MqttModel extends DeviceOptions {
   /** It retains `online` at this topic, and leaves `offline` as its last will. */
   readonly availability?: { readonly topic: string; readonly online: string; readonly offline: string };
-  /** A topic filter. */
-  readonly subscribe?: string;
+  /** One or more topic filters. */
+  readonly subscribe?: string | readonly string[];
+  /** The QoS of what it publishes. The default is 1. A broker keeps nothing of QoS 0 for a gateway that is away. */
+  readonly qos?: 0 | 1;
+  /** Its wait after it has lost or missed its broker, which may grow with the failures. The default is about 0.4 s. */
+  readonly reconnectsAfter?: Duration | ((failures: number) => Duration);
   readonly onConnect?: () => void;
   readonly onMessage?: (topic: string, payload: Buffer) => void;
 }
 
 export interface SiteMqttDevice extends SiteDevice {
-  /** Publishes at QoS 1, and writes an object as JSON. Returns false if no node can hear the device. */
+  /** Publishes a message, and writes an object as JSON. Returns false if no node can hear the device. */
   publish(
     topic: string,
     payload: string | Uint8Array | object,
@@ -64,6 +68,11 @@ export interface TasmotaOptions {
   readonly reportsUptime?: boolean;
   /** Tasmota's PowerOnState, which is the relay's state after a power cut. The default is its last state. */
   readonly startsOn?: boolean;
+  /**
+   * It is as terse as a real plug: it publishes at QoS 0, needs 10 s to 2 min to reconnect, and then says only that
+   * it is online. This includes `reportsUptime`. The default is false.
+   */
+  readonly isRealistic?: boolean;
   /** Is called when it has sent its power and its energy. */
   readonly onReport?: () => void;
 }
@@ -82,6 +91,38 @@ export interface ZigbeeSensor extends SiteMqttDevice {
   /** The charge in percent. */
   battery: number;
   /** Reports now, as it does when a value changes. */
+  report(): void;
+}
+
+export interface RelayOptions {
+  /** The relay's state after a power cut. The default is its last state. */
+  readonly startsOn?: boolean;
+}
+
+export interface SiteRelay extends SiteDevice {
+  /** The load has power. */
+  readonly isOn: boolean;
+  /** Presses its button, which toggles the relay if the device has power. */
+  press(): void;
+}
+
+export interface ZigbeeBridgeOptions {
+  /** Its Home Assistant integration is on, so the gateway can ask for its cache. The default is false. */
+  readonly hasHomeAssistant?: boolean;
+  /** It keeps running in a power cut of the whole site. */
+  readonly hasBattery?: boolean;
+}
+
+/** Zigbee2MQTT. It drops what it hears while it has no broker, and needs 20 s to start after a power cut. */
+export interface ZigbeeBridge extends SiteDevice {
+  /** Adds the device zigbee2mqtt-NAME, which has a battery, sleeps, and reports these values twice an hour. */
+  addSensor(name: string, values: () => object): ZigbeeDevice;
+  /** Adds the device zigbee2mqtt-NAME, whose relay is the state `state`. */
+  addPlug(name: string, options?: RelayOptions): SiteRelay;
+}
+
+export interface ZigbeeDevice extends SiteDevice {
+  /** Reports now, as it does when a value changes. The report is lost if the bridge is not running. */
   report(): void;
 }
 

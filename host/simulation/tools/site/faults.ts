@@ -3,6 +3,7 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptions } from "../../../../protocols/options.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { type Duration, durationText, msOf } from "../firmware/test-clock.ts";
+import type { BrokerMachine } from "./broker-machine.ts";
 import type { Device } from "./devices/device.ts";
 import { SimulatedNode } from "./node.ts";
 import type { Outage, Surroundings } from "./surroundings.ts";
@@ -25,12 +26,14 @@ export interface FaultySite extends Surroundings {
 /** Each function begins the fault at one place, and returns what ends it there. */
 interface Fault {
   readonly site?: (site: FaultySite) => Dispose;
+  readonly broker?: (broker: BrokerMachine) => Dispose;
   readonly node?: (node: SimulatedNode, site: FaultySite, byMs: number) => Dispose;
   readonly device?: (device: Device, site: FaultySite) => Dispose;
 }
 
 const FAULTS: Readonly<Record<FaultName, Fault>> = {
   "power cut": {
+    broker: (broker) => broker.unpowered.begin(),
     node: (node) => keepDown(node, () => node.kill({ hasPower: false })),
     device: (device) => device.unpowered.begin(),
   },
@@ -56,6 +59,8 @@ const FAULTS: Readonly<Record<FaultName, Fault>> = {
       return () => node.stepClock(-byMs);
     },
   },
+  "broker shutdown": { broker: (broker) => broker.stopped.begin() },
+  "broker crash": { broker: (broker) => broker.killed.begin() },
   "uplink outage": { site: ({ outages }) => outages.uplink.begin() },
   "receiver outage": { site: ({ outages }) => outages.receivers.begin() },
 };
@@ -76,7 +81,7 @@ export function inject(site: FaultySite, name: FaultName, options: FaultOptions)
   const wake = (): unknown => fault.site ?? site.wake();
   wake();
   if (target !== undefined && !(target instanceof SimulatedNode)) site.heartbeats?.wake(DEVICE_MISSED_MS);
-  const ends = [fault.site?.(site)];
+  const ends = [fault.site?.(site), target ? undefined : site.broker && fault.broker?.(site.broker)];
   const hit = (one: SimulatedNode | Device): void => {
     if (one instanceof SimulatedNode) ends.push(fault.node?.(one, site, byMs));
     else if (one === target || name !== "power cut" || !one.hasBattery) ends.push(fault.device?.(one, site));
@@ -130,8 +135,9 @@ function faultNamed(site: FaultySite, name: FaultName): Fault {
   return FAULTS[name];
 }
 
-function whyImpossible({ nodes, hasUplink }: FaultySite, name: FaultName): string | undefined {
+function whyImpossible({ nodes, hasUplink, broker }: FaultySite, name: FaultName): string | undefined {
   if (name === "partition" && nodes.length < 2) return "a site with several nodes";
+  if (name.startsWith("broker") && broker === undefined) return "mqtt.mode external in tardigrade.yaml";
   return name === "uplink outage" && !hasUplink ? "the section forward in tardigrade.yaml" : undefined;
 }
 

@@ -113,10 +113,14 @@ export class Sockets {
     };
   }
 
+  stopListening(): void {
+    for (const [key, { owner }] of this.#lan.listeners) if (owner === this) this.#lan.listeners.delete(key);
+  }
+
   /** The kernel closes the connections of a process that has ended, unless the power is gone. */
   end({ hasPower }: { readonly hasPower: boolean }): void {
     this.#isEnded = true;
-    for (const [key, { owner }] of this.#lan.listeners) if (owner === this) this.#lan.listeners.delete(key);
+    this.stopListening();
     if (hasPower) for (const end of this.#open) end.close();
   }
 

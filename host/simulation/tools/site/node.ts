@@ -100,7 +100,7 @@ export class SimulatedNode implements SiteNode, Hardware {
       ...this.#options,
       data: this.data,
       hasSerialPorts: this.number === 1,
-      hasExternalBroker: this.#site.externalBroker !== undefined,
+      hasExternalBroker: (this.#site.broker ?? this.#site.externalBroker) !== undefined,
       leftOut: this.#site.world.leftOut,
     });
   }

@@ -8,6 +8,7 @@ import type { Machine } from "../../../server/node/machine.ts";
 import type { SimulatedClient } from "../../machine/broker.ts";
 import type { SeededRandom } from "../../machine/random.ts";
 import type { SimulatedSerial } from "../../machine/serial.ts";
+import { BrokerLink } from "./broker-link.ts";
 import { simulatedConnections } from "./connections.ts";
 import { ProcessClock } from "./heartbeats.ts";
 import { Sockets } from "./network.ts";
@@ -41,7 +42,7 @@ export class SimulatedProcess {
   isAlive = true;
   /** The inside of its gateway, for judges. */
   host: GatewayHost | undefined;
-  /** Its connection to an external broker. */
+  /** Its connection to a workload's broker in memory. */
   client: SimulatedClient | undefined;
   readonly #site: Surroundings;
   readonly #sockets: Sockets;
@@ -84,9 +85,12 @@ export class SimulatedProcess {
         ports: node.serial.ports(),
         closers: this.#closers,
         isOnline: () => this.isAlive && node.hasNetwork,
-        connectToBroker: () => {
+        connectToBroker: (options) => {
           this.client = site.externalBroker?.connect({ clientId: "gateway" });
-          return this.client as SimulatedClient;
+          if (this.client !== undefined) return Object.assign(this.client, { begin: nothing });
+          const link = new BrokerLink(options, sockets, clock);
+          site.broker?.links.set(node.address, link);
+          return link;
         },
       }),
     };

@@ -6,6 +6,7 @@ import { ANY_ENVIRONMENT, type Config, givenIn, loadLayers } from "../../../conf
 import type { Overrides } from "../../../config/overrides.ts";
 
 export const MQTT_PORT = 1883;
+export const BROKER_ADDRESS = "192.0.2.100";
 export const LOGIN = { username: "devices", password: "a-password-for-simulated-devices" };
 
 /** These would use real connections, files or programs. */
@@ -31,7 +32,8 @@ export interface SiteSettings {
 export interface NodeSettings extends SiteSettings {
   readonly data: string;
   readonly hasSerialPorts: boolean;
-  readonly hasExternalBroker: boolean;
+  /** Without it, the settings decide. */
+  readonly hasExternalBroker?: boolean;
   /** Collects the names of the settings that are left out. */
   readonly leftOut: Set<string>;
 }
@@ -56,8 +58,9 @@ export function openSimulatedConfig(node: NodeSettings): ConfigFile {
   };
 }
 
-function adapt(given: Config, { data, hasSerialPorts, hasExternalBroker, leftOut }: NodeSettings): Config {
+function adapt(given: Config, node: NodeSettings): Config {
   const { mqtt, http, modbus } = given;
+  const { data, hasSerialPorts, hasExternalBroker = mqtt.mode === "external", leftOut } = node;
   const config: Config = {
     ...given,
     data,
@@ -67,6 +70,7 @@ function adapt(given: Config, { data, hasSerialPorts, hasExternalBroker, leftOut
     http: { host: "127.0.0.1", port: http.port, requestsPerSecond: http.requestsPerSecond },
     mqtt: {
       mode: hasExternalBroker ? "external" : "embedded",
+      ...(hasExternalBroker && { url: `mqtt://${BROKER_ADDRESS}:${MQTT_PORT}` }),
       host: "0.0.0.0",
       port: MQTT_PORT,
       ...LOGIN,

@@ -10,13 +10,22 @@ import { headlineOf } from "../../../model/alerts/headline.ts";
 import type { Notification } from "../../../model/alerts/settings.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SeededRandom } from "../../machine/random.ts";
+import { BrokerMachine } from "./broker-machine.ts";
 import { configure } from "./configure.ts";
-import type { BoardOptions, ModbusModel, TasmotaOptions } from "./device-types.ts";
+import type {
+  BoardOptions,
+  ModbusModel,
+  RelayOptions,
+  TasmotaOptions,
+  ZigbeeBridgeOptions,
+} from "./device-types.ts";
 import { Board, loadApp } from "./devices/board.ts";
 import type { Device } from "./devices/device.ts";
 import { ModbusUnit } from "./devices/modbus-unit.ts";
 import { MqttDevice, type MqttDeviceOptions } from "./devices/mqtt-device.ts";
+import { Shelly } from "./devices/shelly.ts";
 import { Plug, Sensor } from "./devices/vendors.ts";
+import { Bridge } from "./devices/zigbee-bridge.ts";
 import { type FaultySite, inject, injectRandomly } from "./faults.ts";
 import { SparseHeartbeats } from "./heartbeats.ts";
 import { found, joinThrough, removeThrough } from "./membership.ts";
@@ -57,6 +66,7 @@ export class SimulatedSite implements Site, FaultySite {
   readonly lan: Lan;
   readonly uplink: Uplink;
   readonly modbus = new ModbusLines();
+  readonly broker: BrokerMachine | undefined;
   readonly externalBroker: SimulatedBroker | undefined;
   readonly nodes: readonly SimulatedNode[];
   readonly devices: Device[] = [];
@@ -72,7 +82,6 @@ export class SimulatedSite implements Site, FaultySite {
       ...options,
       data: "",
       hasSerialPorts: true,
-      hasExternalBroker: true,
       leftOut: world.leftOut,
     };
     this.world = world;
@@ -83,6 +92,8 @@ export class SimulatedSite implements Site, FaultySite {
     this.lan = new Lan(world.clock);
     this.uplink = new Uplink(this.name, (...message) => world.after(0, () => this.onForwarded(...message)));
     this.externalBroker = externalBroker;
+    this.broker =
+      this.config.mqtt.mode === "external" && !externalBroker ? new BrokerMachine(this) : undefined;
     const names =
       typeof nodes === "number" ? Array.from({ length: nodes }, (_, at) => `node-${at + 1}`) : nodes;
     this.nodes = names.map((name, at) => new SimulatedNode(this, options, { name, number: at + 1 }));
@@ -159,6 +170,16 @@ export class SimulatedSite implements Site, FaultySite {
   addZigbeeSensor(name: string, values: () => object): Sensor {
     this.#needFamily("zigbee2mqtt");
     return this.add(new Sensor(this, name, values));
+  }
+
+  addZigbeeBridge(options: ZigbeeBridgeOptions = {}): Bridge {
+    this.#needFamily("zigbee2mqtt");
+    return this.add(new Bridge(this, options));
+  }
+
+  addShellyRelay(name: string, options: RelayOptions = {}): Shelly {
+    this.#needFamily("shelly");
+    return this.add(new Shelly(this, name, options));
   }
 
   /** The device gets its power as soon as time passes, so that its model can refer to it. */
@@ -267,7 +288,7 @@ export class SimulatedSite implements Site, FaultySite {
     return this.nodes.some(isWaiting) || this.devices.some(({ isReconnecting }) => isReconnecting);
   }
 
-  #needFamily(family: "tasmota" | "zigbee2mqtt"): void {
+  #needFamily(family: "shelly" | "tasmota" | "zigbee2mqtt"): void {
     if (!this.config.plain.families.includes(family))
       throw new TardigradeError(
         "ARGUMENT",

@@ -5,6 +5,7 @@ import type { Dispose } from "../../../io/seams.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SeededRandom } from "../../machine/random.ts";
+import type { BrokerMachine } from "./broker-machine.ts";
 import type { SparseHeartbeats } from "./heartbeats.ts";
 import type { ModbusLines } from "./modbus-lines.ts";
 import type { Lan } from "./network.ts";
@@ -21,6 +22,9 @@ export interface Surroundings {
   readonly lan: Lan;
   readonly uplink: Uplink;
   readonly modbus: ModbusLines;
+  /** The external broker on the site's network, if the settings ask for one. */
+  readonly broker: BrokerMachine | undefined;
+  /** A workload's own broker in memory, which takes the place of that one. */
   readonly externalBroker: SimulatedBroker | undefined;
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly isRunning: boolean }[];
   /** Takes the place of a receiver's server. */

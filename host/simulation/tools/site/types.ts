@@ -10,11 +10,15 @@ import type {
   BoardOptions,
   ModbusModel,
   MqttModel,
+  RelayOptions,
   SiteBoard,
   SiteDevice,
   SiteMqttDevice,
+  SiteRelay,
   TasmotaOptions,
   TasmotaPlug,
+  ZigbeeBridge,
+  ZigbeeBridgeOptions,
   ZigbeeSensor,
 } from "./device-types.ts";
 
@@ -102,6 +106,10 @@ export interface Site {
   addTasmotaPlug(name: string, options?: TasmotaOptions): TasmotaPlug;
   /** Adds the device zigbee2mqtt-NAME, which reports these values twice an hour. */
   addZigbeeSensor(name: string, values: () => object): ZigbeeSensor;
+  /** Adds Zigbee2MQTT itself, as the device zigbee2mqtt. Its sensors and plugs fail with it. */
+  addZigbeeBridge(options?: ZigbeeBridgeOptions): ZigbeeBridge;
+  /** Adds the device shellyplus1-NAME, whose relay is the state `switch-0`. */
+  addShellyRelay(name: string, options?: RelayOptions): SiteRelay;
   /** Makes a request as an operator, such as "shadow/set". The verbs are those of the MQTT API. */
   request<Answer = unknown>(verb: string, input: object, node?: SiteNode): Promise<Answer>;
   /** Changes settings as `tardi config set` does, on all nodes. Rejects if they are rolled back. */
@@ -153,6 +161,8 @@ export type FaultName =
   | "partition"
   | "full disk"
   | "wrong clock"
+  | "broker shutdown"
+  | "broker crash"
   | "uplink outage"
   | "receiver outage";
 

@@ -104,7 +104,7 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     if (this.#app.line !== undefined) return this.#setLink(true);
     this.#client = new MqttClient({
       ...LOGIN,
-      brokers: this.nodes.map(({ address }) => `mqtt://${address}:${MQTT_PORT}`).join(),
+      brokers: this.brokers.map(({ address }) => `mqtt://${address}:${MQTT_PORT}`).join(),
       site: this.site.name,
       device: this.id,
       will: this.hasBattery ? "none" : "retained",

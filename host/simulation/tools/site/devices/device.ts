@@ -15,8 +15,12 @@ export const DEVICE_OPTIONS = { hasBattery: "boolean", nodes: "any", onPower: "f
 export interface Radio {
   /** The clock of its keep-alive. */
   readonly clock: Clock;
+  /** This clock also runs at full speed while heartbeats are sparse. */
+  readonly exactClock: Clock;
   dial(address: string): Promise<ByteStream>;
 }
+
+type Endpoint = Pick<Surroundings["nodes"][number], "address" | "isRunning">;
 
 export abstract class Device implements SiteDevice {
   readonly id: string;
@@ -25,13 +29,14 @@ export abstract class Device implements SiteDevice {
   readonly offline = new Outage((isOffline) => this.networkChanged?.(isOffline));
   /** The nodes that it tries, in order. */
   readonly nodes: Surroundings["nodes"];
-  /** The node that it has dialled last. */
-  node: Surroundings["nodes"][number] | undefined;
+  /** The external broker, or else its nodes. */
+  protected readonly brokers: readonly Endpoint[];
   protected readonly site: Surroundings;
   protected readonly random: SeededRandom;
   /** The device believes that it is connected. */
   protected isLinked = false;
   readonly #onPower: DeviceOptions["onPower"];
+  #dialled: Endpoint | undefined;
   #isInstalled = false;
   #cutPower: (() => void) | undefined;
   #isPeerAlive = (): boolean => true;
@@ -47,6 +52,12 @@ export abstract class Device implements SiteDevice {
     this.nodes = wanted.flatMap(({ name }) => site.nodes.filter((node) => node.name === name));
     if (this.nodes.length < Math.max(wanted.length, 1))
       throw new TardigradeError("ARGUMENT", `The nodes of ${id} must be one or more of site.nodes.`);
+    this.brokers = site.broker ? [site.broker] : this.nodes;
+  }
+
+  /** The node that it has dialled last. */
+  get node(): Surroundings["nodes"][number] | undefined {
+    return this.nodes.find((node) => node === this.#dialled);
   }
 
   get hasPower(): boolean {
@@ -54,11 +65,15 @@ export abstract class Device implements SiteDevice {
   }
 
   get isConnected(): boolean {
-    return this.isLinked && this.#isPeerAlive() && this.#reaches(this.node ? [this.node] : this.nodes);
+    const { broker, nodes } = this.site;
+    if (!this.isLinked || !this.#isPeerAlive()) return false;
+    if (this.#dialled === undefined) return this.#reaches(this.nodes);
+    const isPassedOn = !broker || nodes.some(({ isRunning, address }) => isRunning && broker.serves(address));
+    return isPassedOn && this.#reaches([this.#dialled]);
   }
 
   get isReconnecting(): boolean {
-    return this.hasPower && !this.isConnected && this.#reaches(this.nodes);
+    return this.hasPower && !this.isConnected && this.#reaches(this.nodes) && this.#reaches(this.brokers);
   }
 
   install(): void {
@@ -70,7 +85,13 @@ export abstract class Device implements SiteDevice {
   protected powerOff?(): void;
   protected networkChanged?(isOffline: boolean): void;
 
-  #reaches(nodes: Surroundings["nodes"]): boolean {
+  /** Writes each change of its relay into the timeline. */
+  protected noteSwitching(isOn: () => boolean): void {
+    const { world, name } = this.site;
+    world.watch(isOn, (value) => world.note(`${name}/${this.id} goes ${value ? "on" : "off"}.`));
+  }
+
+  #reaches(nodes: readonly Endpoint[]): boolean {
     return nodes.some(({ isRunning, address }) => isRunning && !this.site.lan.isCut(this.id, address));
   }
 
@@ -82,7 +103,7 @@ export abstract class Device implements SiteDevice {
   }
 
   #switchOn(): void {
-    const { world, heartbeats, lan, nodes } = this.site;
+    const { world, heartbeats, lan } = this.site;
     const clock = new ProcessClock(world.clock, heartbeats);
     const sockets = new Sockets(lan, this.id, clock);
     this.#cutPower = () => {
@@ -94,10 +115,10 @@ export abstract class Device implements SiteDevice {
     };
     const dial = async (host: string): Promise<ByteStream> => {
       const { stream, isPeerAlive } = await sockets.connect({ host, port: MQTT_PORT });
-      this.node = nodes.find(({ address }) => address === host);
+      this.#dialled = this.brokers.find(({ address }) => address === host);
       this.#isPeerAlive = isPeerAlive;
       return stream;
     };
-    this.powerOn({ clock: heartbeatClock(clock), dial });
+    this.powerOn({ clock: heartbeatClock(clock), exactClock: clock, dial });
   }
 }

@@ -1,18 +1,17 @@
 /**
- * A third-party device with a small MQTT 3.1.1 client. It speaks to the nodes' real brokers in bytes, notices
- * a dead connection by its keep-alive, and then tries the next of its nodes.
+ * A third-party device that speaks MQTT in bytes, to the nodes' real brokers or to the external one. When its
+ * connection ends, it tries the next broker. It queues nothing meanwhile.
  */
 import { checkOptions } from "../../../../../protocols/options.ts";
 import type { ByteStream } from "../../../../io/seams.ts";
+import { msOf } from "../../firmware/test-clock.ts";
 import type { MqttModel, SiteMqttDevice } from "../device-types.ts";
-import { LOGIN } from "../settings.ts";
+import { MqttWire } from "../mqtt-wire.ts";
 import type { Surroundings } from "../surroundings.ts";
 import { DEVICE_OPTIONS, Device, type Radio } from "./device.ts";
 
 const KEEP_ALIVE_S = 5;
 const RECONNECT_MS = 500;
-const TYPE = { connect: 1, connack: 2, publish: 3, puback: 4, subscribe: 8, suback: 9, ping: 12 } as const;
-const FLAGS = { cleanLogin: 0xc2, retainedWill: 0x2c };
 
 export interface MqttDeviceOptions extends MqttModel {
   readonly onDisconnect?: () => void;
@@ -22,15 +21,17 @@ export class MqttDevice extends Device implements SiteMqttDevice {
   /** How often it has tried to connect. */
   attempts = 0;
   readonly #model: MqttDeviceOptions;
-  readonly #awaited = new Map<number, () => void>();
-  #stream: ByteStream | undefined;
-  #lastId = 0;
+  #wire: MqttWire | undefined;
+  /** The attempts that have failed since it was last connected. */
+  #failures = 0;
 
   constructor(site: Surroundings, id: string, model: MqttDeviceOptions) {
     checkOptions("simulation", model, {
       ...DEVICE_OPTIONS,
       availability: "object",
-      subscribe: "string",
+      subscribe: Array.isArray(model?.subscribe) ? "any" : "string",
+      qos: "number",
+      reconnectsAfter: "any",
       onConnect: "function",
       onDisconnect: "function",
       onMessage: "function",
@@ -54,114 +55,66 @@ export class MqttDevice extends Device implements SiteMqttDevice {
     options: { readonly retain?: boolean; readonly qos?: 0 | 1; readonly onAcknowledged?: () => void } = {},
   ): boolean {
     if (!this.isLinked) return false;
-    const { retain = false, qos = 1 } = options;
-    const head = qos === 0 ? [field(topic)] : [field(topic), this.#nextId()];
-    this.#write(TYPE.publish, 2 * qos + Number(retain), [...head, payload]);
-    if (options.onAcknowledged) this.#awaited.set(this.#lastId, options.onAcknowledged);
+    const { retain = false, qos = this.#model.qos === 0 ? 0 : 1 } = options;
+    this.#wire?.publish({ topic, payload, qos, retain }, options.onAcknowledged);
     return true;
   }
 
-  /** Closes its connection without a DISCONNECT, so that the broker publishes its last will. */
   protected hangUp(): void {
-    this.#stream?.close();
+    this.#wire?.hangUp();
   }
 
   protected powerOn(radio: Radio): void {
-    radio.clock.alarm(RECONNECT_MS * (0.2 + this.random.unit()), () => {
-      const node = this.nodes[this.attempts % this.nodes.length];
-      this.attempts += 1;
-      radio.dial(node?.address ?? "").then(
-        (stream) => this.#greet(stream, radio),
-        () => this.powerOn(radio),
-      );
-    });
+    this.#failures = 0;
+    this.#dialSoon(radio);
   }
 
   protected override powerOff(): void {
-    this.#stream = undefined;
+    this.#wire = undefined;
     this.isLinked = false;
-    this.#awaited.clear();
     this.#model.onDisconnect?.();
   }
 
-  #greet(stream: ByteStream, radio: Radio): void {
-    const { clock } = radio;
-    let heardMs = clock.monotonicMs();
-    let unread: Buffer = Buffer.alloc(0);
-    const keepAlive = (): void => {
-      if (stream !== this.#stream) return;
-      if (clock.monotonicMs() - heardMs > KEEP_ALIVE_S * 1000) return stream.close();
-      if (this.isLinked) this.#write(TYPE.ping, 0, []);
-      clock.alarm(KEEP_ALIVE_S * 500, keepAlive);
-    };
-    this.#stream = stream;
-    stream.onData((bytes) => {
-      heardMs = clock.monotonicMs();
-      unread = Buffer.concat([unread, bytes]);
-      for (
-        let packet = firstPacket(unread);
-        packet && stream === this.#stream;
-        packet = firstPacket(unread)
-      ) {
-        unread = packet.rest;
-        this.#take(packet.type, packet.body);
-      }
-    });
-    stream.onClose(() => {
-      this.powerOff();
-      this.powerOn(radio);
-    });
-    const { availability: will } = this.#model;
-    const header = Uint8Array.of(4, FLAGS.cleanLogin | (will ? FLAGS.retainedWill : 0), 0, KEEP_ALIVE_S);
-    const texts = [this.id, ...(will ? [will.topic, will.offline] : []), LOGIN.username, LOGIN.password];
-    this.#write(TYPE.connect, 0, [field("MQTT"), header, ...texts.map(field)]);
-    keepAlive();
+  #dialSoon(radio: Radio): void {
+    radio.clock.alarm(RECONNECT_MS * (0.2 + this.random.unit()), () => this.#dial(radio));
   }
 
-  #take(type: number, body: Buffer): void {
-    const { subscribe, availability, onConnect, onMessage } = this.#model;
-    const leading = body.length < 2 ? 0 : body.readUInt16BE();
-    if (type === TYPE.publish) onMessage?.(body.toString("utf8", 2, 2 + leading), body.subarray(2 + leading));
-    else if (type === TYPE.puback) {
-      this.#awaited.get(leading)?.();
-      this.#awaited.delete(leading);
-    } else if (type === TYPE.connack && body[1] !== 0) this.#stream?.close();
-    else if (type === TYPE.connack && subscribe !== undefined)
-      this.#write(TYPE.subscribe, 2, [this.#nextId(), field(subscribe), Uint8Array.of(0)]);
-    else if (type === TYPE.connack || type === TYPE.suback) {
+  #dial(radio: Radio): void {
+    const broker = this.brokers[this.attempts % this.brokers.length];
+    this.attempts += 1;
+    radio.dial(broker?.address ?? "").then(
+      (stream) => this.#greet(stream, radio),
+      () => this.#retry(radio),
+    );
+  }
+
+  #retry(radio: Radio): void {
+    const { reconnectsAfter: wait } = this.#model;
+    this.#failures += 1;
+    if (wait === undefined) return this.#dialSoon(radio);
+    const waitMs = msOf(typeof wait === "function" ? wait(this.#failures) : wait);
+    radio.exactClock.alarm(waitMs, () => this.#dial(radio));
+  }
+
+  #greet(stream: ByteStream, radio: Radio): void {
+    const { subscribe = [], availability, onConnect, onMessage } = this.#model;
+    const filters = [subscribe].flat();
+    const linked = (): void => {
       this.isLinked = true;
+      this.#failures = 0;
       if (availability) this.publish(availability.topic, availability.online, { retain: true });
       onConnect?.();
-    }
+    };
+    this.#wire = new MqttWire(stream, radio.clock, {
+      clientId: this.id,
+      keepAliveSeconds: KEEP_ALIVE_S,
+      will: availability && { topic: availability.topic, payload: availability.offline },
+      onConnect: () => (filters.length > 0 ? this.#wire?.subscribe(filters, 0, linked) : linked()),
+      onMessage: ({ topic, payload }) => onMessage?.(topic, payload),
+      onClose: () => {
+        this.powerOff();
+        this.#retry(radio);
+      },
+    });
   }
-
-  #nextId(): Uint8Array {
-    this.#lastId = (this.#lastId % 0xffff) + 1;
-    return Uint8Array.of(this.#lastId >> 8, this.#lastId);
-  }
-
-  #write(type: number, flags: number, parts: readonly Uint8Array[]): void {
-    const head = [(type << 4) | flags];
-    let left = parts.reduce((sum, { length }) => sum + length, 0);
-    for (; left > 0x7f; left >>= 7) head.push((left & 0x7f) | 0x80);
-    this.#stream?.write(Buffer.concat([Uint8Array.of(...head, left), ...parts]));
-  }
-}
-
-/** Returns undefined while the packet is incomplete. */
-function firstPacket(bytes: Buffer): { type: number; body: Buffer; rest: Buffer } | undefined {
-  let length = 0;
-  for (let at = 1; at < bytes.length; at += 1) {
-    length += (bytes.readUInt8(at) & 0x7f) << (7 * (at - 1));
-    if (bytes.readUInt8(at) > 0x7f) continue;
-    const end = at + 1 + length;
-    if (end > bytes.length) break;
-    return { type: bytes.readUInt8() >> 4, body: bytes.subarray(at + 1, end), rest: bytes.subarray(end) };
-  }
-  return undefined;
-}
-
-function field(text: string): Uint8Array {
-  const bytes = Buffer.from(text);
-  return Buffer.concat([Uint8Array.of(bytes.length >> 8, bytes.length), bytes]);
 }

@@ -6,12 +6,16 @@ import { checkOptions } from "../../../../../protocols/options.ts";
 import type { Dispose } from "../../../../io/seams.ts";
 import type { TasmotaOptions, TasmotaPlug, ZigbeeSensor } from "../device-types.ts";
 import type { Surroundings } from "../surroundings.ts";
+import { CommandCount } from "./command-count.ts";
 import { MqttDevice } from "./mqtt-device.ts";
 
 /** A plug sends its first STATE this long after the state of its relay. */
 const FIRST_STATE_MS = 4000;
+/** Each failure adds MqttRetry to the wait, up to a limit (MqttDisconnected() in xdrv_02_9_mqtt.ino). */
+const REALISTIC = { qos: 0, reconnectsAfter: (failures: number) => Math.min(failures, 12) * 10_000 } as const;
 
 export class Plug extends MqttDevice implements TasmotaPlug {
+  readonly commands = new CommandCount();
   readonly #name: string;
   readonly #options: TasmotaOptions;
   readonly #mac: string;
@@ -31,6 +35,7 @@ export class Plug extends MqttDevice implements TasmotaPlug {
       firmware: "string",
       reportsUptime: "boolean",
       startsOn: "boolean",
+      isRealistic: "boolean",
     });
     super(site, `tasmota-${name}`, {
       availability: { topic: `tele/${name}/LWT`, online: "Online", offline: "Offline" },
@@ -38,15 +43,13 @@ export class Plug extends MqttDevice implements TasmotaPlug {
       onMessage: (topic, payload) => this.#take(topic, String(payload)),
       onConnect: () => this.#connected(),
       onPower: () => this.#reset(),
+      ...(options.isRealistic && REALISTIC),
     });
     this.#name = name;
-    this.#options = options;
+    this.#options = options.isRealistic ? { ...options, reportsUptime: true } : options;
     this.#mac = createHash("sha256").update(name).digest("hex").slice(0, 12).toUpperCase();
     const { world } = site;
-    world.watch(
-      () => this.isOn,
-      (isOn) => world.note(`${site.name}/${this.id} goes ${isOn ? "on" : "off"}.`),
-    );
+    this.noteSwitching(() => this.isOn);
     world.watch(
       () => this.isOn,
       () => this.#count(this.totalKwh),
@@ -84,12 +87,12 @@ export class Plug extends MqttDevice implements TasmotaPlug {
   }
 
   #connected(): void {
-    const { firmware, reportsUptime } = this.#options;
+    const { firmware, reportsUptime, isRealistic } = this.#options;
     if (reportsUptime && !this.#hasConnected) {
       this.publish(`tele/${this.#name}/INFO1`, { Info1: { Version: `${firmware ?? "12.5.0"}(tasmota)` } });
       this.switch(this.isOn);
       this.site.world.clock.alarm(FIRST_STATE_MS, () => this.#report());
-    } else this.#report();
+    } else if (!isRealistic) this.#report();
     this.#hasConnected = true;
     if (firmware === undefined) return;
     const config = { t: this.#name, ft: "%prefix%/%topic%/", sw: firmware };
@@ -136,8 +139,10 @@ export class Plug extends MqttDevice implements TasmotaPlug {
 
   /** An empty command asks for the state. */
   #obey(command: string): void {
-    if (/^(toggle|2)$/i.test(command)) this.switch(!this.isOn);
-    else this.switch(command === "" ? this.isOn : /^(on|1|true)$/i.test(command));
+    if (command === "") return this.switch(this.isOn);
+    const isOn = /^(toggle|2)$/i.test(command) ? !this.isOn : /^(on|1|true)$/i.test(command);
+    this.commands.add(isOn, this.isOn);
+    this.switch(isOn);
   }
 
   #reportState(prefix: string, last: string): void {
