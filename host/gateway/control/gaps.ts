@@ -189,16 +189,18 @@ export const gaps: Feature = async (host) => {
       if (role !== 1 || host.isProxied(device)) return;
       present.heard(device, entriesOf(entries), true);
       arrived(device);
+      sources.watchers.look();
     },
-    observed: (device, { states, isWhole, late }) => {
+    observed: (device, { states, isWhole, late, isOld }) => {
       if (late !== undefined) present.overtaken(device, late);
-      present.heard(device, states, isWhole);
+      present.heard(device, states, isWhole, isOld);
       arrived(device);
     },
-    measured: (device, metric, value) => {
-      if (sources.devices.has(device)) present.measured(device, metric, value);
+    measured: (device, metric, value, timeMs) => {
+      if (sources.devices.has(device)) present.measured(device, metric, value, timeMs);
       arrived(device);
     },
+    heardWhole: () => sources.watchers.look(),
     presence: (device, state) => {
       if (state !== "online") return reconciler.find(device)?.lostSight();
       reconciler.find(device)?.returned();

@@ -2,6 +2,8 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 
 export interface Observation {
+  /** The states are the device's latest, but by its clock they are from more than a minute ago. */
+  readonly isOld?: boolean;
   readonly states: Readonly<Record<string, Value>>;
   /** These states are the newest that are known, but the device has sent them some time ago. */
   readonly late?: Readonly<Record<string, Value>> | undefined;

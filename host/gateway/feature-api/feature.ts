@@ -150,7 +150,9 @@ export interface OpenFeature extends Subscriptions {
   /** A third-party device has sent these states just now. They may not be stored yet. */
   observed?(device: string, observation: Observation): void;
   /** A third-party device has measured this just now. It may not be stored yet. */
-  measured?(device: string, metric: string, value: number): void;
+  measured?(device: string, metric: string, value: number, timeMs: number): void;
+  /** All values of a third-party device's payload have been observed or measured. */
+  heardWhole?(): void;
   /** The bridge of a third-party device has gone offline. */
   cutOff?(device: string): void;
   /** A device came or went. */

@@ -209,19 +209,6 @@ export function nextOf(output: Output, nowMs: number): Next | undefined {
   return undefined;
 }
 
-/** Keeps the remaining time of a decision when the wall clock has been set. */
-export function shift(output: Output, decision: Decision, stepMs: number, nowMs: number): Output {
-  if (!Number.isFinite(deadlineOf(decision))) return output;
-  const moved = (timeMs: number | undefined): number | undefined =>
-    timeMs === undefined ? undefined : timeMs + stepMs;
-  const { atMs, untilMs, giveUpMs } = decision;
-  return put(
-    output,
-    { ...decision, atMs: atMs + stepMs, untilMs: moved(untilMs), giveUpMs: moved(giveUpMs) },
-    nowMs,
-  );
-}
-
 /** Returns whether a later decision has taken the place of the desired value for good. */
 export function isDesiredReplaced(output: Output): boolean {
   const desired = decisionIn(output, SLOTS.desired);

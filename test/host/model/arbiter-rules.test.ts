@@ -14,7 +14,6 @@ import {
   nextOf,
   orderAt,
   ordinaryWinnerOf,
-  shift,
   winnerOf,
   withDoubt,
   withdraw,
@@ -173,18 +172,6 @@ test("the next value is the first that lasts, at the end of the last of two runs
   const output = outputOf(decision("a", { ...RUN, untilMs: 200, atMs: 20 }), decision("b", RUN));
   expect(nextOf(output, 30)).toMatchObject({ value: false, atMs: 200 });
   expect(nextOf(outputOf(decision("a")), 30)).toBeUndefined();
-});
-
-test("a step of the clock moves the times of a timed decision, and leaves a lasting one alone", () => {
-  const run = decision("run", RUN);
-  const lasting = decision("lasting", { atMs: 5 });
-  const output = outputOf(run, lasting);
-  expect(decisionIn(shift(output, run, 1000, 1020), "run")).toMatchObject({
-    atMs: 1010,
-    untilMs: 1100,
-    giveUpMs: undefined,
-  });
-  expect(shift(output, lasting, 1000, 1020)).toBe(output);
 });
 
 test.each<[desired: Fields, later: Fields, isReplaced: boolean]>([

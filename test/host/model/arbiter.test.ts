@@ -1,7 +1,8 @@
 /** The arbiter's rules, and that nodes agree on them in whatever order they get the records. */
 
 import { expect, test } from "vitest";
-import { afterRestore, withoutUntimable } from "../../../host/gateway/control/outputs/caution.ts";
+import { afterRestore } from "../../../host/gateway/control/outputs/caution.ts";
+import { afterUnknownOutage } from "../../../host/gateway/control/site-time.ts";
 import {
   decide,
   expire,
@@ -121,9 +122,9 @@ test("only a press after a restore ends the doubt, even if the clock was set bac
 
 test("a start in 1970 cuts a running decision short, but not an old one whose end a node lacks", () => {
   const running = play(timed("a", 1e9, 100));
-  expect(withoutUntimable(running, 1).doubt?.reason).toBe("cut-short");
+  expect(afterUnknownOutage(running, 1).doubt?.reason).toBe("cut-short");
   const old = mergeOutput(running, play(step("b", false, 2e9, { outcome: "ended" })));
-  expect([valueAt(old, 1), withoutUntimable(old, 1).doubt]).toEqual([false, undefined]);
+  expect([valueAt(old, 1), afterUnknownOutage(old, 1).doubt]).toEqual([false, undefined]);
 });
 
 test("a later record of a node that was cut off does not revive a timed decision", () => {

@@ -70,8 +70,8 @@ export function openAutomations({
     const follow = (applied: readonly Applied[]): void => {
       followSettings();
       if (!isClosed) declarations.applied(applied);
-      conditions.look();
-      coordinator.term?.triggers.applied(applied);
+      coordinator.term?.applied(applied);
+      parts.sources.watchers.look();
       computed.update();
     };
     coordinator.configure(automationsOf(settings()), knownMs);

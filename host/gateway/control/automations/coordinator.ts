@@ -77,7 +77,7 @@ export class Coordinator {
 
   /** Begins a term if this node should have one. */
   lead(): void {
-    const { ownership, clock, time } = this.#parts.host;
+    const { ownership, clock } = this.#parts.host;
     this.#isStart ||= !ownership.isSpokesman;
     this.#isUnused &&= ownership.isSpokesman && this.automations.length === 0;
     if (
@@ -89,10 +89,9 @@ export class Coordinator {
       !ownership.isSpokesman
     )
       return;
-    const takeStep = time.follow();
     const begin = (): void => {
       this.#stopRest = undefined;
-      if (takeStep().stepMs !== 0 || !ownership.isCaughtUp) return this.lead();
+      if (!this.#parts.sources.time.isSettled || !ownership.isCaughtUp) return this.lead();
       this.#beginning = this.#begin().then(
         () => this.#begun(undefined),
         (error: Error) =>

@@ -2,7 +2,7 @@
 
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { mapInSteps, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import { STEP_ITEMS, type Steps } from "../../../core/steps.ts";
 import { ENOUGH_MS } from "../../../model/long-reads.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Start, WrittenTriggers } from "../../../model/service/automations.ts";
@@ -15,16 +15,13 @@ import { Formula, type FormulaOptions } from "../expressions/formula.ts";
 import type { Sources } from "../expressions/sources.ts";
 import { readStoredSamples } from "../expressions/stored-samples.ts";
 import type { ValueType } from "../expressions/translation.ts";
-import type { Signal } from "../tracks/signals.ts";
-import { ConditionTrack } from "../tracks/tracks.ts";
 import { checkTriggers } from "./automation-checks.ts";
 import { DAY_SECONDS } from "./config.ts";
 import { presentSeconds, withSingleTriggers } from "./short-forms.ts";
-import { type Change, pendingChange, withValue } from "./triggers/change-memory.ts";
 import { isWanted } from "./triggers/event.ts";
 import { timesAfter } from "./triggers/schedule-times.ts";
 import { readTime, scopeOf, triggersOf } from "./triggers/settings.ts";
-import type { Memory } from "./triggers/trigger.ts";
+import { isWantedChange, spellsOf } from "./triggers/spells.ts";
 import { triggerText } from "./wording.ts";
 
 /** One trigger for one device, in a span of time. */
@@ -38,9 +35,8 @@ interface Past {
   readonly toMs: number;
 }
 
-type Found = Change | { readonly dueMs: number; readonly value?: Value | undefined };
-
-const TRUTH: Signal = { judge: ({ value }) => (value ? { excess: 0 } : "good") };
+/** A firing, with what it adds to `trigger.NAME`. */
+type Found = { readonly dueMs: number } & Readonly<Record<string, Value | undefined>>;
 
 export function* previewTrigger(written: WrittenTriggers, sources: Sources): Steps<RulePreview> {
   const settings = withSingleTriggers(written);
@@ -84,7 +80,7 @@ export function* previewTrigger(written: WrittenTriggers, sources: Sources): Ste
         toMs: clock.wallMs(),
         words: formula?.words(0) ?? {},
       };
-      const find = when ? findRises : change ? findChanges : start.event ? findEvents : findTimes;
+      const find = formula ? findSpells : start.event ? findEvents : findTimes;
       const started: Found[] = [];
       for (const one of yield* find(past)) {
         Object.assign(trigger, one);
@@ -115,31 +111,16 @@ export function* previewTrigger(written: WrittenTriggers, sources: Sources): Ste
   };
 }
 
-function forMsOf({ start, sources, watched }: Past): number {
-  return 1000 * (presentSeconds(start.forSeconds, sources, watched) ?? DAY_SECONDS);
-}
-
-function* findRises(past: Past): Steps<Found[]> {
-  const track = new ConditionTrack(TRUTH, { forMs: forMsOf(past), calmMs: 0 });
-  const closed = yield* mapInSteps(past.samples, (sample) => track.add(sample));
-  return [...closed, track.at(past.toMs)]
-    .filter((one) => one !== undefined)
-    .map(({ firedMs }) => ({ dueMs: firedMs }));
-}
-
-function* findChanges(past: Past): Steps<Found[]> {
+function* findSpells({ start, sources, watched, samples, words, toMs }: Past): Steps<Found[]> {
   const found: Found[] = [];
-  const forMs = forMsOf(past);
-  let memory: Memory = { armedMs: 0, markMs: 0 };
-  for (const [at, { timeMs, value }] of past.samples.concat({ timeMs: past.toMs }).entries()) {
+  const forMs = 1000 * (presentSeconds(start.forSeconds, sources, watched) ?? DAY_SECONDS);
+  const spells = spellsOf(samples, start);
+  for (const [at, { value: to, sinceMs, untilMs }] of spells.entries()) {
     if (at % STEP_ITEMS === 0) yield;
-    const change = pendingChange(memory);
-    if (change !== undefined && change.dueMs <= timeMs) {
-      memory = { ...memory, pending: undefined };
-      found.push(change);
-    }
-    if (value !== undefined && value !== memory.value)
-      memory = withValue(memory, { timeMs, value }, past.start, past.words, () => forMs);
+    const { value: from, sinceMs: formerMs = 0 } = spells[at - 1] ?? {};
+    const isWanted = start.when === undefined ? isWantedChange(start, [from, to], words) : to === true;
+    if (isWanted && sinceMs + forMs <= Math.min(untilMs, toMs))
+      found.push({ dueMs: sinceMs + forMs, from, to, seconds: Math.round((sinceMs - formerMs) / 1000) });
   }
   return found;
 }

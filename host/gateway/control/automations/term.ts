@@ -1,13 +1,14 @@
 /** One node's term as the coordinator, in which it has a runner for each automation and device. */
 
 import { type Automation, INSTANCES_MAX } from "../../../model/service/automations.ts";
+import type { Applied } from "../../data/state/apply-message.ts";
 import type { AlertParts } from "../alert-parts.ts";
 import { withdrawNotices } from "./runs/notices.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
 import { Runner, type RunnerParts } from "./runs/runner.ts";
-import { LOOK_BACK_MS_MAX } from "./triggers/armed-trigger.ts";
 import { triggersOf } from "./triggers/settings.ts";
+import { LOOK_BACK_MS_MAX } from "./triggers/trigger.ts";
 import { Triggers } from "./triggers/triggers.ts";
 
 /** The next coordinator looks for missed triggers since the time that is stored this often. */
@@ -35,8 +36,7 @@ export class Term {
   #names = new Set<string>();
   /** It is used once, for the first plan. */
   #seenMs: number | undefined;
-  /** The time of the last step of a clock before that mark was written. */
-  readonly #seenMoveMs: number | undefined;
+  #edition: number;
   #seenDueMs = 0;
   #isTidying = false;
 
@@ -52,8 +52,8 @@ export class Term {
       onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts),
     };
     this.triggers = new Triggers(parts.sources, () => this.runners.values());
-    const { timeMs = 0, moveMs } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
-    this.#seenMoveMs = moveMs;
+    const { timeMs = 0 } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
+    this.#edition = parts.sources.time.edition;
     this.#seenMs = Math.max(timeMs - SEEN_MARGIN_MS, parts.host.clock.wallMs() - LOOK_BACK_MS_MAX);
     this.#seenDueMs = parts.host.clock.monotonicMs() + 2 * SEEN_MARGIN_MS;
     for (const [key, text] of stored) {
@@ -67,17 +67,7 @@ export class Term {
   }
 
   plan({ automations, paused, changedMs, isStart }: Plan): void {
-    const move = this.#parts.sources.host.time.lastMove;
-    // A mark from before a step back has the old clock's time.
-    const wasClockSet =
-      move !== undefined &&
-      this.#seenMs !== undefined &&
-      move.wallMs - (move.wallMs === this.#seenMoveMs ? 0 : Math.min(move.stepMs, 0)) >= this.#seenMs;
-    const arming = {
-      wasClockSet,
-      fromMs: Math.min(this.#seenMs ?? changedMs, changedMs),
-      armedMs: changedMs,
-    };
+    const arming = { fromMs: Math.min(this.#seenMs ?? changedMs, changedMs), armedMs: changedMs };
     this.#seenMs = undefined;
     this.#wanted = new Set();
     this.#names = new Set(automations.map(({ name }) => name));
@@ -113,10 +103,16 @@ export class Term {
           : "The automation was removed, or no longer applies to the device.",
       );
     }
-    this.triggers.look();
+    this.triggers.tick();
+  }
+
+  applied(applied: readonly Applied[]): void {
+    this.#updateTimes();
+    this.triggers.applied(applied);
   }
 
   tick(): void {
+    this.#updateTimes();
     this.triggers.tick();
     this.#alerts.look();
     // It rejects only when the term is over.
@@ -129,6 +125,17 @@ export class Term {
     for (const runner of this.runners.values()) runner.close();
   }
 
+  /** Stores the records again if their wall times are out of date. */
+  #updateTimes(): void {
+    const { edition } = this.#parts.sources.time;
+    if (edition === this.#edition) return;
+    this.#edition = edition;
+    this.#seenDueMs = 0;
+    this.triggers.tick();
+    for (const runner of this.runners.values())
+      if (runner.record.run ?? runner.record.lastStartMs) runner.touch();
+  }
+
   #add(name: string, device: string, record: StateRecord): Runner {
     const runner = new Runner(name, device, record, this.#parts);
     this.runners.set(`${name}/${device}`, runner);
@@ -136,7 +143,7 @@ export class Term {
   }
 
   async #tidy(): Promise<void> {
-    const { clock, time } = this.#parts.sources.host;
+    const { clock } = this.#parts.sources.host;
     this.#isTidying = true;
     for (const [id, runner] of this.runners.size > this.#wanted.size ? this.runners : []) {
       if (this.#wanted.has(runner)) continue;
@@ -153,7 +160,7 @@ export class Term {
       !this.records.failure
     ) {
       this.#seenDueMs = clock.monotonicMs() + SEEN_EVERY_MS;
-      await this.records.write(SEEN_KEY, { timeMs: clock.wallMs(), moveMs: time.lastMove?.wallMs });
+      await this.records.write(SEEN_KEY, { timeMs: clock.wallMs() });
     }
     this.#isTidying = false;
   }

@@ -26,12 +26,12 @@ export interface FormulaOptions {
   readonly maxAgeSeconds?: number | undefined;
   /** A tag includes the known values of devices that are out of service, as an interlock needs. */
   readonly readsIdle?: boolean;
-  /** An imported reading is unknown, so that it starts no automation. Windows still count it. */
-  readonly hidesImports?: boolean;
+  /** Imported and old values are unknown, so that they start no automation. Windows still count them. */
+  readonly onlyNews?: boolean;
   /** Called for each new sample. Other sources may not have their samples of the same batch yet. */
   readonly onChange?: () => void;
-  /** Called when an input has a new present value, before that is stored. */
-  readonly onArrival?: () => void;
+  /** Called for each new sample too, and when an input has a new present value that is not stored yet. */
+  readonly onNews?: () => void;
   /** The unit to which the result is converted. */
   readonly unit?: string | undefined;
   /** The values of `trigger.NAME`. They are read at each evaluation, and one that is absent is unknown. */
@@ -63,6 +63,7 @@ export class Formula implements Scope, SourceReader {
   #generation = -1;
   #changedFromMs = NEVER;
   #editedFromMs = NEVER;
+  #skippedFromMs = NEVER;
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
@@ -148,17 +149,11 @@ export class Formula implements Scope, SourceReader {
 
   /** Returns the value that may switch something. It comes from the table of present values. */
   live(): Value | undefined {
-    this.#isLive = true;
-    try {
-      return this.at(this.presentMs());
-    } finally {
-      this.#isLive = false;
-    }
+    return this.#fromTable(() => this.at(this.presentMs()));
   }
 
-  /** Returns the newest value that follows from the history. Readings that arrived late do not count for it. */
-  lastStored(): Value | undefined {
-    return this.at(this.presentMs(), ({ isLate }) => isLate);
+  liveInputs(): Record<string, Value | null> {
+    return this.#fromTable(() => this.inputsAt(this.presentMs()));
   }
 
   /** Returns the value of each input by its text, with null for an unknown one. */
@@ -278,6 +273,13 @@ export class Formula implements Scope, SourceReader {
     return fromMs;
   }
 
+  /** Works like takeChanged(), for the samples that came too late for the table of present values. */
+  takeSkipped(): number {
+    const fromMs = this.#skippedFromMs;
+    this.#skippedFromMs = NEVER;
+    return fromMs;
+  }
+
   edited(fromMs: number): void {
     this.#editedFromMs = Math.min(this.#editedFromMs, fromMs);
   }
@@ -286,10 +288,12 @@ export class Formula implements Scope, SourceReader {
     this.#changedFromMs = Math.min(this.#changedFromMs, fromMs);
     for (const { past } of this.#bound) if (past && "changed" in past) past.changed(fromMs);
     this.#options.onChange?.();
+    this.#options.onNews?.();
   }
 
-  arrived(): void {
-    this.#options.onArrival?.();
+  arrived(skippedMs = NEVER): void {
+    this.#skippedFromMs = Math.min(this.#skippedFromMs, skippedMs);
+    this.#options.onNews?.();
   }
 
   reshaped(): void {
@@ -339,6 +343,15 @@ export class Formula implements Scope, SourceReader {
     this.close();
   }
 
+  #fromTable<Found>(evaluate: () => Found): Found {
+    this.#isLive = true;
+    try {
+      return evaluate();
+    } finally {
+      this.#isLive = false;
+    }
+  }
+
   #read(bound: BoundInput): Result {
     const { input, sources, past } = bound;
     if (input.key === "") return this.#readOther(bound);
@@ -374,7 +387,7 @@ export class Formula implements Scope, SourceReader {
   }
 
   #readSource(source: Source): Result {
-    const isHidden = this.#options.hidesImports && source.isImportedAt(this.#timeMs);
+    const isHidden = this.#options.onlyNews && source.isImportedAt(this.#timeMs);
     const value = isHidden || this.#ignores?.(source) ? undefined : this.#valueOf(source);
     if (value !== undefined) return value;
     const { device, name } = source;
@@ -387,7 +400,7 @@ export class Formula implements Scope, SourceReader {
 
   #valueOf(source: Source): Value | undefined {
     if (!this.#isLive) return source.valueAt(this.#timeMs, this.maxAgeMs);
-    return source.series && this.#all.present.read(source.series, this.maxAgeMs);
+    return source.series && this.#all.present.read(source.series, this.maxAgeMs, this.#options.onlyNews);
   }
 
   #deviceOf({ device = this.#options.device }: Input): string {

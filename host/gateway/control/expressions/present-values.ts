@@ -14,12 +14,12 @@
  * A reading needs no confirmation, because it becomes unknown with age.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { passedMs } from "../../../model/wall-clock.ts";
 import { isOld } from "../../data/old-values.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isVariable } from "../../data/state/variables.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import type { Moment, SiteTime } from "../site-time.ts";
 import type { SeriesName } from "./stored-samples.ts";
 
 /** A stored reading whose time is at most so much later than that of a heard one may be the same. */
@@ -27,10 +27,10 @@ const ECHO_MS = 100;
 
 interface Reading {
   readonly value: number;
-  /** When it was measured, by passedMs(). */
-  readonly atMs: number;
-  /** It came on its arrival, and not from the log. */
-  readonly isHeard: boolean;
+  /** The time that it has in the history. */
+  readonly measured: Moment;
+  /** It is absent if the reading came from the log. Otherwise its age counts from here, whatever its device's clock says. */
+  readonly heard: Moment | undefined;
 }
 
 /** A state from before a gap that the row lacks. It holds until the row has another value than `stored`. */
@@ -41,6 +41,17 @@ interface Present {
   good: Map<string, Value>;
   held?: Map<string, Held> | undefined;
   readings?: Map<string, Reading>;
+  /** The names of the values that were heard long after the time that they state. */
+  readonly old: Set<string>;
+  /** While a batch is being taken, the row is ahead of these states. */
+  passing?: DeviceRow["reported"]["entries"] | undefined;
+}
+
+/** Whoever reads the table. */
+interface Readers {
+  readonly devices: ReadonlyMap<string, unknown>;
+  readonly watchers: { look(): void };
+  arrived(device: string, skippedMs?: number): void;
 }
 
 /** What the table has and the rows lack, in a form that outlasts a restart. */
@@ -53,28 +64,29 @@ export class PresentValues {
   /** Returns whether an unconfirmed state of the device has held for too long. */
   isOverdue: (device: string) => boolean = () => false;
   readonly #host: Pick<GatewayHost, "clock" | "row" | "ownership">;
+  readonly #time: SiteTime;
   readonly #devices = new Map<string, Present>();
 
-  constructor(host: Pick<GatewayHost, "clock" | "row" | "ownership">) {
+  constructor(host: Pick<GatewayHost, "clock" | "row" | "ownership">, time: SiteTime) {
     this.#host = host;
+    this.#time = time;
   }
 
-  /** Returns undefined for an unknown value. */
-  read({ row, subject, name }: SeriesName, maxAgeMs: number): Value | undefined {
-    const { clock } = this.#host;
+  /** Returns undefined for an unknown value. With `onlyNews`, that includes one that was heard long after its time. */
+  read({ row, subject, name }: SeriesName, maxAgeMs: number, onlyNews = false): Value | undefined {
     const present = this.#devices.get(row.id);
     const wasOld = row.oldValues?.includes(name);
+    if (onlyNews && present?.old.has(name)) return undefined;
     if (subject === "metric") {
       const [live, stored] = [present?.readings?.get(name), wasOld ? undefined : row.values[name]];
-      // A stored reading lies in the future if the clock has been set back since.
-      const ageMs = live ? passedMs(clock) - live.atMs : Math.abs(clock.wallMs() - (stored?.timeMs ?? 0));
+      const ageMs = (live?.heard ?? live?.measured)?.ageMs() ?? this.#time.ageOf(stored?.timeMs ?? 0);
       const value = (live ?? stored)?.value;
       return ageMs < maxAgeMs && Number.isFinite(value) ? value : undefined;
     }
     const [good, held] = [present?.good.get(name), present?.held?.get(name)];
     if (good !== undefined) return good;
     if (this.isOverdue(row.id) && !isVariable(row.reported, name)) return undefined;
-    const stored = storedState(row, name);
+    const stored = stateIn(present?.passing ?? row.reported.entries, name);
     return held?.[1] === stored ? held[0] : wasOld ? undefined : (stored ?? undefined);
   }
 
@@ -84,11 +96,12 @@ export class PresentValues {
   }
 
   /** Takes states that a device has just sent. With `isWhole`, it has no others. */
-  heard(device: string, states: Readonly<Record<string, Value>>, isWhole = false): void {
+  heard(device: string, states: Readonly<Record<string, Value>>, isWhole = false, areOld = false): void {
     const present = this.#open(device);
     if (isWhole) present.good.clear();
     for (const [name, value] of Object.entries(states)) {
       present.good.set(name, value);
+      present.old[areOld ? "add" : "delete"](name);
       present.held?.delete(name);
     }
   }
@@ -102,39 +115,59 @@ export class PresentValues {
     }
   }
 
-  /** Takes a reading. One without an age has just arrived. */
-  measured(device: string, metric: string, value: number, ageMs?: number): void {
+  /** Takes a reading with the time that it will have in the history. */
+  measured(device: string, metric: string, value: number, timeMs: number, isHeard = true): void {
     const present = this.#open(device);
     present.readings ??= new Map();
+    present.old[isHeard && isOld(this.#host.clock.wallMs() - timeMs) ? "add" : "delete"](metric);
     present.readings.set(metric, {
       value,
-      atMs: passedMs(this.#host.clock) - (ageMs ?? 0),
-      isHeard: ageMs === undefined,
+      measured: this.#time.at(timeMs),
+      heard: isHeard ? this.#time.at() : undefined,
     });
   }
 
-  /** Takes a stored record. Those that this node has heard on their arrival are no news. */
-  stored(one: Applied, isOwn: boolean, isRead: boolean): void {
-    const { clock, ownership } = this.#host;
-    const { id } = one.row;
-    const present = this.#devices.get(id);
-    if (one.type === "history") present?.readings?.delete(one.metric);
-    if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
-    // Another node hears the device now, or the device has sent changes that this node has missed.
-    if (one.type === "reported" && present && !isOwn && (one.isBacklog || !ownership.serves(id))) {
-      for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
-      present.held = undefined;
+  /** Takes a batch of stored records. The readers look at each of its messages before the next one replaces it. */
+  stored(applied: readonly Applied[], isOwn: boolean, readers: Readers): void {
+    const timesMs = new Map<string, number>();
+    const begin = (device: string, timeMs: number): void => {
+      if ((timesMs.get(device) ?? timeMs) !== timeMs) readers.watchers.look();
+      timesMs.set(device, timeMs);
+      readers.arrived(device);
+    };
+    const reports = applied.flatMap((one) =>
+      one.type === "reported" && readers.devices.has(one.row.id) ? one : [],
+    );
+    for (const { row, former } of reports) this.#open(row.id).passing ??= former;
+    for (const one of applied) {
+      const { id } = one.row;
+      const present = this.#devices.get(id);
+      if (one.type === "history") present?.readings?.delete(one.metric);
+      if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
+      if (one.type === "reported" && present) {
+        if (one.isBacklog) readers.arrived(id, one.reportedMs);
+        else begin(id, one.reportedMs);
+        if (present.passing && !one.isBacklog) present.passing = one.entries;
+        if (isOwn || (!one.isBacklog && this.#host.ownership.serves(id))) continue;
+        // Another node hears the device now, or the device has sent changes that this node has missed.
+        for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
+        present.held = undefined;
+      }
+      if (one.type !== "readings" || !readers.devices.has(id)) continue;
+      for (const { metric, value, timeMs } of one.readings) {
+        const known = this.#devices.get(id)?.readings?.get(metric);
+        const newerMs = timeMs - (known?.measured.wallMs() ?? Number.NEGATIVE_INFINITY);
+        const isLate = isOld(this.#host.clock.wallMs() - timeMs, one.isBacklog);
+        // A message that this node has heard on its arrival is no news. A late one is stored without having been heard.
+        if (known?.heard && newerMs < ECHO_MS && !isLate) continue;
+        if (isLate || ((one.isBacklog || !isOwn) && newerMs < 0)) readers.arrived(id, timeMs);
+        else {
+          begin(id, Math.floor(timeMs));
+          this.measured(id, metric, value, timeMs, false);
+        }
+      }
     }
-    if (one.type !== "readings" || !isRead) return;
-    for (const { metric, value, timeMs } of one.readings) {
-      const known = present?.readings?.get(metric);
-      const ageMs = Math.max(clock.wallMs() - timeMs, 0);
-      const newerMs = known === undefined ? Number.POSITIVE_INFINITY : passedMs(clock) - known.atMs - ageMs;
-      const isOlder = one.isBacklog && newerMs < 0;
-      // A late message is stored without having been heard.
-      const isEcho = isOwn && known?.isHeard && newerMs < ECHO_MS;
-      if (!isOld(ageMs, one.isBacklog) && !isOlder && !isEcho) this.measured(id, metric, value, ageMs);
-    }
+    for (const { row } of reports) this.#open(row.id).passing = undefined;
   }
 
   /** Makes the device's states unconfirmed. */
@@ -144,6 +177,7 @@ export class PresentValues {
     const { states } = this.#unstoredOf(device, present);
     present.held = states.length > 0 ? new Map(states) : undefined;
     present.good = new Map();
+    present.old.clear();
   }
 
   /** Forgets the readings of a device that no expression reads any longer. */
@@ -163,32 +197,30 @@ export class PresentValues {
     this.#open(device).held = new Map(states);
     for (const [name, value, wallMs] of readings)
       if (wallMs > (row(device)?.values[name]?.timeMs ?? 0))
-        this.measured(device, name, value, Math.abs(clock.wallMs() - wallMs));
+        this.measured(device, name, value, clock.wallMs() - this.#time.ageOf(wallMs), false);
   }
 
   #unstoredOf(device: string, { good, held = new Map(), readings = new Map() }: Present): Unstored {
-    const { clock } = this.#host;
     const row = this.#host.row(device);
-    const states = [...good].map(([name, value]) => [name, [value, storedState(row, name)]] as const);
+    const entries = row?.reported.entries ?? {};
+    const states = [...good].map(([name, value]) => [name, [value, stateIn(entries, name)]] as const);
     return {
       states: [...held, ...states].filter(
-        ([name, [value, stored]]) => value !== stored && stored === storedState(row, name),
+        ([name, [value, stored]]) => value !== stored && stored === stateIn(entries, name),
       ),
       readings: [...readings]
         .filter(([name, { value }]) => Number.isFinite(value) && value !== row?.values[name]?.value)
-        .map(([name, { value, atMs }]) => [name, value, clock.wallMs() - (passedMs(clock) - atMs)]),
+        .map(([name, { value, measured, heard = measured }]) => [name, value, heard.wallMs()]),
     };
   }
 
   #open(device: string): Present {
-    const present = this.#devices.get(device) ?? { good: new Map() };
+    const present = this.#devices.get(device) ?? { good: new Map(), old: new Set() };
     this.#devices.set(device, present);
     return present;
   }
 }
 
-function storedState(row: DeviceRow | undefined, name: string): Value | null {
-  return row !== undefined && Object.hasOwn(row.reported.entries, name)
-    ? (row.reported.entries[name] as Value)
-    : null;
+function stateIn(entries: DeviceRow["reported"]["entries"], name: string): Value | null {
+  return Object.hasOwn(entries, name) ? (entries[name] as Value) : null;
 }

@@ -7,7 +7,6 @@ import { finish, type Steps } from "../../../core/steps.ts";
 import type { Sample } from "../../../model/sample.ts";
 import { ucumOf } from "../../../model/units.ts";
 import type { Worded } from "../../../model/value-words.ts";
-import { isInFuture } from "../../../model/wall-clock.ts";
 import { isIn } from "../../../store/history/replaced.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
 import { importedSpan } from "../../data/state/edited-series.ts";
@@ -15,14 +14,14 @@ import { declaredStatesOf, type Meanings } from "../../data/state/meanings.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { hoursIn, TIME_OF_DAY } from "./quantities.ts";
 import type { ReportLag } from "./report-lag.ts";
-import { readExactSamples, readStoredSamples, type SeriesName } from "./stored-samples.ts";
+import { readExactSamples, readStoredSamples, type SeriesName, upToNow } from "./stored-samples.ts";
 import { type Input, keyOfName } from "./translation.ts";
 
 export interface SourceReader {
   /** The samples from that time on have changed. */
   changed(fromMs: number): void;
-  /** The present value may have changed, although nothing is stored yet. */
-  arrived?(): void;
+  /** The present value may have changed. With `skippedMs`, the table has left out a late sample of that time. */
+  arrived?(skippedMs?: number): void;
   /** A user has changed the history from that time on, which must trigger nothing. */
   edited?(fromMs: number): void;
   /** The value has appeared, has gone or has another unit. */
@@ -94,12 +93,8 @@ export class Source {
   samples: Sample[] = [];
   /** It changes whenever the samples get other positions. */
   revision = 0;
-  /** When the device last reported states from a backlog. */
-  oldReportMs = 0;
   /** How late the last change of a state has arrived. */
   lag: ReportLag | undefined;
-  /** The history had readings from the future when it was last read. */
-  isAhead = false;
   /** Earlier samples in the cache come from summaries, or are missing. */
   exactFromMs = 0;
   readonly #endMs: () => number;
@@ -123,11 +118,6 @@ export class Source {
   /** The key of the value's name. */
   get name(): string {
     return this.key.replace(STATE_FIRST, "");
-  }
-
-  /** The present value was already old when it arrived. */
-  get isLate(): boolean {
-    return this.series?.row.oldValues?.includes(this.series.name) ?? false;
   }
 
   /** The series has readings after the end of this source. */
@@ -243,16 +233,10 @@ export class Source {
       const span = { fromMs: fromMs - backMs, toMs: Math.min(toMs, this.#endMs()), keepsUnknown: true };
       const read = this.#endMs() === NEVER ? readStoredSamples : readExactSamples;
       const stored = this.series && (yield* read(this.#host, this.series, span));
-      let samples = stored?.samples ?? [];
-      this.exactFromMs = stored?.exactFromMs ?? 0;
-      // A state also holds while the clock is behind its last report, as after a start in 1970.
-      if (this.isState && (samples.at(-1)?.timeMs ?? 0) > toMs)
-        samples = samples.with(-1, { ...samples.at(-1), timeMs: samples.at(-2)?.timeMs ?? 0 });
+      const samples = upToNow(stored?.samples ?? [], this.isState, clock);
       const spare = samples.findLastIndex((sample) => sample.timeMs <= fromMs) - PERIOD_SAMPLES;
-      // Readings from the future would hide the new ones after the clock was set back.
-      this.isAhead = !this.isState && isInFuture(samples.at(-1)?.timeMs ?? 0, clock);
-      const end = this.isAhead ? samples.findIndex((sample) => sample.timeMs > clock.wallMs()) : -1;
-      this.samples = samples.slice(Math.max(spare, 0), end < 0 ? undefined : end);
+      this.exactFromMs = stored?.exactFromMs ?? 0;
+      this.samples = samples.slice(Math.max(spare, 0));
       if (spare >= 0 || this.isState) break;
       yield;
     }

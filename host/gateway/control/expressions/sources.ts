@@ -5,12 +5,13 @@ import type { DeviceMatch } from "../../../model/service/alerts.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { isInside } from "../../data/state/places.ts";
-import type { TakeStep } from "../../data/time/gateway-time.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { SiteTime } from "../site-time.ts";
 import { PresentValues } from "./present-values.ts";
 import { reportLagOf } from "./report-lag.ts";
 import { Source, type SourceReader } from "./source.ts";
 import { type Input, keyOfName } from "./translation.ts";
+import { Watchers } from "./watchers.ts";
 
 /** The app of the devices that have only computed values. */
 export const VIRTUAL_APP = "computed-values";
@@ -29,7 +30,9 @@ export interface ComputedFacts {
 
 export class Sources {
   readonly host: GatewayHost;
+  readonly time: SiteTime;
   readonly present: PresentValues;
+  readonly watchers: Watchers;
   /** It changes when a device may have joined or left a tag or a place. */
   generation = 0;
   /** The computed values set this. */
@@ -39,14 +42,15 @@ export class Sources {
   readonly #byDevice = new Map<string, Source[]>();
   #byTag: Map<string, DeviceRow[]> | undefined;
   #deviceCount = 0;
-  readonly #takeStep: TakeStep;
+  #edition = 0;
   #trimmedMs = 0;
   #keepsUnused = false;
 
-  constructor(host: GatewayHost, present = new PresentValues(host)) {
+  constructor(host: GatewayHost, present?: PresentValues) {
     this.host = host;
-    this.present = present;
-    this.#takeStep = host.time.follow();
+    this.time = new SiteTime(host);
+    this.present = present ?? new PresentValues(host, this.time);
+    this.watchers = new Watchers(host);
   }
 
   /**
@@ -122,20 +126,19 @@ export class Sources {
     return this.#byDevice;
   }
 
-  /** Tells the readers of a device that the table of present values has news. */
-  arrived(device: string): void {
+  /** Tells the readers of a device that the table of present values has news, or has skipped a late sample. */
+  arrived(device: string, skippedMs?: number): void {
     for (const { readers } of this.#byDevice.get(device) ?? [])
-      for (const reader of readers) reader.arrived?.();
+      for (const reader of readers) reader.arrived?.(skippedMs);
   }
 
   applied(applied: readonly Applied[], isOwn: boolean): void {
     if (this.#byDevice.size > 0) this.followClock();
     for (const one of applied) {
       if (one.type === "edited") this.#regroup();
-      const sources = this.#byDevice.size === 0 ? undefined : this.#byDevice.get(one.row.id);
-      this.present.stored(one, isOwn, sources !== undefined);
-      if (sources !== undefined) for (const source of sources) this.#pass(one, source);
+      for (const source of this.#byDevice.get(one.row.id) ?? []) this.#pass(one, source);
     }
+    this.present.stored(applied, isOwn, this);
   }
 
   tick(): void {
@@ -153,9 +156,10 @@ export class Sources {
         else source.trim(nowMs);
   }
 
-  /** Empties the caches if a correction of a clock has moved stored samples. */
+  /** Empties the caches if their times are out of date. */
   followClock(): void {
-    if (!this.#takeStep().hasMoved) return;
+    if (this.#edition === this.time.edition) return;
+    this.#edition = this.time.edition;
     for (const sources of this.#byDevice.values()) for (const source of sources) source.reset();
   }
 
@@ -168,10 +172,10 @@ export class Sources {
       if (value !== source.samples.at(-1)?.value) source.lag = reportLagOf(one, this.host.clock.wallMs());
       source.add({ timeMs: one.reportedMs, value }, one.offset);
     }
-    if (one.type === "reported" && one.isBacklog) source.oldReportMs = one.reportedMs;
     if (one.type === "history" && one.metric === name) {
       source.reset();
       for (const reader of source.readers) reader[one.isNews ? "changed" : "edited"]?.(one.fromMs);
+      if (one.isNews) this.arrived(source.device, one.fromMs);
     }
     if (one.type !== "readings") return;
     for (const { metric, timeMs, value } of one.readings) {

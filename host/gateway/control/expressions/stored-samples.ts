@@ -2,7 +2,9 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { finish, STEP_ITEMS, type Steps } from "../../../core/steps.ts";
+import type { Clock } from "../../../io/seams.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
+import { isInFuture } from "../../../model/wall-clock.ts";
 import { readEntries, startOf } from "../../../store/history/entries.ts";
 import {
   type HistoryQuery,
@@ -97,6 +99,18 @@ export function* readExactSamples(
     yield;
   }
   return { samples, isCut: false, exactFromMs };
+}
+
+/**
+ * Samples from before a start lie in the future if the clock has been set back since. Such readings would hide the
+ * new ones, so they are left out. A state still holds, and its change counts as long ago.
+ */
+export function upToNow(samples: readonly Sample[], isState: boolean, clock: Clock): readonly Sample[] {
+  const last = samples.at(-1);
+  if (last === undefined || !isInFuture(last.timeMs - (isState ? AHEAD_MS_MAX : 0), clock)) return samples;
+  return isState
+    ? samples.with(-1, { ...last, timeMs: samples.at(-2)?.timeMs ?? 0 })
+    : samples.filter(({ timeMs }) => timeMs <= clock.wallMs());
 }
 
 /** Returns undefined for NaN, which is neither good nor bad. An infinity becomes a number that JSON has. */

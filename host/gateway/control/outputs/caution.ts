@@ -11,7 +11,6 @@ import {
   ordinaryWinnerOf,
   presentValue,
   put,
-  shift,
   standsForAutomation,
   winnerOf,
   withDoubt,
@@ -19,49 +18,15 @@ import {
 } from "../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
-import { CLOCK_TOLERANCE_MS } from "../../../model/wall-clock.ts";
-import type { ClockStep } from "../../data/time/gateway-time.ts";
+import { cutShort } from "../site-time.ts";
 import { BY_DEVICE } from "./delivery.ts";
 
-/** A clock that is further behind a decision than this cannot time it. */
-const BEHIND_MS = 60_000;
 /** A device's own timer has fired by this long after the end of its decision. */
 const TIMER_LATE_MS = 10_000;
 const BY_RESTORE = { ...BY_DEVICE, by: "the restore" } as const;
 
 /** Returns whether this node has made the decision, or has seen another node make it. */
 export type IsWitnessed = (decision: Decision) => boolean;
-
-/**
- * Ends the decisions that lie in the future, as after a start in 1970. Those that keep something off go on.
- */
-export function withoutUntimable(output: Output, nowMs: number): Output {
-  let next = output;
-  for (const one of output.decisions) {
-    if (!Number.isFinite(deadlineOf(one)) || one.atMs <= nowMs + BEHIND_MS) continue;
-    next = isOff(one.value) ? shift(next, one, nowMs - one.atMs, nowMs) : cutShort(next, one, nowMs);
-  }
-  return next;
-}
-
-/**
- * Keeps the remaining time of each decision. But a step forwards may show how long the machine was off, so it
- * shortens the decisions from before the start, with a doubt. An override to off is never shortened.
- */
-export function afterClockStep(
-  output: Output,
-  { stepMs, gainedMs }: ClockStep,
-  isWitnessed: IsWitnessed,
-  nowMs: number,
-): Output {
-  let next = output;
-  for (const one of output.decisions) {
-    const lostMs = isWitnessed(one) || (one.rank === "override" && isOff(one.value)) ? 0 : gainedMs;
-    if (lostMs !== stepMs) next = shift(next, one, stepMs - lostMs, nowMs);
-    if (lostMs > CLOCK_TOLERANCE_MS && isRunning(one)) next = withDoubt(next, "cut-short", nowMs);
-  }
-  return next;
-}
 
 /** Replaces a winner that the device does not have, and that must not be sent. */
 export function withoutRevival(
@@ -156,8 +121,4 @@ export function afterRemoval(output: Output, nowMs: number): Output {
   const last = ordinaryWinnerOf(output);
   if (last?.value === undefined || last.id === SLOTS.desired) return output;
   return decide(output, { ...BY_DEVICE, atMs: nowMs }, nowMs);
-}
-
-function cutShort(output: Output, decision: Decision, nowMs: number): Output {
-  return withDoubt(finish(output, decision, nowMs, nowMs), "cut-short", nowMs);
 }

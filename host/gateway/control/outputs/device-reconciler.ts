@@ -22,25 +22,22 @@ import {
 import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
 import { reportError } from "../../../model/ports.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
-import { passedMs } from "../../../model/wall-clock.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
 import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { changesBefore } from "../../data/state/state-history.ts";
-import type { TakeStep } from "../../data/time/gateway-time.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { afterUnknownOutage, followDeadlines, type SiteTime } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
 import type { Book } from "./book.ts";
 import {
-  afterClockStep,
   afterFirstReport,
   afterRemoval,
   type IsWitnessed,
   needsReport,
   needsWriter,
   withoutRevival,
-  withoutUntimable,
 } from "./caution.ts";
 import type { Unsent } from "./channel.ts";
 import { type Change, Delivery, isAnswered, type Moment, type Report } from "./delivery.ts";
@@ -55,6 +52,7 @@ export type Role = "owner" | "stand-in" | "none";
 
 export interface ReconcilerParts {
   readonly host: GatewayHost;
+  readonly time: SiteTime;
   readonly book: Book;
   readonly store: DesiredStore;
   /** By this monotonic time after the start, a gateway has continued its runs. */
@@ -93,11 +91,11 @@ export class DeviceReconciler {
   /** The key is the writer and the state, with a space between them. */
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
   readonly #parts: ReconcilerParts;
-  readonly #takeStep: TakeStep;
+  readonly #takeEdit: ReturnType<typeof followDeadlines>;
   readonly #deliveries = new Map<string, Delivery>();
   /** It has only the outputs with minimum times. */
   readonly #relays = new Map<string, RelayChanges>();
-  /** When each witnessed decision was made, by passedMs(). */
+  /** When each witnessed decision was made, in site time. */
   readonly #witnessed = new Map<string, number>();
   /** A node that is catching up cannot tell yet what these reports mean. */
   readonly #postponed = new Map<string, Report>();
@@ -111,7 +109,7 @@ export class DeviceReconciler {
     this.id = id;
     this.openedMs = parts.host.clock.monotonicMs();
     this.#parts = parts;
-    this.#takeStep = parts.host.time.follow();
+    this.#takeEdit = followDeadlines(parts.host);
     this.#board = new BoardChannel(parts.host, parts.store);
     this.#adapter = new AdapterChannel(parts.host, parts.store, this);
   }
@@ -155,12 +153,12 @@ export class DeviceReconciler {
   restMs(state: string, rank: Decision["rank"] | undefined, value: Value | undefined): number {
     const minimums = this.#parts.minimumsOf(this.id, state);
     if (minimums === undefined || rank === undefined || value === undefined) return 0;
-    return this.#relayOf(state)?.waitMs(minimums, rank, value, passedMs(this.#parts.host.clock)) ?? 0;
+    return this.#relayOf(state)?.waitMs(minimums, rank, value, this.#parts.time.nowMs()) ?? 0;
   }
 
   /** Changes an output, after it has been brought up to the present time. */
   change(state: string, edit: (output: Output, nowMs: number) => Output): Output {
-    this.#followClock();
+    this.#updateDeadlines();
     return this.#parts.book.change(this.id, state, (output, nowMs) =>
       edit(this.#aged(state, output, nowMs), nowMs),
     );
@@ -169,8 +167,8 @@ export class DeviceReconciler {
   /** Notes that this node has seen the decision made or stated again. Returns whether that is new. */
   witness(state: string, decision: Decision | undefined): boolean {
     if (decision === undefined || this.#witnessed.has(nameOf(state, decision))) return false;
-    const { clock } = this.#parts.host;
-    this.#witnessed.set(nameOf(state, decision), passedMs(clock) - Math.abs(clock.wallMs() - decision.atMs));
+    const { time } = this.#parts;
+    this.#witnessed.set(nameOf(state, decision), time.nowMs() - time.ageOf(decision.atMs));
     return true;
   }
 
@@ -236,11 +234,11 @@ export class DeviceReconciler {
     this.passSoon();
   }
 
-  /** The wall clock may have been set since the change, so only ages can show what came after it. */
+  /** Ages show which decisions came after the change. */
   #changeAt(state: string, uptimeMs: number, startMs: number): Change {
     const { host, book } = this.#parts;
     const atMs = Math.floor(startMs + uptimeMs);
-    const changedMs = passedMs(host.clock) - (host.clock.wallMs() - atMs);
+    const changedMs = this.#parts.time.nowMs() - (host.clock.wallMs() - atMs);
     const isLater = (one: Decision): boolean =>
       (one.rank === "ordinary" || one.rank === "override") &&
       (this.#witnessed.get(nameOf(state, one)) ?? changedMs) > changedMs + SLACK_MS;
@@ -255,7 +253,7 @@ export class DeviceReconciler {
       if (uptimeMs !== undefined) {
         const output = this.change(state, (one) => this.deliveryOf(state).started(one, uptimeMs, this.now));
         if (output.seen?.value === undefined && before[state]?.seen?.value !== undefined)
-          this.#relayOf(state)?.mayBe(false, passedMs(this.#parts.host.clock));
+          this.#relayOf(state)?.mayBe(false, this.#parts.time.nowMs());
       }
       if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
     }
@@ -332,7 +330,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     const { row, now } = this;
     const role = row.isRemoved ? "none" : this.#parts.roleFor(this.id);
-    this.#followClock();
+    this.#updateDeadlines();
     this.#forgetPast();
     if (row.isRemoved && host.ownership.serves(this.id))
       for (const state of Object.keys(this.outputs)) this.change(state, afterRemoval);
@@ -357,7 +355,7 @@ export class DeviceReconciler {
       if (delivery.sends > (sends[at] as number))
         this.#relayOf(state)?.mayBe(
           value === this.#parts.minimumsOf(this.id, state)?.on,
-          passedMs(host.clock),
+          this.#parts.time.nowMs(),
         );
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
@@ -373,7 +371,7 @@ export class DeviceReconciler {
   #unsentOf(state: string, role: Role, now: Moment): readonly Unsent[] {
     const { host } = this.#parts;
     const delivery = this.deliveryOf(state);
-    const isWitnessed: IsWitnessed = (decision) => this.#witnessed.has(nameOf(state, decision));
+    const isWitnessed = this.#isWitnessed(state);
     const isCatchingUp = host.copies?.isCatchingUp === true;
     const output = this.change(state, (before, nowMs) => {
       if (isAnswered(before, now.boot)) return before.seen?.isDifferent ? before : markApplied(before, nowMs);
@@ -421,7 +419,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     const delivery = this.deliveryOf(state);
     this.#postponed.delete(state);
-    this.#relayOf(state)?.reported(this.#runs(state, report.value), passedMs(host.clock));
+    this.#relayOf(state)?.reported(this.#runs(state, report.value), this.#parts.time.nowMs());
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
@@ -453,8 +451,8 @@ export class DeviceReconciler {
   #aged(state: string, output: Output, nowMs: number): Output {
     const { copies, clock } = this.#parts.host;
     if (!copies?.isCatchingUp && clock.monotonicMs() >= this.#parts.runsResumedMs)
-      return expire(withoutUntimable(output, nowMs), nowMs);
-    const isWitnessed: IsWitnessed = (decision) => this.#witnessed.has(nameOf(state, decision));
+      return expire(afterUnknownOutage(output, nowMs), nowMs);
+    const isWitnessed = this.#isWitnessed(state);
     const due = output.decisions.find(
       (one) =>
         deadlineOf(one) <= nowMs && (isWitnessed(one) || (one.rank === "override" && !copies?.isCatchingUp)),
@@ -465,13 +463,17 @@ export class DeviceReconciler {
     return this.#aged(state, next, nowMs);
   }
 
-  #followClock(): void {
-    const step = this.#takeStep();
-    if (step.stepMs === 0 || this.#parts.roleFor(this.id) === "none") return;
+  #updateDeadlines(): void {
+    const edit = this.#takeEdit();
+    if (edit === undefined || this.#parts.roleFor(this.id) === "none") return;
     for (const state of Object.keys(this.outputs))
       this.#parts.book.change(this.id, state, (output, nowMs) =>
-        afterClockStep(output, step, (one) => this.#witnessed.has(nameOf(state, one)), nowMs),
+        edit(output, this.#isWitnessed(state), nowMs),
       );
+  }
+
+  #isWitnessed(state: string): IsWitnessed {
+    return (decision) => this.#witnessed.has(nameOf(state, decision));
   }
 
   /** The wall clock is asked only once, for the change from before this node has looked. */
@@ -485,7 +487,7 @@ export class DeviceReconciler {
       const [last, earlier] = changesBefore(host, this.row, state, Number.MAX_SAFE_INTEGER);
       const ageMs = last && earlier ? Math.max(host.clock.wallMs() - last.timeMs, 0) : NEVER;
       const value = this.reported(state);
-      const atMs = passedMs(host.clock) - (last === undefined || last.value === value ? ageMs : 0);
+      const atMs = this.#parts.time.nowMs() - (last === undefined || last.value === value ? ageMs : 0);
       this.#relays.set(
         state,
         new RelayChanges(value === undefined ? undefined : { isOn: this.#runs(state, value), atMs }),

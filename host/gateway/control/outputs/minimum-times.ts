@@ -17,7 +17,7 @@ interface Position {
   readonly atMs: number;
 }
 
-/** All times are by passedMs(), so setting the clock changes nothing. */
+/** All times are site times. */
 export class RelayChanges {
   /** The last change that a report has shown. */
   #last: Position | undefined;

@@ -6,6 +6,7 @@ import type { Applied } from "../../data/state/apply-message.ts";
 import { isMergeDue, isVersionAmbiguous } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { SiteTime } from "../site-time.ts";
 import { Book } from "./book.ts";
 import { afterRestore } from "./caution.ts";
 import { DesiredStore } from "./desired-store.ts";
@@ -21,6 +22,7 @@ const CHANGES: ReadonlySet<Applied["type"]> = new Set(["outputs", "desired", "re
 
 export class Reconciler implements ReconcilerParts {
   readonly host: GatewayHost;
+  readonly time: SiteTime;
   readonly book: Book;
   readonly store: DesiredStore;
   readonly runsResumedMs: number;
@@ -33,6 +35,7 @@ export class Reconciler implements ReconcilerParts {
   constructor(host: GatewayHost) {
     this.host = host;
     this.runsResumedMs = host.clock.monotonicMs() + RESUME_MS;
+    this.time = new SiteTime(host);
     this.book = new Book(host);
     this.store = new DesiredStore(host);
   }
@@ -84,7 +87,7 @@ export class Reconciler implements ReconcilerParts {
   }
 
   applied(applied: readonly Applied[], isOwn: boolean): void {
-    const { clock, copies } = this.host;
+    const { copies } = this.host;
     for (const one of applied) {
       if (one.type === "reported" && one.row.model !== undefined) this.driven(one.row.id)?.takeStoredReport();
       if (!CHANGES.has(one.type) || (isOwn && one.type === "outputs")) continue;
@@ -92,7 +95,7 @@ export class Reconciler implements ReconcilerParts {
       if (one.type === "outputs" && !copies?.isCatchingUp)
         for (const [state, { decisions }] of Object.entries(one.outputs))
           for (const decision of decisions)
-            if (Math.abs(clock.wallMs() - decision.atMs) < LIVE_COPY_MS) device?.witness(state, decision);
+            if (this.time.ageOf(decision.atMs) < LIVE_COPY_MS) device?.witness(state, decision);
       device?.passSoon();
     }
   }

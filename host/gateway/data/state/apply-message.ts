@@ -67,6 +67,8 @@ export type Applied =
       readonly row: DeviceRow;
       /** What this record reported. The row may have a later report of the same batch. */
       readonly entries: DeviceRow["reported"]["entries"];
+      /** The states before this report. */
+      readonly former: DeviceRow["reported"]["entries"];
       /** The time that the history of the states has for this report. */
       readonly reportedMs: number;
       /** A third-party device has said that the states are from an earlier time. */
@@ -173,6 +175,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
       report.descriptions &&
       interned(statesDescribedIn(report).map((state) => ({ ...state, kind: "state" as const })));
     const isBacklog = context?.isBacklog === true;
+    const former = row.reported.entries;
     for (const { key, value } of report.entries)
       if (!isBacklog || value !== row.reported.entries[key]) noteAge(row, key, isBacklog);
     row.reported = { version: report.version, entries: entriesOf(report.entries), ...(states && { states }) };
@@ -182,6 +185,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
       offset,
       row,
       entries: row.reported.entries,
+      former,
       reportedMs: Math.floor(wallMs),
       isBacklog,
     });

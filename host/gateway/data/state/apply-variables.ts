@@ -15,6 +15,7 @@ export function applyVariables(
 ): void {
   const steps = step === undefined ? [] : [step];
   const edit = { declared: stamped(declared ?? {}, stamp), values: stamped(values, stamp), steps };
+  const former = row.reported.entries;
   takeVariables(row, edit, source === undefined);
   const { entries } = row.reported;
   const timeMs = Math.floor(wallMs);
@@ -30,7 +31,7 @@ export function applyVariables(
     });
   }
   if (declared !== undefined) effects.applied.push({ type: "edited", offset, row });
-  effects.applied.push({ type: "reported", offset, row, entries, reportedMs: timeMs });
+  effects.applied.push({ type: "reported", offset, row, entries, former, reportedMs: timeMs });
 }
 
 function stamped<Content>(all: Readonly<Record<string, Content | null>>, stamp: bigint): Stamps<Content> {

@@ -64,7 +64,8 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly reportedMs: (device: string) => number | undefined;
   readonly rows: ReadonlyMap<string, StoredDevice>;
   readonly appender: Pick<LogAppender, "append" | "accepts" | "durable" | "lastOwnOffset">;
-  readonly onMeasured: (device: string, metric: string, value: number) => void;
+  readonly onMeasured: (device: string, metric: string, value: number, timeMs: number) => void;
+  readonly onHeardWhole?: () => void;
   readonly onCutOff: (device: string) => void;
   readonly onObserved: (device: string, observation: Observation) => void;
   readonly onError: (error: unknown) => void;
@@ -284,7 +285,8 @@ export class Proxies {
             guarded(() => ingest.adapterMessage(id, message, payload, notes)),
           greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
           report: (report) => guarded(() => ingest.adapterReport(id, report)),
-          measured: (metric, value) => this.#options.onMeasured(id, metric, value),
+          measured: (metric, value, timeMs) => this.#options.onMeasured(id, metric, value, timeMs),
+          heardWhole: () => this.#options.onHeardWhole?.(),
           observed: (observation) => this.#options.onObserved(id, observation),
           heard: () => {
             if (ingest.sessions.get(id)?.open && storing.attends(id)) presence.heard(id);

@@ -67,7 +67,8 @@ export interface ProxyDeviceOptions extends OutboxTarget {
   /** Into ingest. */
   readonly receive: (payload: Uint8Array) => void;
   readonly greet: (hello: Hello, model: DeviceModel) => void;
-  readonly measured?: (metric: string, value: number) => void;
+  readonly measured?: (metric: string, value: number, timeMs: number) => void;
+  readonly heardWhole?: () => void;
   readonly observed: (observation: Observation) => void;
   readonly heard: () => void;
   readonly offline: () => void;
@@ -216,6 +217,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       this.#message = undefined;
     }
     if (this.#outbox.seq > afterSeq || message.hasReport) this.#pump();
+    this.#options.heardWhole?.();
   }
 
   reading(
@@ -230,7 +232,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
-    if (isLive) this.#options.measured?.(metric, value);
+    if (isLive) this.measured(metric, value, timeMs);
     if (!this.#admit()) return;
     if (timeMs === undefined && this.#batch === undefined) this.heard();
     const time = this.#timeAt(timeMs, isDeviceTime);
@@ -239,6 +241,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#batch.readings.push({ metric: index, offsetUs, value });
     if (this.#batch.isFull) this.#flushBatch();
     else if (!this.#isAwaited) this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
+  }
+
+  measured(metric: string, value: number, timeMs = this.#options.clock.wallMs()): void {
+    if (Number.isFinite(value)) this.#options.measured?.(metric, value, timeMs);
   }
 
   /** Sends the open batch unless so many readings of that time fit into it. Returns their offset. */

@@ -48,6 +48,8 @@ export interface ProxyPort {
    * `isLive` says that it was measured just now, whatever its time says.
    */
   reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean, isLive?: boolean): void;
+  /** Passes on a reading that was measured just now, and that another node records. */
+  measured?(metric: string, value: number, timeMs?: number): void;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
   event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime?: boolean): void;
   /**

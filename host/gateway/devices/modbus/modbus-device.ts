@@ -193,7 +193,7 @@ export class ModbusDevice {
       return;
     }
     this.#lacking.delete(name);
-    if (isQuantity(register)) this.#port.reading(name, value as number, timeMs);
+    if (isQuantity(register)) this.#port.reading(name, value as number, timeMs, false, true);
     if (isState(register)) this.#states.set(name, value);
   }
 

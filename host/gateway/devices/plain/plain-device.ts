@@ -226,11 +226,19 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     return isSame ? "repeated" : "fresh";
   }
 
+  /** Passes on the readings of a fresh message, whichever node stores them. So its states never come without them. */
+  hear({ readings, cached }: Decoded, time: MessageTime, arrivedMs: number): void {
+    for (const reading of readings) {
+      const placed = this.values.place(reading);
+      const own = reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs);
+      const { timeMs = arrivedMs } = own;
+      if (placed !== undefined && !own.isTooOld && isPresent("fresh", cached, arrivedMs - timeMs))
+        this.port.measured?.(placed.metric.name, placed.value, timeMs);
+    }
+  }
+
   /** Stores the message's readings and events. It must come before report(), which changes the states. */
-  store(
-    { readings, events = [], cached }: Decoded,
-    { time, arrivedMs, isLate, defaultMs, receipt, live }: Storing,
-  ): void {
+  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs, receipt }: Storing): void {
     const { id, port, values } = this;
     const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
     const timeOf = (own: MessageTime): number | undefined | "old" => {
@@ -247,13 +255,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       const timeMs = timeOf(own);
       if (placed === undefined) leftOut.push(reading.metric);
       else if (timeMs !== "old")
-        port.reading(
-          placed.metric.name,
-          placed.value,
-          timeMs,
-          isDeviceTime(own, reading.timeMs),
-          isPresent(live, cached, arrivedMs - (timeMs ?? arrivedMs)),
-        );
+        port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own, reading.timeMs), false);
     }
     for (const event of events) {
       const name = values.event(event)?.name;
@@ -360,7 +362,11 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     if (this.#stored?.isSettled && states.length > 0) this.#takeStoredStates(taken);
     if (storeAt !== "elsewhere") this.#leftOut(leftOut);
     const isNow = live === "fresh" && !isOld(nowMs - timeMs);
-    this.#observe(fresh, isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined);
+    this.#observe(
+      fresh,
+      isNow ? (uptimeMs ?? (hasRestarted ? 0 : undefined)) : undefined,
+      isOld(nowMs - timeMs),
+    );
     if (late !== undefined) this.port.observed?.({ states: {}, late });
     if (states.length === 0) return;
     const wasOld = this.#isOld;
@@ -401,10 +407,14 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
     }
   }
 
-  #observe(states: Readonly<Record<string, Value>> | undefined, uptimeMs: number | undefined): void {
+  #observe(
+    states: Readonly<Record<string, Value>> | undefined,
+    uptimeMs: number | undefined,
+    isOld: boolean,
+  ): void {
     if (states !== undefined) this.#controller?.observed(states);
     if (states !== undefined || uptimeMs !== undefined)
-      this.port.observed?.({ states: states ?? {}, uptimeMs });
+      this.port.observed?.({ states: states ?? {}, uptimeMs, ...(isOld && { isOld }) });
   }
 
   #control(): Controller {
@@ -437,8 +447,6 @@ function isPresent(live: Freshness | undefined, cached: Decoded["cached"], ageMs
 }
 
 export interface Storing extends Arrival {
-  /** It is absent unless the message was published just now. */
-  readonly live?: Freshness | undefined;
   readonly time: MessageTime;
   readonly receipt?: Delivery["receipt"];
   /** The time of values that have none. It is undefined for now. */

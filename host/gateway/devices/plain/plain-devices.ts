@@ -203,6 +203,7 @@ export class PlainDevices {
       isDeviceTime: (time.timeMs ?? arrivedMs) !== arrivedMs,
     };
     recordMessage(device.port, outline, () => {
+      if (isAttended && live === "fresh") device.hear(decoded, time, arrivedMs);
       if (isStored) {
         device.port.setTrace?.(traceContextOf(delivery));
         device.store(this.#repeats.withoutStored(device, decoded), {
@@ -211,7 +212,6 @@ export class PlainDevices {
           isLate,
           defaultMs,
           receipt,
-          live,
         });
         this.#repeats.remember(device, decoded, waitedMs);
         device.port.setTrace?.(undefined);

@@ -3,7 +3,6 @@
 import type { Dispose } from "../../../../io/seams.ts";
 import { codeOf, reportError } from "../../../../model/ports.ts";
 import { type Computed, DEFAULTS, INSTANCES_MAX } from "../../../../model/service/automations.ts";
-import type { TakeStep } from "../../../data/time/gateway-time.ts";
 import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
 import { declaredMetricsOf } from "../../expressions/source.ts";
@@ -47,7 +46,7 @@ export class ComputedValues {
   /** By device and name of the value. */
   #instances = new Map<string, Instance>();
   #generation = -1;
-  readonly #takeStep: TakeStep;
+  #edition = 0;
   #stopSlice: Dispose | undefined;
   #stopRecomputing: Dispose | undefined;
   #stopWaiting: Dispose | undefined;
@@ -57,7 +56,6 @@ export class ComputedValues {
     this.#writer = new ReadingWriter(parts.host);
     this.#blindSpots = new BlindSpots(parts, "computed value");
     this.#nullResults = new NullResults(parts.sources);
-    this.#takeStep = parts.host.time.follow();
   }
 
   /** To be called when the settings or the ownership have changed. */
@@ -144,12 +142,13 @@ export class ComputedValues {
   /** Returns whether results can be stored now. */
   #prepare(): boolean {
     const { appender, time } = this.#parts.host;
-    // Older nodes cannot read the records, and a step of the clock must move the inputs first.
+    const { sources } = this.#parts;
+    // Older nodes cannot read the records, and the inputs must have their final times.
     if (!appender.accepts || !appender.format.isCompact() || !time.isSettled()) return false;
-    if (this.#takeStep().hasMoved) {
-      this.#parts.sources.followClock();
+    sources.followClock();
+    if (this.#edition !== sources.time.edition)
       for (const { value } of this.#instances.values()) value.reset();
-    }
+    this.#edition = sources.time.edition;
     return true;
   }
 
@@ -198,13 +197,13 @@ export class ComputedValues {
 
   /** Returns false if the value has used up the slice. */
   #updateOne(instance: Instance): boolean {
-    const [{ ownership, clock }, { device, value }] = [this.#parts.host, instance];
-    if (!ownership.serves(device)) {
+    const { device, value } = instance;
+    if (!this.#parts.host.ownership.serves(device)) {
       value.reset();
       return true;
     }
     try {
-      const progress = value.update(clock.wallMs());
+      const progress = value.update(this.#parts.sources.time.nowMs());
       if (value instanceof ComputedMetric && value.isRecomputing) this.#recomputing.set(instance, value);
       if (progress !== "done") (progress === "more" ? this.#due : this.#waiting).add(instance);
       return progress !== "more";
@@ -235,7 +234,7 @@ export class ComputedValues {
     const onChange = (): void => {
       if (!this.#waiting.has(instance)) this.#due.add(instance);
     };
-    const formula = formulaOf(sources, entry, { device, onChange });
+    const formula = formulaOf(sources, entry, { device, onChange, onlyNews: entry.state !== undefined });
     const value =
       entry.state && virtual
         ? new ComputedState(entry, formula, virtual)

@@ -53,7 +53,7 @@ export class ComputedState {
   readonly entry: Computed;
   readonly formula: Formula;
   readonly #device: VirtualDevice;
-  #evaluatedMs = 0;
+  #evaluatedMs = Number.NEGATIVE_INFINITY;
 
   constructor(entry: Computed, formula: Formula, device: VirtualDevice) {
     this.entry = entry;
@@ -62,14 +62,15 @@ export class ComputedState {
   }
 
   reset(): void {
-    this.#evaluatedMs = 0;
+    this.#evaluatedMs = Number.NEGATIVE_INFINITY;
   }
 
+  /** `nowMs` is the site time. */
   update(nowMs: number): Progress {
     const { stepMs } = this.formula;
-    if (stepMs > 1 && Math.abs(nowMs - this.#evaluatedMs) < stepMs) return "soon";
+    if (stepMs > 1 && nowMs - this.#evaluatedMs < stepMs) return "soon";
     this.#evaluatedMs = nowMs;
-    this.#device.set(outputOf(this.entry), this.formula.lastStored());
+    this.#device.set(outputOf(this.entry), this.formula.live());
     return "done";
   }
 }

@@ -3,10 +3,8 @@
  * so they need neither the coordinator nor its store.
  */
 
-import type { Dispose } from "../../../../io/seams.ts";
 import { decide, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../../../model/arbiter/decisions.ts";
-import { reportError } from "../../../../model/ports.ts";
 import {
   type Automation,
   type AutomationSettings,
@@ -17,14 +15,13 @@ import type { AlertParts } from "../../alert-parts.ts";
 import { compile } from "../../expressions/expression.ts";
 import type { Source } from "../../expressions/source.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { Watcher } from "../../expressions/watchers.ts";
 import { nameInDeviceTerms, reportedIn } from "../../outputs/device-terms.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { BlindSpots, missingValueOf } from "../blind-spots.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import { CutOff, mayCutOff } from "./cut-off.ts";
-import { type ConditionParts, type Held, Holder, type Watcher } from "./holder.ts";
-
-const TICK_MS = 10_000;
+import { type ConditionParts, type Held, Holder } from "./holder.ts";
 
 export class Conditions implements ConditionParts {
   readonly sources: Sources;
@@ -39,8 +36,6 @@ export class Conditions implements ConditionParts {
   readonly #unplanned = new Map<string, string>();
   /** The followed conditions with a minimum on or off time, by their devices. */
   #timed = new Map<string, Holder[]>();
-  readonly #due = new Set<Watcher>();
-  readonly #alarms = new Map<Watcher, Dispose>();
 
   constructor(parts: AlertParts, reconciler: Reconciler, isPaused: (name: string) => boolean) {
     this.sources = parts.sources;
@@ -52,13 +47,6 @@ export class Conditions implements ConditionParts {
       interlock: new BlindSpots(parts, "interlock"),
       condition: new BlindSpots(parts, "condition"),
     };
-  }
-
-  /** A formula with very many sources is evaluated in steps of time. */
-  onChange(watcher: Watcher): void {
-    const stepMs = watcher.formulas[0]?.stepMs ?? 1;
-    if (stepMs === 1) this.#due.add(watcher);
-    else if (!this.#alarms.has(watcher)) this.#lookLater(watcher, stepMs);
   }
 
   plan(settings: AutomationSettings<Automation> = this.#settings): void {
@@ -102,7 +90,7 @@ export class Conditions implements ConditionParts {
                   [device, start.device ?? device].some((id) => this.sources.host.row(id)?.isOutOfService),
               ),
           );
-    for (const [key, watcher] of before) if (!this.#watchers.has(key)) this.#close(watcher);
+    for (const [key, watcher] of before) if (!this.#watchers.has(key)) this.sources.watchers.close(watcher);
     this.#dropRivals();
     const timed = this.#holders().filter(
       ({ held }) => held.rank === "condition" && (held.entry.minOnSeconds || held.entry.minOffSeconds),
@@ -111,32 +99,14 @@ export class Conditions implements ConditionParts {
     this.lookAtAll();
   }
 
-  onArrival(watcher: Watcher): void {
-    // The other values of the same message follow at once.
-    if (this.#due.size === 0) queueMicrotask(() => this.look());
-    this.onChange(watcher);
-  }
-
   /** Returns the values that interlocks and followed conditions read, each with the name of its entry. */
   *inputs(): Generator<readonly [by: string, source: Source]> {
     for (const { by, formulas } of this.#holders())
       for (const source of formulas.flatMap(({ sources }) => sources)) yield [by, source];
   }
 
-  look(): void {
-    for (const watcher of this.#due) {
-      this.#due.delete(watcher);
-      try {
-        this.#lookLater(watcher, watcher.look());
-      } catch (error) {
-        reportError(this.sources.host.monitor, "outputs", error);
-      }
-    }
-  }
-
   lookAtAll(): void {
-    for (const watcher of this.#watchers.values()) this.#due.add(watcher);
-    this.look();
+    this.sources.watchers.look(this.#watchers.values());
     this.#releaseOrphans();
   }
 
@@ -159,7 +129,7 @@ export class Conditions implements ConditionParts {
   }
 
   close(): void {
-    for (const watcher of this.#watchers.values()) this.#close(watcher);
+    for (const watcher of this.#watchers.values()) this.sources.watchers.close(watcher);
     this.#watchers.clear();
   }
 
@@ -185,7 +155,7 @@ export class Conditions implements ConditionParts {
       if (rival === undefined) continue;
       this.#unplanned.set(holder.by, `${holder.state} of ${holder.device} already follows the ${rival.by}.`);
       this.#watchers.delete(key);
-      this.#close(holder);
+      this.sources.watchers.close(holder);
     }
   }
 
@@ -217,26 +187,6 @@ export class Conditions implements ConditionParts {
     if (unfit !== undefined) return `${unfit.id} has no state ${entry.state} that can be set.`;
     const expressions = [entry.while, entry.until].flatMap((text) => (text ? compile(text, "truth") : []));
     return this.#unplanned.get(`${rank} ${entry.name}`) ?? missingValueOf(this.sources, entry, expressions);
-  }
-
-  #lookLater(watcher: Watcher, inMs: number | undefined): void {
-    this.#alarms.get(watcher)?.();
-    this.#alarms.delete(watcher);
-    if (inMs === undefined || inMs > TICK_MS) return;
-    const ring = (): void => {
-      this.#due.add(watcher);
-      this.look();
-    };
-    this.#alarms.set(
-      watcher,
-      this.sources.host.clock.alarm(Math.max(Math.ceil(inMs), 1), ring, { background: true }),
-    );
-  }
-
-  #close(watcher: Watcher): void {
-    for (const formula of watcher.formulas) formula.close();
-    this.#due.delete(watcher);
-    this.#lookLater(watcher, undefined);
   }
 }
 

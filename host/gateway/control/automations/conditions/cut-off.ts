@@ -9,10 +9,12 @@ import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import { keyOfName } from "../../expressions/translation.ts";
+import { TICK_MS, type Watcher } from "../../expressions/watchers.ts";
 import type { OffWithoutRun } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
 import { isLogFull } from "../../reserve.ts";
 import { splitVariables } from "../../shadows/variable-store.ts";
+import { HeldFor } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { decideBranches, isConditional } from "../runs/branches.ts";
 import { isAboutNotes } from "../runs/note-steps.ts";
@@ -21,7 +23,7 @@ import { endsOf, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.t
 import { presentSeconds } from "../short-forms.ts";
 import { scopeOf } from "../triggers/settings.ts";
 import { writerText } from "../wording.ts";
-import type { ConditionParts, Watcher } from "./holder.ts";
+import type { ConditionParts } from "./holder.ts";
 
 /** A node takes some time to find that no run can start, so a trigger from so long before counts too. */
 const NOTICE_MS = 60_000;
@@ -77,11 +79,11 @@ export class CutOff implements Watcher {
   readonly #isPaused: () => boolean;
   /** The formulas of `onlyIf` and of each `if`, by their expressions. */
   readonly #conditions: ReadonlyMap<string, Formula>;
-  readonly #forSeconds: () => number;
-  #wasFalse = false;
-  /** When the trigger fires, by the monotonic clock. */
-  #dueMs: number | undefined;
-  #hasFired = false;
+  readonly #held: HeldFor;
+  /** As for the trigger itself, a condition counts only after it has been false. */
+  #isArmed = false;
+  /** When the trigger has fired, by the monotonic clock. */
+  #firedMs = Number.NEGATIVE_INFINITY;
   #lastOff: OffWithoutRun | undefined;
 
   constructor(
@@ -97,16 +99,18 @@ export class CutOff implements Watcher {
       ...scopeOf(start, watched),
       device,
       maxAgeSeconds,
-      onChange: () => parts.onChange(this),
-      onArrival: () => parts.onArrival(this),
+      onNews: () => parts.sources.watchers.wake(this),
     };
     const open = (text: string, id = device): Formula =>
       new Formula(parts.sources, compile(text, "truth"), { ...options, device: id });
     const texts = new Set([onlyIf, ...steps.flatMap((step) => step.if ?? [])]);
     this.#conditions = new Map([...texts].map((text) => [text, open(text)]));
     this.formulas = [open(when, watched), ...this.#conditions.values()];
-    this.#forSeconds = () =>
-      presentSeconds(forSeconds, parts.sources, { device: watched, maxAgeSeconds }) ?? DAY_SECONDS;
+    this.#held = new HeldFor(
+      parts.sources.time,
+      () =>
+        1000 * (presentSeconds(forSeconds, parts.sources, { device: watched, maxAgeSeconds }) ?? DAY_SECONDS),
+    );
     this.#automation = automation;
     this.#device = device;
     this.#parts = parts;
@@ -121,20 +125,12 @@ export class CutOff implements Watcher {
     const hasNoRuns = isLogFull(reconciler.host) || reconciler.isCutOff;
     if (hasNoRuns && this.#lastOff !== undefined && nowMs < this.#lastOff.untilMs)
       this.#lastOff.untilMs = nowMs + NOTICE_MS;
-    if (value === true && this.#wasFalse) {
-      if (this.#lastOff !== undefined) this.#lastOff.untilMs = 0;
-      this.#dueMs = nowMs + 1000 * this.#forSeconds();
-      this.#hasFired = false;
-    } else if (value !== true && !this.#hasFired) this.#dueMs = undefined;
-    if (value !== undefined) this.#wasFalse = value === false;
-    if (this.#dueMs === undefined) return undefined;
-    const agoMs = nowMs - this.#dueMs;
-    if (agoMs < 0) return -agoMs;
-    this.#hasFired ||= !this.#isPaused() && onlyIf.live() === true;
-    const isNeeded = this.#hasFired && hasNoRuns;
-    if (isNeeded) this.#switchOff(agoMs);
-    if (isNeeded || !this.#hasFired || agoMs > NOTICE_MS) this.#dueMs = undefined;
-    return undefined;
+    const leftMs = this.#held.leftMs(value === true && this.#isArmed);
+    this.#isArmed = value === false || (this.#isArmed && leftMs > 0);
+    if (leftMs <= 0 && this.#lastOff !== undefined) this.#lastOff.untilMs = 0;
+    if (leftMs <= 0 && !this.#isPaused() && onlyIf.live() === true) this.#firedMs = nowMs + leftMs;
+    if (hasNoRuns && nowMs - this.#firedMs <= NOTICE_MS + TICK_MS) this.#switchOff(nowMs - this.#firedMs);
+    return leftMs > 0 ? leftMs : undefined;
   }
 
   #switchOff(agoMs: number): void {
@@ -143,6 +139,7 @@ export class CutOff implements Watcher {
     const by = writerText(this.#automation, this.#device);
     const off = { atMs: Math.floor(clock.wallMs() - agoMs), untilMs: clock.monotonicMs() + NOTICE_MS };
     this.#lastOff = off;
+    this.#firedMs = Number.NEGATIVE_INFINITY;
     for (const { device: id = this.#device, set = {} } of cutOffStepsOf(
       reconciler.host,
       this.#automation,

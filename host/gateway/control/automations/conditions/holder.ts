@@ -5,30 +5,21 @@ import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { decide, decisionIn, isOff, put, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import type { Follower, Interlock } from "../../../../model/service/automations.ts";
-import { passedMs } from "../../../../model/wall-clock.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { Watcher } from "../../expressions/watchers.ts";
 import type { DeviceReconciler } from "../../outputs/device-reconciler.ts";
 import { nameInDeviceTerms, valueInDeviceTerms } from "../../outputs/device-terms.ts";
 import type { MinimumTimes } from "../../outputs/minimum-times.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
+import { HeldFor } from "../../site-time.ts";
 import { followed, isEngaged, type Level, levelOf, UNKNOWN_MS } from "./levels.ts";
 
 export interface ConditionParts {
   readonly sources: Sources;
   readonly reconciler: Reconciler;
-  /** One of its inputs has a new sample. */
-  onChange(watcher: Watcher): void;
-  /** One of its inputs has a new present value, which may never be stored. */
-  onArrival(watcher: Watcher): void;
-}
-
-export interface Watcher {
-  readonly formulas: readonly Formula[];
-  /** Decides what is due. Returns in how many milliseconds it must look again, if its inputs stay. */
-  look(): number | undefined;
 }
 
 export type Held =
@@ -43,8 +34,7 @@ export class Holder implements Watcher {
   readonly id: string;
   readonly formulas: readonly [Formula, ...Formula[]];
   readonly #parts: ConditionParts;
-  /** It is by passedMs(). */
-  #unknownSinceMs: number | undefined;
+  readonly #unknown: HeldFor;
 
   constructor(held: Held, device: string, parts: ConditionParts) {
     const { rank, entry } = held;
@@ -53,8 +43,7 @@ export class Holder implements Watcher {
         device,
         maxAgeSeconds: entry.maxAgeSeconds,
         readsIdle: rank === "interlock",
-        onChange: () => parts.onChange(this),
-        onArrival: () => parts.onArrival(this),
+        onNews: () => parts.sources.watchers.wake(this),
       });
     this.held = held;
     this.device = device;
@@ -62,6 +51,7 @@ export class Holder implements Watcher {
     this.id = rank === "interlock" ? this.by : SLOTS.condition;
     this.formulas = entry.until === undefined ? [open(entry.while)] : [open(entry.while), open(entry.until)];
     this.#parts = parts;
+    this.#unknown = new HeldFor(parts.sources.time, () => UNKNOWN_MS);
   }
 
   get state(): string {
@@ -86,10 +76,7 @@ export class Holder implements Watcher {
     const { reconciler } = this.#parts;
     const { host } = reconciler;
     const role = reconciler.roleFor(this.device);
-    if (role === "none" || host.row(this.device) === undefined) {
-      this.#unknownSinceMs = undefined;
-      return undefined;
-    }
+    if (role === "none" || host.row(this.device) === undefined) return this.#unknown.leftMs(false);
     const device = reconciler.open(this.device);
     const level = device.row.isOutOfService && this.held.rank === "condition" ? "off" : this.#level();
     // A node that sees only a part of the site acts only on what it knows, and only towards safety.
@@ -99,18 +86,15 @@ export class Holder implements Watcher {
     if (held.rank === "interlock") {
       if (seesAll || level === "on") this.#interlock(device, held.entry, level);
     } else if (level !== "unsure") this.#follow(device, held.entry, level, seesAll);
-    return level === "unsure" ? (this.#unknownSinceMs ?? 0) + UNKNOWN_MS - passedMs(host.clock) : undefined;
+    return level === "unsure" ? this.#unknown.leftMs(true) : undefined;
   }
 
   #level(): Level {
-    const { sources } = this.#parts;
     const [begins, ends] = this.formulas;
     const isBegun = begins.live();
     const isEnded = ends === undefined ? (isBegun === undefined ? undefined : !isBegun) : ends.live();
     const level = levelOf(isBegun, isEnded, this.held.rank === "interlock");
-    const nowMs = passedMs(sources.host.clock);
-    this.#unknownSinceMs = level === "unknown" ? (this.#unknownSinceMs ?? nowMs) : undefined;
-    return this.#unknownSinceMs !== undefined && nowMs - this.#unknownSinceMs < UNKNOWN_MS ? "unsure" : level;
+    return this.#unknown.leftMs(level === "unknown") > 0 && level === "unknown" ? "unsure" : level;
   }
 
   #interlock(device: DeviceReconciler, entry: Interlock, level: Level): void {

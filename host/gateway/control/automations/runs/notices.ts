@@ -12,8 +12,8 @@ import type { RunAlert, StateRecord } from "./records.ts";
 const QUEUE_BYTES_MAX = 24_000;
 /** Beyond this the oldest standing notices are withdrawn, so that they leave space for new ones. */
 const STANDING_BYTES_MAX = 16_000;
-/** A clock that is further behind the last notice than this has been set back. */
-const SET_BACK_MS = 1000;
+/** To keep their order, notices get times up to this far after the present. */
+const AHEAD_MS = 1000;
 /** A longer text is cut, and a longer URL is left out. */
 const CHARS_MAX = { summary: 400, title: 100, key: 100, url: 500 };
 
@@ -48,7 +48,7 @@ export function addNotice(
   if (bytesOf([alerts, notice]) > QUEUE_BYTES_MAX) return false;
   const earliestMs = Object.values(alerts)
     .map(({ timeMs }) => timeMs + 1)
-    .filter((ms) => ms - nowMs < SET_BACK_MS);
+    .filter((ms) => ms - nowMs < AHEAD_MS);
   const timeMs = Math.floor(Math.max(nowMs, ...earliestMs));
   alerts[`step ${step} at ${timeMs}`] = { ...notice, timeMs, count: 1, isOver: !notice.notice?.key };
   let bytes = 0;

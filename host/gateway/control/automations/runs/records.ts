@@ -40,7 +40,7 @@ export interface RunRecord extends Pick<RunView, "number" | "startedMs" | "cause
   readonly limits: Omit<Automation, "steps">;
   readonly scope?: TriggerScope;
   readonly steps: readonly StepRecord[];
-  /** The run's own time, which counts from its trigger and ignores steps of the clock, at a wall time. */
+  /** The run's own time, which counts from its trigger, at the wall time `savedMs`. */
   ageMs: number;
   savedMs: number;
   /** A step may have had an effect, so the steps with `always` must run. */
@@ -72,7 +72,7 @@ export interface Queued extends Fired {
 }
 
 export interface StateRecord {
-  /** These two are the slot of the first trigger, and `more` has those of the others. */
+  /** `version` and `memory` belong to the first trigger. The other triggers have theirs in `more`. */
   version: string;
   memory: Memory;
   more?: readonly Slot[] | undefined;
@@ -80,9 +80,9 @@ export interface StateRecord {
   /** The runs in the hour that began at `fromMs`. */
   rate?: { readonly fromMs: number; readonly count: number };
   run?: RunRecord | undefined;
-  /** The triggers that wait for the run's end (trigger-queue.ts). */
+  /** The triggers that wait for the run's end (pacing.ts). */
   queued?: Queued[] | undefined;
-  /** When the cooldown began, by the clock at the last write. */
+  /** When the cooldown began. */
   lastStartMs?: number | undefined;
   /** By "problem", or by the step and time of a notice (notices.ts). */
   readonly alerts: Record<string, RunAlert>;

@@ -15,10 +15,9 @@ import {
   type RunView,
   type Step,
 } from "../../../../model/service/automations.ts";
-import { isSetTime, passedMs } from "../../../../model/wall-clock.ts";
 import { duration } from "../../../../model/wording/amounts.ts";
-import type { TakeStep } from "../../../data/time/gateway-time.ts";
 import type { Formula } from "../../expressions/formula.ts";
+import { HeldFor, type Moment } from "../../site-time.ts";
 import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
 import { isAboutNotes } from "./note-steps.ts";
@@ -65,30 +64,23 @@ export class Run {
   readonly record: RunRecord;
   readonly #parts: RunParts;
   readonly #actions: StepActions;
-  #originMs: number;
-  /** It is present if this node has read the run from the store. */
-  readonly #takeStep: TakeStep | undefined;
-  /** The node has started without the time, so the run may have been interrupted for days. */
-  readonly #isAgeUnknown: boolean;
+  /** When the run had the age `#savedAgeMs`. */
+  readonly #saved: Moment;
+  readonly #savedAgeMs: number;
   /** This node's failed attempts at each step, in the run's own time. */
   readonly #tries = new Map<StepRecord, { readonly firstMs: number; nextMs: number; isStuck: boolean }>();
-  #awaited: Formula | undefined;
-  /** Since when this node has seen the awaited condition true, in the run's own time. */
-  #trueSinceMs: number | undefined;
+  #awaited: { readonly formula: Formula; readonly held: HeldFor } | undefined;
 
-  constructor(record: RunRecord, parts: RunParts, isResumed: boolean) {
-    const { clock, time } = parts.sources.host;
+  constructor(record: RunRecord, parts: RunParts, saved: Moment) {
     this.record = record;
     this.#parts = parts;
     this.#actions = new StepActions(record, parts, () => this.ageMs);
-    // The wall clock is asked only for the time since the last node stored the run.
-    this.#originMs = passedMs(clock) - record.ageMs - Math.max(clock.wallMs() - record.savedMs, 0);
-    this.#takeStep = isResumed && time.isSet ? time.follow() : undefined;
-    this.#isAgeUnknown = !time.isSet && isSetTime(record.savedMs);
+    this.#saved = saved;
+    this.#savedAgeMs = record.ageMs;
   }
 
   get ageMs(): number {
-    return Math.round(passedMs(this.#parts.sources.host.clock) - this.#originMs);
+    return Math.round(this.#savedAgeMs + this.#saved.ageMs());
   }
 
   /** No step is under way, so a new run can take this one's place. */
@@ -127,9 +119,7 @@ export class Run {
 
   /** Does what is due. Returns how long nothing more will be, or undefined when the run has ended. */
   async advance(): Promise<number | undefined> {
-    if (this.#isAgeUnknown) this.#endLastWait();
-    // A machine that has started with its last saved time learns only now how long it was off.
-    this.#originMs -= this.#takeStep?.().gainedMs ?? 0;
+    if (this.#saved.isUnknown) this.#endLastWait();
     let pauseMs: number | undefined;
     let isOvertaking = false;
     /** A device of this list is being tried again, and only the list's other devices may go ahead. */
@@ -167,25 +157,22 @@ export class Run {
     );
   }
 
-  /** If only steps with `always` are left, it is safer to take them too early than far too late. */
+  /** After an outage of unknown length, the last steps come too early rather than too late. An "off" stays. */
   #endLastWait(): void {
-    const [wait, ...rest] = this.record.steps.filter((one) => isOpen(one) && !isLeftOut(one));
-    if (
-      wait === undefined ||
-      !isWait(wait.step) ||
-      this.record.outcome !== undefined ||
-      !this.record.hasActed
-    )
-      return;
-    if (rest.length === 0 || !rest.every(({ step }) => step.always)) return;
-    const note = "The gateway has started without the time, so it cannot tell how long it was off.";
+    const { steps, outcome, hasActed } = this.record;
+    const run = this.#actions.steps;
+    const [wait, ...rest] = steps.filter((one) => isOpen(one) && !isLeftOut(one));
+    const endsOff = (one: StepRecord): boolean =>
+      startsOf(run, steps.indexOf(one)).some((at) => switchesOff(run, run.steps[at] as Step));
+    if (wait === undefined || !isWait(wait.step) || outcome !== undefined || !hasActed) return;
+    if (rest.length === 0 || rest.some((one) => !one.step.always || endsOff(one))) return;
+    const note = "The gateway has started without the right time, so it cannot tell how long it was off.";
     this.#stop("failed", this.#report(wait, "was cut short", note));
   }
 
   close(): void {
-    this.#awaited?.close();
+    this.#awaited?.formula.close();
     this.#awaited = undefined;
-    this.#trueSinceMs = undefined;
   }
 
   async #advance(one: StepRecord, dueForMs: number): Promise<number> {
@@ -258,7 +245,7 @@ export class Run {
     const chain = decideBranches(steps, at, (text) => {
       using formula = this.#actions.formulaOf(text, "truth");
       const value = formula.live();
-      if (value === undefined) inputs = formula.inputsAt(formula.presentMs());
+      if (value === undefined) inputs = formula.liveInputs();
       return value;
     });
     this.#parts.changed();
@@ -329,14 +316,15 @@ export class Run {
   }
 
   #waitUntil(one: StepRecord, text: string, leftMs: number): number {
-    this.#awaited ??= this.#actions.formulaOf(text, "truth");
-    const { ageMs } = this;
     const { forSeconds = 0, onTimeout = "fail" } = one.step;
-    this.#trueSinceMs = this.#awaited.live() === true ? (this.#trueSinceMs ?? ageMs) : undefined;
-    const holdMs = (this.#trueSinceMs ?? Number.POSITIVE_INFINITY) + 1000 * forSeconds - ageMs;
+    this.#awaited ??= {
+      formula: this.#actions.formulaOf(text, "truth"),
+      held: new HeldFor(this.#parts.sources.time, () => 1000 * forSeconds),
+    };
+    const { formula, held } = this.#awaited;
+    const holdMs = held.leftMs(formula.live() === true);
     if (holdMs <= 0) return this.#wait(one, Math.min(leftMs, 0));
-    if (leftMs > 0)
-      return Math.min(leftMs, holdMs, this.#awaited.stepMs > 1 ? this.#awaited.stepMs : LOOK_MS);
+    if (leftMs > 0) return Math.min(leftMs, holdMs, formula.stepMs > 1 ? formula.stepMs : LOOK_MS);
     one.note = `The condition was not met within ${duration(this.#actions.secondsOf(one) * 1000)}.`;
     if (onTimeout === "stop") this.#stop("done", one.note);
     return onTimeout === "fail" ? this.#fail(one, one.note) : this.#wait(one, leftMs);

@@ -10,11 +10,12 @@ import { type Automation, DEFAULTS, type RunView } from "../../../../model/servi
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { Moment } from "../../site-time.ts";
 import { triggersOf } from "../triggers/settings.ts";
 import type { Fired, Slot } from "../triggers/trigger.ts";
 import { unknownText } from "../wording.ts";
-import { Cooldown } from "./cooldown.ts";
 import { addNotice } from "./notices.ts";
+import { Pacing } from "./pacing.ts";
 import {
   REPLACED,
   type Records,
@@ -24,7 +25,6 @@ import {
   type StateRecord,
 } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
-import { addQueued, ageQueued } from "./trigger-queue.ts";
 import { setsOnlyVariables, stepsToRun } from "./variable-steps.ts";
 
 export interface RunnerParts {
@@ -44,22 +44,17 @@ interface News {
   readonly at: number | undefined;
   /** The slots without this news. */
   former: readonly Slot[];
-  /** `atMs` is the firing's `dueMs` by the monotonic clock. */
-  readonly firing?: (Fired & { readonly atMs: number }) | undefined;
+  readonly firing?: (Fired & { readonly due: Moment }) | undefined;
 }
 
 /** Triggers beyond these raise an alert, and are not recorded one by one. */
 const QUEUE_MAX = 256;
-/**
- * A waiting run is stored this often, which is all the time that it can lose to a wrong clock at a restart.
- */
+/** A waiting run is stored this often, which is all that it can lose in an outage of unknown length. */
 const CHECKPOINT_MS = 60_000;
-const HOUR_MS = 3_600_000;
 const MISSED = {
   late: "Its trigger was found too late, and old data switches nothing.",
-  doubtful: "The clock was set around a restart, so it is not known whether this trigger has had its run.",
   full: "The queue of triggers that wait for the previous run was full.",
-  stale: "An outage, a stuck step or a step of the clock has held its trigger in the queue for too long.",
+  stale: "An outage or a stuck step has held its trigger in the queue for too long.",
 };
 export const PROBLEM = "problem";
 
@@ -76,7 +71,7 @@ export class Runner {
   readonly #parts: RunnerParts;
   readonly #queue: News[] = [];
   #run: Run | undefined;
-  #cooldown: Cooldown | undefined;
+  readonly #pacing: Pacing;
   /** A start is audited after the first attempt at a step, which the audit's own sync would slow down. */
   #unaudited: RunView | undefined;
   #hasProblem = false;
@@ -92,9 +87,8 @@ export class Runner {
     this.record = record;
     this.slots = [{ version: record.version, memory: record.memory }, ...(record.more ?? [])];
     this.#parts = parts;
-    this.#run = record.run && this.#open(record.run, true);
-    if (record.lastStartMs !== undefined)
-      this.#cooldown = new Cooldown(parts.sources.host, record.lastStartMs, true);
+    this.#run = record.run && this.#open(record.run, parts.sources.time.recall(record.run.savedMs));
+    this.#pacing = new Pacing(record, parts.sources.time);
   }
 
   get key(): string {
@@ -110,7 +104,6 @@ export class Runner {
   }
 
   tell(slots: readonly Slot[], at?: number, firing?: Fired): void {
-    const { clock } = this.#parts.sources.host;
     const isFull = this.#queue.length >= QUEUE_MAX;
     if (isFull && this.#queue.pop()?.firing)
       this.#problem("a run was skipped", "Its triggers came faster than its runs could be stored.");
@@ -119,9 +112,7 @@ export class Runner {
       slots,
       at,
       former: this.slots,
-      firing: isIgnored
-        ? undefined
-        : { ...firing, atMs: clock.monotonicMs() - (clock.wallMs() - firing.dueMs) },
+      firing: isIgnored ? undefined : { ...firing, due: this.#parts.sources.time.at(firing.dueMs) },
     });
     this.slots = slots;
     this.wake();
@@ -191,7 +182,7 @@ export class Runner {
       this.#isWoken = false;
       const run = this.#run;
       const limitMs = 1000 * (this.automation?.lateSeconds ?? DEFAULTS.lateSeconds) + CHECKPOINT_MS;
-      ageQueued(this.record, this.#parts.sources.host.clock.wallMs(), limitMs, run?.isWaiting === true);
+      this.#pacing.ageQueued(limitMs, run?.isWaiting === true);
       const pauseMs = await run?.advance();
       if (this.#unaudited) this.#audit("automation start", this.#unaudited);
       this.#unaudited = undefined;
@@ -220,7 +211,7 @@ export class Runner {
     this.record.run =
       this.#run &&
       Object.assign(this.#run.record, { ageMs: this.#run.ageMs, savedMs: sources.host.clock.wallMs() });
-    this.record.lastStartMs = this.#cooldown?.startMs();
+    this.#pacing.writeTimes();
     const alerts = { ...this.record.alerts };
     this.#saves.begun += 1;
     await records.write(this.key, this.record);
@@ -229,25 +220,26 @@ export class Runner {
   }
 
   async #take({ slots: [first, ...more], firing }: News): Promise<void> {
-    const [{ automation, record }, { clock }, before] = [this, this.#parts.sources.host, this.#run];
+    const { automation, record, run: before } = this;
     Object.assign(record, first);
     record.more = more.length > 0 ? more : undefined;
     this.#isDirty = true;
     if (firing === undefined || automation === undefined || (before && automation.whileRunning === "ignore"))
       return;
-    const ageMs = Math.max(clock.monotonicMs() - firing.atMs, 0);
-    if (this.#cooldown?.covers(clock.wallMs() - ageMs, automation.cooldownSeconds)) return;
+    const { due, ...given } = firing;
+    const ageMs = Math.max(due.ageMs(), 0);
+    if (this.#pacing.isCoolingDown(ageMs, automation.cooldownSeconds)) return;
     const [guard, values] = this.#guard(automation, firing);
     if (guard === false) return;
-    const fired = { ...firing, values: shortened({ ...firing.values, ...values }) };
+    const fired = { ...given, values: shortened({ ...firing.values, ...values }) };
     const obstacle = firing.isMissed
-      ? MISSED[firing.isDoubtful ? "doubtful" : "late"]
+      ? MISSED.late
       : guard === undefined
         ? unknownText("onlyIf", values)
         : undefined;
     if (obstacle || !before || automation.whileRunning !== "queue")
       await this.#start(automation, fired, ageMs, obstacle);
-    else if (!addQueued(record, fired)) await this.#start(automation, fired, ageMs, MISSED.full);
+    else if (!this.#pacing.addQueued(fired)) await this.#start(automation, fired, ageMs, MISSED.full);
   }
 
   async #takeQueued(): Promise<void> {
@@ -292,7 +284,7 @@ export class Runner {
     for (const [at, one] of run.steps.entries()) if (before?.owes(at)) one.isOwed = true;
     before?.close();
     this.#run = this.#open(run);
-    this.#cooldown = limits.cooldownSeconds ? new Cooldown(host, run.savedMs - ageMs) : undefined;
+    this.#pacing.started(limits.cooldownSeconds ? run.savedMs - ageMs : undefined);
     this.#hasProblem = false;
     this.#unaudited = viewOf(run, this.device);
     if (before)
@@ -313,26 +305,20 @@ export class Runner {
       device: this.device,
       maxAgeSeconds,
     });
-    return isMissed
-      ? [formula.at(dueMs), formula.inputsAt(dueMs)]
-      : [formula.live(), formula.inputsAt(formula.presentMs())];
+    return isMissed ? [formula.at(dueMs), formula.inputsAt(dueMs)] : [formula.live(), formula.liveInputs()];
   }
 
   /** Returns why no run can start now. Otherwise it counts the run. */
   #refusal(automation: Automation): string | undefined {
     const { whileRunning, steps, runsPerHour = this.#usualRunsPerHour(automation) } = automation;
-    const [run, { rate }, nowMs] = [this.#run, this.record, this.#parts.sources.host.clock.wallMs()];
+    const run = this.#run;
     // After an edit, the new steps may not switch off what the old ones have switched on.
     const isSame = JSON.stringify(run?.record.steps.map(({ step }) => step)) === JSON.stringify(steps);
     if (run && !(whileRunning === "restart" && run.isReplaceable && isSame))
       return "The previous run had not ended. If that is expected, set whileRunning.";
-    // The hour begins a little early, so that a run each minute stays within 60.
-    const { fromMs, count } =
-      rate && Math.abs(nowMs - rate.fromMs) < HOUR_MS ? rate : { fromMs: nowMs - 30_000, count: 0 };
-    if (count >= runsPerHour)
-      return `It has run ${count} times within an hour. Look for a loop, or raise runsPerHour.`;
-    this.record.rate = { fromMs, count: count + 1 };
-    return undefined;
+    return this.#pacing.count(runsPerHour)
+      ? undefined
+      : `It has run ${runsPerHour} times within an hour. Look for a loop, or raise runsPerHour.`;
   }
 
   /** A motion light, a mirrored value and a counter all run often without being in a loop. */
@@ -378,7 +364,7 @@ export class Runner {
     });
   }
 
-  #open(record: RunRecord, isResumed = false): Run {
+  #open(record: RunRecord, saved = this.#parts.sources.time.at(record.savedMs)): Run {
     return new Run(
       record,
       {
@@ -396,7 +382,7 @@ export class Runner {
         },
         wake: () => this.wake(),
       },
-      isResumed,
+      saved,
     );
   }
 

@@ -333,12 +333,12 @@ export class StepActions {
 
   formulaOf(text: string, type: ValueType): Formula {
     const { sources, device, wake } = this.#parts;
-    const onChange = (): void => void (formula.stepMs === 1 && wake());
+    const onNews = (): void => void (formula.stepMs === 1 && wake());
     const formula: Formula = new Formula(sources, compile(text, type), {
       ...this.#record.scope,
       device,
       maxAgeSeconds: this.#record.limits.maxAgeSeconds,
-      onChange,
+      onNews,
     });
     return formula;
   }

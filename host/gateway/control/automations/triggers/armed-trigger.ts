@@ -1,114 +1,141 @@
-/** Connects a runner to the triggers that its settings name, and keeps their memories usable. */
+/** Connects one trigger of an automation to its runner, which stores the trigger's memory. */
 
 import { crc32 } from "../../../../../protocols/crc.ts";
-import { finish } from "../../../../core/steps.ts";
 import { type Automation, DEFAULTS, type Start } from "../../../../model/service/automations.ts";
-import { isInFuture, isSetTime } from "../../../../model/wall-clock.ts";
-import { compile } from "../../expressions/expression.ts";
-import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
+import type { FormulaOptions } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { Moment } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { presentSeconds } from "../short-forms.ts";
-import { ChangeTrigger } from "./change.ts";
-import { ConditionTrigger } from "./condition.ts";
+import { triggerText } from "../wording.ts";
 import { EventTrigger } from "./event.ts";
-import { openStartTrigger } from "./gateway-start.ts";
 import { ScheduleTrigger } from "./schedule.ts";
 import { scopeOf, triggersOf } from "./settings.ts";
-import type { Memory, Slot, Trigger, Triggered, TriggerParts } from "./trigger.ts";
-
-export const LOOK_BACK_MS_MAX = 7 * 86_400_000;
+import type { Firing, Memory, Slot, Trigger, Triggered, TriggerParts } from "./trigger.ts";
+import { ChangeTrigger, ConditionTrigger } from "./values.ts";
 
 export interface Arming {
   /** Nobody has looked at the data since this time. */
   readonly fromMs: number;
-  /** A trigger that is new or was edited counts from this time. */
+  /** A trigger that is new, was edited or was paused counts from this time. */
   readonly armedMs: number;
-  /** It is set if stored times may have moved, and says how far this node's clock was set. */
-  readonly stepMs?: number | undefined;
-  /** A clock was set shortly before or since the last coordinator stopped. */
-  readonly wasClockSet?: boolean;
-  readonly newEvents?: TriggerParts["newEvents"];
-  readonly waiting?: TriggerParts["waiting"];
 }
 
-/** Returns a trigger for each of the settings' triggers. `onChange` gets its position. */
-export function armTriggers(
-  runner: Triggered,
-  settings: Automation,
-  arming: Arming,
-  sources: Sources,
-  onChange: (at: number) => void,
-): readonly Trigger[] {
-  const { lateSeconds = DEFAULTS.lateSeconds, maxAgeSeconds } = settings;
-  const { clock } = sources.host;
-  const starts = triggersOf(settings);
-  const versions = starts.map((start) => versionOf(start, settings.triggers && start.device));
-  const before = runner.slots;
-  const all = starts.map((start, at): TriggerParts & Slot => {
-    const version = versions[at] as string;
-    const { device = runner.device, forSeconds } = start;
-    const options = { device, maxAgeSeconds };
-    const same = before.find((one) => one.version === version);
-    // The latch outlives an edit, so that changing a limit does not repeat the last run.
-    const edited = versions.includes(before[at]?.version ?? "") ? undefined : before[at];
-    const memory = same
-      ? adjusted(same.memory, arming, clock.wallMs(), isSchedule(start))
-      : {
-          ...edited?.memory,
-          ...(edited && hasEndedDuringPause(edited, start, sources, options) && { latch: undefined }),
-          value: undefined,
-          pending: undefined,
-          armedMs: arming.armedMs,
-          markMs: arming.armedMs,
-        };
-    const isAhead = same && arming.stepMs === undefined && isInFuture(same.memory.markMs, clock);
-    const isUnwatched = same && (arming.wasClockSet || isAhead);
-    const problem = (cause: string): void => runner.reportTrigger(cause);
-    return {
-      ...options,
-      clockStep: isUnwatched ? "unwatched" : arming.stepMs === undefined ? undefined : "watched",
-      sources,
-      settings: start,
-      idPrefix: device === runner.device ? "" : `${device}/`,
-      lateMs: lateSeconds * 1000,
-      version,
-      memory,
-      fromMs: arming.fromMs,
-      newEvents: arming.newEvents,
-      waiting: arming.waiting,
-      forMs: () => {
-        const seconds = presentSeconds(forSeconds, sources, options) ?? Number.POSITIVE_INFINITY;
-        if (seconds > DAY_SECONDS)
-          problem(`The duration ${forSeconds} is unknown or too long, so it counts as a day.`);
-        return 1000 * Math.min(seconds, DAY_SECONDS);
-      },
-      problem,
-      emit: (next, firing) => {
-        if (firing === undefined && next === runner.slots[at]?.memory) return;
-        runner.tell(
-          runner.slots.with(at, { version, memory: next }),
-          at,
-          firing && { ...firing, device, scope: scopeOf(start, device, firing.details) },
-        );
-      },
-      onChange: () => onChange(at),
-    };
+/** Returns a slot for each trigger of the settings. One whose settings are the same keeps its memory. */
+export function slotsFor(settings: Automation, before: readonly Slot[], armedMs: number): readonly Slot[] {
+  const versions = triggersOf(settings).map((start) => versionOf(start, settings.triggers && start.device));
+  return versions.map((version, at) => {
+    const {
+      latch,
+      ids,
+      markMs = armedMs,
+    } = (!versions.includes(before[at]?.version ?? "") && before[at]?.memory) || {};
+    // The latch outlives an edit, so that a new limit does not repeat the last run. After a pause, the history since
+    // the mark tells whether the condition has been false.
+    const memory = { latch, ids, armedMs, markMs: latch && before[at]?.version === "" ? markMs : armedMs };
+    return before.find((one) => one.version === version) ?? { version, memory };
   });
-  if (all.length !== before.length || all.some(({ memory }, at) => memory !== before[at]?.memory))
-    runner.tell(all.map(({ version, memory }) => ({ version, memory })));
-  return all.map((parts) => openTrigger(parts, runner));
 }
 
-function openTrigger(parts: TriggerParts, runner: Triggered): Trigger {
-  if (parts.settings.gateway !== undefined) return openStartTrigger(parts, runner);
-  if (isSchedule(parts.settings)) return new ScheduleTrigger(parts);
-  if (parts.settings.when !== undefined) return new ConditionTrigger(parts);
-  return parts.settings.event === undefined ? new ChangeTrigger(parts) : new EventTrigger(parts);
-}
+export class ArmedTrigger implements TriggerParts, Trigger {
+  readonly sources: Sources;
+  readonly settings: Start;
+  readonly options: FormulaOptions;
+  readonly idPrefix: string;
+  readonly lateMs: number;
+  readonly fromMs: number;
+  readonly formulas: Trigger["formulas"];
+  /** It does not look, and leaves what happens meanwhile to the trigger that replaces it. */
+  isResting = false;
+  readonly #runner: Triggered;
+  readonly #at: number;
+  readonly #trigger: Trigger;
+  /** The memory's two times. Those of a schedule belong to the calendar instead. */
+  readonly #moments: { readonly armed: Moment; mark: Moment } | undefined;
 
-function isSchedule({ at, everyMinutes }: Start): boolean {
-  return (at ?? everyMinutes) !== undefined;
+  constructor(runner: Triggered, automation: Automation, at: number, fromMs: number, sources: Sources) {
+    const { lateSeconds = DEFAULTS.lateSeconds, maxAgeSeconds } = automation;
+    const settings = triggersOf(automation)[at] as Start;
+    const { device = runner.device, when, event, gateway } = settings;
+    const { time, watchers } = sources;
+    this.sources = sources;
+    this.settings = settings;
+    this.options = { device, maxAgeSeconds, onlyNews: true, onNews: () => watchers.wake(this) };
+    this.idPrefix = device === runner.device ? "" : `${device}/`;
+    this.lateMs = lateSeconds * 1000;
+    this.fromMs = fromMs;
+    this.#runner = runner;
+    this.#at = at;
+    const { armedMs, markMs } = this.memory;
+    const isSchedule = (settings.at ?? settings.everyMinutes) !== undefined;
+    this.#moments = isSchedule ? undefined : { armed: time.recall(armedMs), mark: time.recall(markMs) };
+    if (gateway !== undefined) this.#trigger = { formulas: [], look: () => this.#fireAtStart() };
+    else if (isSchedule) this.#trigger = new ScheduleTrigger(this);
+    else if (when !== undefined) this.#trigger = new ConditionTrigger(this);
+    else this.#trigger = event === undefined ? new ChangeTrigger(this) : new EventTrigger(this);
+    this.formulas = this.#trigger.formulas;
+  }
+
+  get memory(): Memory {
+    return (this.#runner.slots[this.#at] as Slot).memory;
+  }
+
+  look(): number | undefined {
+    this.updateTimes();
+    return this.isResting ? undefined : this.#trigger.look();
+  }
+
+  /** Stores the memory again if its wall times are out of date. */
+  updateTimes(): void {
+    const { armed, mark } = this.#moments ?? {};
+    if (armed && mark && Math.abs(mark.wallMs() - this.memory.markMs) >= 1)
+      this.#tell({ armedMs: armed.wallMs(), markMs: mark.wallMs() });
+  }
+
+  event(event: Parameters<NonNullable<Trigger["event"]>>[0]): void {
+    if (this.isResting || this.#trigger.event === undefined) return;
+    this.look();
+    this.#trigger.event(event);
+  }
+
+  remember(change: Partial<Memory>, firing?: Firing): void {
+    const { markMs = this.memory.markMs } = change;
+    if (this.#moments && markMs !== this.memory.markMs) this.#moments.mark = this.sources.time.at(markMs);
+    this.#tell(change, firing);
+  }
+
+  forMs(): number {
+    const { forSeconds } = this.settings;
+    const seconds =
+      presentSeconds(forSeconds, this.sources, { ...this.options, onlyNews: false }) ??
+      Number.POSITIVE_INFINITY;
+    if (seconds > DAY_SECONDS)
+      this.problem(`The duration ${forSeconds} is unknown or too long, so it counts as a day.`);
+    return 1000 * Math.min(seconds, DAY_SECONDS);
+  }
+
+  problem(cause: string): void {
+    this.#runner.reportTrigger(cause);
+  }
+
+  #tell(change: Partial<Memory>, firing?: Firing): void {
+    const { slots } = this.#runner;
+    const { version, memory } = slots[this.#at] as Slot;
+    const { device } = this.options;
+    const scope = firing && scopeOf(this.settings, device, firing.details);
+    this.#runner.tell(
+      slots.with(this.#at, { version, memory: { ...memory, ...change } }),
+      this.#at,
+      scope && { ...firing, device, scope, cause: triggerText(this.settings) },
+    );
+  }
+
+  /** The runner remembers that this has fired, because triggers are armed more often than gateways start. */
+  #fireAtStart(): undefined {
+    if (!this.#runner.isStartDue) return;
+    this.#runner.isStartDue = false;
+    this.#tell({}, { dueMs: this.sources.host.clock.wallMs(), isMissed: false, values: {} });
+  }
 }
 
 /** A trigger of version 0.4.0 must keep its checksum, so newer keys count only if they are used. */
@@ -117,40 +144,4 @@ function versionOf(start: Start, device: string | undefined): string {
   const newer = (change ?? goes ?? device) ? [change, from, to, goes, device] : [];
   const keys = [when, forSeconds, event, equals, at, everyMinutes, days, ...newer];
   return crc32(new TextEncoder().encode(JSON.stringify(keys))).toString(36);
-}
-
-/** No trigger watches during a pause, so the history must tell whether the condition has been false. */
-function hasEndedDuringPause(
-  latest: Slot,
-  { when }: Start,
-  sources: Sources,
-  options: FormulaOptions,
-): boolean {
-  const { latch, markMs } = latest.memory;
-  if (latest.version !== "" || latch === undefined || when === undefined) return false;
-  using formula = new Formula(sources, compile(when, "truth"), options);
-  const nowMs = formula.presentMs();
-  // What is too long to look through counts as ended, because a deaf automation is the greater danger.
-  if (nowMs - markMs > LOOK_BACK_MS_MAX) return true;
-  const { samples, isCut } = finish(formula.samples(Math.min(Math.ceil(markMs), nowMs), nowMs));
-  return isCut || samples.some(({ value }) => value === false);
-}
-
-/** A memory from the future would hide every trigger until the clock has reached it. */
-function adjusted(
-  memory: Memory,
-  { fromMs, armedMs, stepMs }: Arming,
-  nowMs: number,
-  isSchedule: boolean,
-): Memory {
-  if (isSchedule && !isSetTime(nowMs)) return memory;
-  if (stepMs !== undefined && !isSchedule)
-    return {
-      ...memory,
-      armedMs: memory.armedMs + Math.min(stepMs, 0),
-      markMs: Math.min(memory.markMs + stepMs, fromMs),
-    };
-  return memory.markMs <= nowMs
-    ? memory
-    : { ...memory, armedMs: Math.min(memory.armedMs, armedMs - 1), markMs: armedMs };
 }

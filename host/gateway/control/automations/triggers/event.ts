@@ -3,12 +3,10 @@
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Start } from "../../../../model/service/automations.ts";
 import { isSameValue } from "../../../../model/value-words.ts";
-import { isInFuture } from "../../../../model/wall-clock.ts";
 import { isOld } from "../../../data/old-values.ts";
 import { searchLogs } from "../../../data/state/log-index.ts";
 import { keyOfName } from "../../expressions/translation.ts";
-import { triggerText } from "../wording.ts";
-import { IDS_MAX, type Memory, oldestSince, type Trigger, type TriggerParts, withId } from "./trigger.ts";
+import { IDS_MAX, oldestSince, type Trigger, type TriggerParts, withId } from "./trigger.ts";
 
 interface Sent {
   readonly name: string;
@@ -16,6 +14,7 @@ interface Sent {
   readonly timeMs: number;
   readonly boot?: number;
   readonly seq?: number;
+  readonly isBacklog?: boolean;
 }
 
 /** A search for the events that nobody has looked at reads this many, the newest first. */
@@ -33,98 +32,59 @@ export function isWanted(
   );
 }
 
-export function eventKey(device: string, { boot, seq }: Sent): string {
-  return `${device}/${boot}/${seq}`;
-}
-
 export class EventTrigger implements Trigger {
   readonly formulas = [];
   readonly #parts: TriggerParts;
-  #memory: Memory;
   #hasSearched = false;
 
   constructor(parts: TriggerParts) {
     this.#parts = parts;
-    this.#memory = parts.memory;
   }
 
-  look(): number {
-    if (!this.#hasSearched) this.#search();
+  /** Takes the stored events that nobody has looked at. */
+  look(): undefined {
+    if (this.#hasSearched) return;
     this.#hasSearched = true;
-    return Number.POSITIVE_INFINITY;
-  }
-
-  event(event: Sent & { readonly isBacklog?: boolean }): void {
-    this.look();
-    this.#take(event, isOld(this.#parts.sources.host.clock.wallMs() - event.timeMs, event.isBacklog));
-  }
-
-  #search(): void {
-    const {
-      sources: { host },
-      device,
-      fromMs,
-      newEvents,
-    } = this.#parts;
-    const query = {
-      device,
-      type: "event",
-      fromMs: oldestSince(fromMs, [host.row(device)]),
-      limit: SEARCHED_MAX,
-      withNumbers: true,
-    } as const;
-    const { entries } = searchLogs(host.state, query);
-    const ids = this.#memory.ids ?? [];
+    const { sources, settings, options, memory } = this.#parts;
+    const { device } = options;
+    // A new trigger remembers the events from before it, so that none of them can ever look new.
+    const isNew = memory.markMs <= memory.armedMs;
+    const fromMs = isNew ? 0 : oldestSince(this.#parts.fromMs, [sources.host.row(device)]);
+    const query = { device, type: "event", fromMs, limit: SEARCHED_MAX, withNumbers: true } as const;
+    const { entries } = searchLogs(sources.host.state, query);
+    const earlier = entries.filter((one) => isNew && isWanted(settings, one) && one.timeMs < memory.armedMs);
+    const passed = earlier.slice(0, IDS_MAX).map((one) => this.#idOf(one));
+    if (passed.length > 0) this.#parts.remember({ ids: passed.reverse(), markMs: memory.armedMs + 1 });
+    const { ids = [] } = this.#parts.memory;
     // The events before the oldest one that a full memory has may have been forgotten.
-    const known =
-      ids.length < IDS_MAX ? -1 : entries.findLastIndex((entry) => ids.includes(this.#idOf(entry)));
+    const known = ids.length < IDS_MAX ? -1 : entries.findLastIndex((one) => ids.includes(this.#idOf(one)));
     const late = entries.filter(({ name }) => name === CAME_LATE.name);
-    for (const entry of entries.slice(0, known < 0 ? undefined : known).reverse()) {
-      if (ids.includes(this.#idOf(entry))) continue;
-      if (newEvents?.has(eventKey(device, entry)) === false) {
-        this.#passOver(entry);
-        continue;
-      }
-      const wasKept = late.some(({ timeMs }) => Math.abs(timeMs - entry.timeMs) < CAME_LATE.withinMs);
-      // An event from the future came before the clock was set back, and may be of any age.
-      this.#take(
-        entry,
-        wasKept || isInFuture(entry.timeMs, host.clock) || isOld(host.clock.wallMs() - entry.timeMs),
+    for (const one of entries.slice(0, known < 0 ? undefined : known).reverse())
+      this.event(
+        one,
+        late.some(({ timeMs }) => Math.abs(timeMs - one.timeMs) < CAME_LATE.withinMs),
       );
-    }
   }
 
-  /**
-   * An event from before the trigger was armed looks new when the clock has been set back to its time. Its id
-   * is remembered, so that it does not start a run after a restart either.
-   */
-  #passOver(event: Sent): void {
-    const { settings, emit } = this.#parts;
-    if (!isWanted(settings, event) || event.timeMs < this.#memory.armedMs) return;
-    this.#memory = withId(this.#memory, this.#idOf(event));
-    emit(this.#memory);
-  }
-
-  #take(event: Sent, isMissed: boolean): void {
-    const [{ settings, emit }, { ids, armedMs, markMs }, id] = [this.#parts, this.#memory, this.#idOf(event)];
-    const { name, value, timeMs } = event;
-    if (!isWanted(settings, event) || ids?.includes(id)) return;
-    const isDoubtful = timeMs < armedMs;
-    if (isDoubtful && this.#parts.clockStep === undefined) return;
-    this.#memory = { ...withId(this.#memory, id), markMs: Math.max(markMs, timeMs) };
-    emit(this.#memory, {
-      dueMs: timeMs,
-      isMissed: isMissed || isDoubtful,
-      isDoubtful,
-      cause: triggerText(settings),
-      values: value === undefined ? {} : { [name]: value },
-      details: value === undefined ? {} : { value },
-    });
+  event(event: Sent, wasKept = false): void {
+    const { settings, memory, sources } = this.#parts;
+    const { name, value, timeMs, isBacklog } = event;
+    if (!isWanted(settings, event) || memory.ids?.includes(this.#idOf(event)) || timeMs < memory.armedMs)
+      return;
+    this.#parts.remember(
+      { ...withId(memory, this.#idOf(event)), markMs: Math.max(memory.markMs, timeMs) },
+      {
+        dueMs: timeMs,
+        isMissed: wasKept || isOld(sources.time.ageOf(timeMs), isBacklog),
+        values: value === undefined ? {} : { [name]: value },
+        details: value === undefined ? {} : { value },
+      },
+    );
   }
 
   /** A board that has replaced another counts its messages from the start. */
   #idOf({ boot, seq }: Sent): string {
-    const { idPrefix, sources, device } = this.#parts;
-    return `${idPrefix}${sources.host.row(device)?.life ?? 0}/${boot}/${seq}`;
+    const { idPrefix, sources, options } = this.#parts;
+    return `${idPrefix}${sources.host.row(options.device)?.life ?? 0}/${boot}/${seq}`;
   }
 }

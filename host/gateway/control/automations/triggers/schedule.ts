@@ -1,13 +1,13 @@
-/** Fires at local times, which may follow the sun or a variable. */
+/** Fires at local times, which may follow the sun or a variable. It remembers them, so none fires twice. */
 
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { isSetTime } from "../../../../model/wall-clock.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
-import { triggerText } from "../wording.ts";
+import { SETTLE_MS } from "../../site-time.ts";
 import { msOfValue, timesAfter } from "./schedule-times.ts";
 import { readTime } from "./settings.ts";
-import { type Memory, type Trigger, type TriggerParts, withId } from "./trigger.ts";
+import { type Trigger, type TriggerParts, withId } from "./trigger.ts";
 
 /** A trigger looks back this far for the times that it has missed. */
 const SPAN_MS = 8 * 86_400_000;
@@ -17,57 +17,47 @@ export class ScheduleTrigger implements Trigger {
   readonly #parts: TriggerParts;
   readonly #expressions: readonly string[];
   readonly #values = new Map<string, Value | undefined>();
-  #times: Generator<number, never>;
-  #memory: Memory;
-  #nextMs = Number.POSITIVE_INFINITY;
+  #plan: { readonly edition: number; readonly times: Generator<number, never>; nextMs: number } | undefined;
 
   constructor(parts: TriggerParts) {
-    const { sources, settings, memory, device, maxAgeSeconds, onChange } = parts;
-    const nowMs = sources.host.clock.wallMs();
+    const { sources, settings, options } = parts;
     this.#parts = parts;
-    this.#memory = memory;
     this.#expressions = settings.at?.flatMap((text) => readTime(text).expression ?? []) ?? [];
     this.formulas = this.#expressions.map(
-      (text) => new Formula(sources, compile(text, "any"), { device, maxAgeSeconds, onChange }),
+      (text) => new Formula(sources, compile(text, "any"), { ...options, onlyNews: false }),
     );
     this.#readValues();
-    this.#times = this.#plan(
-      isSetTime(memory.markMs) ? Math.max(memory.markMs, nowMs - SPAN_MS) : nowMs,
-      nowMs,
-    );
   }
 
   look(): number {
-    const nowMs = this.#parts.sources.host.clock.wallMs();
+    const { sources, settings, memory, lateMs } = this.#parts;
+    const { time, host } = sources;
+    if (!time.hasDate) return SETTLE_MS;
+    const nowMs = host.clock.wallMs();
+    if (this.#plan?.edition !== time.edition) {
+      const isUsable = isSetTime(memory.markMs) && memory.markMs <= nowMs;
+      const afterMs = isUsable ? Math.max(memory.markMs, nowMs - SPAN_MS) : nowMs - 2 * SETTLE_MS;
+      const times = timesAfter(settings, host.timeZone, afterMs, {
+        location: host.location,
+        values: this.#values,
+      });
+      this.#plan = { edition: time.edition, times, nextMs: times.next().value };
+    }
+    const plan = this.#plan;
     const due: number[] = [];
-    for (; this.#nextMs <= nowMs; this.#nextMs = this.#times.next().value)
-      if (!this.#memory.ids?.includes(String(this.#nextMs))) due.push(this.#nextMs);
+    for (; plan.nextMs <= nowMs; plan.nextMs = plan.times.next().value)
+      if (!memory.ids?.includes(String(plan.nextMs))) due.push(plan.nextMs);
     // Only the last one can run, and one alert stands for all before it.
     for (const dueMs of due.slice(-2)) {
-      const isMissed = dueMs !== due.at(-1) || nowMs - dueMs > this.#parts.lateMs;
-      this.#memory = { ...(isMissed ? this.#memory : withId(this.#memory, String(dueMs))), markMs: dueMs };
-      this.#parts.emit(this.#memory, {
-        dueMs,
-        isMissed,
-        cause: triggerText(this.#parts.settings),
-        values: {},
-      });
+      const isMissed = dueMs !== due.at(-1) || nowMs - dueMs > lateMs;
+      const ids = isMissed ? {} : withId(memory, String(dueMs));
+      this.#parts.remember({ ...ids, markMs: dueMs }, { dueMs, isMissed, values: {} });
     }
+    if (!this.#readValues()) return plan.nextMs - nowMs;
     // A time that is moved into the past has not been missed.
-    if (this.#readValues() && isSetTime(nowMs)) {
-      this.#memory = { ...this.#memory, markMs: nowMs };
-      this.#parts.emit(this.#memory);
-      this.#times = this.#plan(nowMs, nowMs);
-    }
-    return this.#nextMs - nowMs;
-  }
-
-  #plan(afterMs: number, nowMs: number): Generator<number, never> {
-    const { timeZone, location } = this.#parts.sources.host;
-    const times = timesAfter(this.#parts.settings, timeZone, afterMs, { location, values: this.#values });
-    // Triggers begin again when the clock is set.
-    if (isSetTime(nowMs)) this.#nextMs = times.next().value;
-    return times;
+    this.#parts.remember({ markMs: nowMs });
+    this.#plan = undefined;
+    return 0;
   }
 
   /** Returns whether one of the times has changed. */

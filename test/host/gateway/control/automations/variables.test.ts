@@ -2,7 +2,7 @@
 /** Variables on a simulated gateway or site. */
 import { expect, test } from "vitest";
 import type { AlertParts } from "../../../../../host/gateway/control/alert-parts.ts";
-import { ChangeTrigger } from "../../../../../host/gateway/control/automations/triggers/change.ts";
+import { ChangeTrigger } from "../../../../../host/gateway/control/automations/triggers/values.ts";
 import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
 import { playScenario } from "../../../../support/automations/scenario.ts";
@@ -68,27 +68,28 @@ test("a node that lacks the last change does not take the older value for a chan
   const parts = site.node.host?.serviceOf("alerts") as AlertParts;
   const { sources } = parts;
   const fired: unknown[] = [];
-  const trigger = new ChangeTrigger({
+  const triggerParts = {
     sources,
     settings: { change: "count" },
-    device: "computed",
+    options: { device: "computed" },
     idPrefix: "",
     lateMs: 60_000,
-    maxAgeSeconds: undefined,
-    clockStep: undefined,
     fromMs: 0,
     memory: { armedMs: 0, markMs: sources.host.clock.wallMs(), value: 1 },
     forMs: () => 0,
     problem: () => undefined,
-    onChange: () => undefined,
-    emit: (_memory, firing) => firing && fired.push(firing.details),
-  });
+    remember: (change: object, firing?: { details?: object }) => {
+      triggerParts.memory = { ...triggerParts.memory, ...change };
+      if (firing) fired.push(firing.details);
+    },
+  };
+  const trigger = new ChangeTrigger(triggerParts);
   for (const count of [1, 2]) {
     trigger.look();
     await site.settle(site.request("shadow/set", { device: "computed", desired: { count } }));
   }
   trigger.look();
-  expect(fired).toEqual([{ from: 1, to: 2, seconds: 1 }]);
+  expect(fired).toEqual([{ from: 1, to: 2, seconds: 2 }]);
 });
 
 test.each([
