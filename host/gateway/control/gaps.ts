@@ -38,6 +38,7 @@ interface Gap {
 export class Gaps {
   /** Returns the values that switch outputs directly, each with the interlock or the condition that reads it. */
   inputs: () => Iterable<readonly [by: string, source: Source]> = () => [];
+  readonly reserve: Reserve;
   readonly #parts: AlertParts;
   readonly #reconciler: Reconciler;
   /** The last gap of all devices, and the later ones of single devices. */
@@ -47,8 +48,9 @@ export class Gaps {
   #round: string[] = [];
   #stopAsking: Dispose | undefined;
 
-  constructor(parts: AlertParts, reconciler: Reconciler) {
+  constructor(parts: AlertParts, reconciler: Reconciler, reserve: Reserve) {
     const { host, sources, findings } = parts;
+    this.reserve = reserve;
     this.#parts = parts;
     this.#reconciler = reconciler;
     this.#allMs = host.clock.monotonicMs();
@@ -173,10 +175,10 @@ export const gaps: Feature = async (host) => {
   const reconciler = host.serviceOf("outputs") as Reconciler;
   const { sources } = parts;
   const { present } = sources;
-  const service = new Gaps(parts, reconciler);
   const reserve = await Reserve.open(sources, reconciler.book, () =>
     Array.from(service.inputs(), ([, { device }]) => device),
   );
+  const service: Gaps = new Gaps(parts, reconciler, reserve);
   const arrived = (device: string): void => {
     if (!sources.devices.has(device)) return;
     sources.arrived(device);

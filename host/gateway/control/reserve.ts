@@ -1,7 +1,7 @@
 /**
- * While the disk is full, the log takes neither decisions nor the values that have caused them. A restart would
- * forget both, and could start a pump over a wet floor. So they go into a file whose space was taken while there
- * was room, and which is only ever overwritten in place.
+ * This is the one module of control that knows about a full disk. The logs then take neither decisions, nor runs,
+ * nor the values that have caused them. A restart would forget all three, and could start a pump over a wet floor.
+ * So they go into a file whose space was taken while there was room, and which is only ever overwritten in place.
  *
  * The file has two slots, which are written in turns, so a torn write leaves the other one.
  *
@@ -10,30 +10,32 @@
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { DiskFile, Dispose } from "../../io/seams.ts";
-import { mergeOutput, type Outputs } from "../../model/arbiter/decisions.ts";
+import { mergeOutput, type Outputs, SLOTS } from "../../model/arbiter/decisions.ts";
 import { CONTROL_RESERVE, codeOf, reportError } from "../../model/ports.ts";
-import type { GatewayHost } from "../feature-api/feature.ts";
+import { RUNS_PREFIX } from "./automations/runs/records.ts";
 import type { Unstored } from "./expressions/present-values.ts";
 import type { Sources } from "./expressions/sources.ts";
 import type { Book } from "./outputs/book.ts";
+import { isAdopted } from "./outputs/desired-values.ts";
 
 const SLOT_BYTES = 256 * 1024;
 const HEAD_BYTES = 12;
-/** The changes of this time are written together. */
+/** The changes of this time are written together, unless somebody waits for them. */
 const GATHER_MS = 200;
 
 interface Saved {
   readonly outputs: readonly (readonly [device: string, outputs: Outputs])[];
   readonly values: readonly (readonly [device: string, values: Unstored])[];
+  readonly runs: readonly (readonly [key: string, record: string | null])[];
 }
 
-const NOTHING = JSON.stringify({ outputs: [], values: [] } satisfies Saved);
-
-export function isLogFull({ log, monitor }: Pick<GatewayHost, "log" | "monitor">): boolean {
-  return log.state === "full" || monitor.isRaised("disk-full");
-}
+const NOTHING = JSON.stringify({ outputs: [], values: [], runs: [] } satisfies Saved);
+const NO_ROOM =
+  "The change applies, but the gateway cannot write it to its log yet. Free some space on its disk.";
 
 export class Reserve {
+  /** The records of runs that their folder lacks (automations/runs/reserved-store.ts). Null stands for a removal. */
+  readonly runs = new Map<string, string | null>();
   readonly #sources: Sources;
   readonly #book: Book;
   /** Returns the devices whose values switch outputs. The values that only alert rules read would not fit. */
@@ -41,20 +43,23 @@ export class Reserve {
   readonly #stopListening: Dispose;
   #file: DiskFile | undefined;
   #serial = 0;
-  /** The text of the newest slot. */
+  /** They wait for a log, and are told if it has no room. */
+  readonly #waiting = new Set<(isLogged: false) => void>();
+  /** The text of the newest slot. It is empty while a write leaves that open. */
   #text = NOTHING;
   #stopAlarm: Dispose | undefined;
-  #writing: Promise<void> = Promise.resolve();
+  #writing: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   private constructor(sources: Sources, book: Book, inputs: () => readonly string[]) {
     this.#inputs = inputs;
     this.#sources = sources;
     this.#book = book;
-    book.onChange = () => this.changed();
+    book.reserve = this;
     this.#stopListening = sources.host.monitor.onAlert(({ id }) => {
       if (id !== "disk-full") return;
       this.changed();
+      for (const resolve of this.isInUse ? this.#waiting : []) resolve(false);
       // A message that the disk has just refused may be the one that must switch something off.
       for (const device of sources.devices.keys()) sources.arrived(device);
     });
@@ -65,26 +70,56 @@ export class Reserve {
     const reserve = new Reserve(sources, book, inputs);
     const { disk, row } = sources.host;
     if (!(await disk.list(".")).includes(CONTROL_RESERVE)) return reserve;
-    const { outputs, values } = await reserve.#load(await disk.open(CONTROL_RESERVE));
+    const { outputs, values, runs } = await reserve.#load(await disk.open(CONTROL_RESERVE));
     for (const [device, all] of outputs)
-      for (const [state, saved] of row(device) ? Object.entries(all) : [])
-        book.change(device, state, (output) => mergeOutput(output, saved));
+      for (const [state, saved] of row(device) ? Object.entries(all) : []) {
+        // A desired value that the stored shadow lacks would be replaced by the one before.
+        const id = isAdopted(saved, row(device)?.desired.entries[state]) ? SLOTS.desired : "unstored";
+        const decisions = saved.decisions.map((one) => (one.id === SLOTS.desired ? { ...one, id } : one));
+        book.change(device, state, (output) => mergeOutput(output, { ...saved, decisions }));
+      }
+    for (const [key, record] of runs ?? []) reserve.runs.set(key, record);
     for (const [device, unstored] of values) sources.present.restore(device, unstored);
     return reserve;
   }
 
+  /** The logs take nothing now. */
+  get isInUse(): boolean {
+    const { log, monitor } = this.#sources.host;
+    return log.state === "full" || monitor.isRaised("disk-full");
+  }
+
+  /**
+   * Resolves when a change is on disk: in its log, or here. `toLog` resolves when the log has it, and returns undefined
+   * if the log refuses it. In a site, the reserve alone is not enough, so this then rejects with DISK_FULL.
+   */
+  async keep(toLog: () => Promise<void> | undefined): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    const logged = this.isInUse ? undefined : toLog();
+    this.#book.isUsed = true;
+    this.#waiting.add(resolve);
+    if (logged === undefined) resolve(false);
+    else logged.then(() => resolve(true), reject);
+    const isLogged = await promise.finally(() => this.#waiting.delete(resolve));
+    // An older record in the file would win after a restart.
+    if (isLogged && !this.#hasContent) return this.changed();
+    const isSaved = await this.#saveNow(true);
+    if (!isLogged && (!isSaved || this.#sources.host.copies)) throw new TardigradeError("DISK_FULL", NO_ROOM);
+  }
+
   changed(): void {
-    const { host } = this.#sources;
     const isPrepared = this.#file?.sizeBytes() === 2 * SLOT_BYTES;
-    const isNeeded = isPrepared ? isLogFull(host) || this.#hasContent : this.#book.isUsed;
+    const isNeeded = isPrepared ? this.isInUse || this.#hasContent : this.#book.isUsed;
     if (!isNeeded || this.#isClosed) return;
-    this.#stopAlarm ??= host.clock.alarm(GATHER_MS, () => this.#saveSoon(), { background: true });
+    this.#stopAlarm ??= this.#sources.host.clock.alarm(GATHER_MS, () => void this.#saveNow(), {
+      background: true,
+    });
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     this.#stopListening();
-    if (this.#stopAlarm !== undefined) this.#saveSoon();
+    if (this.#stopAlarm !== undefined) void this.#saveNow();
+    this.#isClosed = true;
     await this.#writing;
     await this.#file?.close();
   }
@@ -107,33 +142,40 @@ export class Reserve {
     return JSON.parse(this.#text);
   }
 
-  #saveSoon(): void {
+  /** Never rejects, and says whether it has succeeded. */
+  #saveNow(isNeeded = false): Promise<boolean> {
     this.#stopAlarm?.();
     this.#stopAlarm = undefined;
-    this.#writing = this.#writing
-      .then(() => this.#save())
-      // A disk that was full before the file existed has an alert of its own.
-      .catch(
-        (error) => codeOf(error) === "DISK_FULL" || reportError(this.#sources.host.monitor, "outputs", error),
-      )
-      .then(() => undefined);
+    if (this.#isClosed) return Promise.resolve(false);
+    const saved = this.#writing
+      .then(() => this.#save(isNeeded))
+      .then(() => true)
+      .catch((error: unknown) => {
+        // A disk that was full before the file existed has an alert of its own.
+        if (codeOf(error) !== "DISK_FULL") reportError(this.#sources.host.monitor, "outputs", error);
+        return false;
+      });
+    this.#writing = saved;
+    return saved;
   }
 
-  async #save(): Promise<void> {
-    const { host, present } = this.#sources;
+  async #save(isNeeded: boolean): Promise<void> {
+    const { present } = this.#sources;
     const file = await this.#prepare();
-    if (!isLogFull(host) && !this.#hasContent) return;
+    if (!isNeeded && !this.isInUse && !this.#hasContent) return;
     const values = [...new Set(this.#inputs())].flatMap((device) => {
       const unstored = present.unstored(device);
       return unstored === undefined ? [] : [[device, unstored] as const];
     });
-    const text = JSON.stringify({ outputs: this.#book.unapplied(), values } satisfies Saved);
+    // The list of ended runs is not worth the space.
+    const runs = [...this.runs].filter(([key]) => !key.startsWith(RUNS_PREFIX));
+    const text = JSON.stringify({ outputs: this.#book.unapplied(), values, runs } satisfies Saved);
     if (text === this.#text) return;
     const json = new TextEncoder().encode(text);
     if (HEAD_BYTES + json.length > SLOT_BYTES)
       throw new TardigradeError(
         "QUEUE_FULL",
-        "Too many outputs have changed while the disk is full, so a restart would forget the latest changes. Free some space first.",
+        "Too many outputs and runs have changed while the disk is full, so a restart would forget the latest changes. Free some space first.",
       );
     const slot = new Uint8Array(HEAD_BYTES + json.length);
     const head = new DataView(slot.buffer);
@@ -141,6 +183,7 @@ export class Reserve {
     head.setUint32(4, this.#serial + 1);
     head.setUint32(8, json.length);
     head.setUint32(0, crc32(slot.subarray(4)));
+    this.#text = "";
     file.write((this.#serial % 2) * SLOT_BYTES, slot);
     await file.sync();
     this.#serial += 1;

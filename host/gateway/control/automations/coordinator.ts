@@ -7,8 +7,10 @@ import { codeOf } from "../../../model/ports.ts";
 import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
 import { SmallRecords } from "../../feature-api/small-records.ts";
 import type { AlertParts } from "../alert-parts.ts";
+import type { Gaps } from "../gaps.ts";
 import { type Pauses, pausesOf } from "./pauses.ts";
 import { moveRecords, Records } from "./runs/records.ts";
+import { ReservedStore } from "./runs/reserved-store.ts";
 import { Term } from "./term.ts";
 import { REST_MS } from "./triggers/triggers.ts";
 
@@ -24,6 +26,7 @@ export class Coordinator {
   readonly #pauses: SmallRecords;
   readonly #stopBroker: Dispose;
   #folder: Promise<FolderStore> | undefined;
+  #reserved: ReservedStore | undefined;
   /** The record of the pauses as this node has last read or written it, and what follows from it. */
   #paused: Pauses = pausesOf(undefined, []);
   #term: Term | undefined;
@@ -111,6 +114,7 @@ export class Coordinator {
     if (this.term && this.#generation !== sources.generation) this.#plan(this.#tickedMs);
     this.#tickedMs = nowMs;
     this.term?.tick();
+    this.#reserved?.tick();
     const failure =
       this.term?.records.failure ??
       (ownership.isSpokesman && this.automations.length > 0 ? this.#failure : undefined);
@@ -169,7 +173,13 @@ export class Coordinator {
   }
 
   async store(): Promise<Store> {
-    return this.#shared ?? this.#openFolder();
+    return this.#shared ?? this.#openReserved();
+  }
+
+  async #openReserved(): Promise<Store> {
+    const folder = await this.#openFolder();
+    this.#reserved ??= new ReservedStore(folder, (this.#parts.host.serviceOf("gaps") as Gaps).reserve);
+    return this.#reserved;
   }
 
   async #openFolder(): Promise<Store> {
@@ -197,7 +207,7 @@ export class Coordinator {
     const { host } = this.#parts;
     const hasFolder = (await host.disk.list(RUNS_FOLDER)).length > 0;
     const hasStore = this.automations.length > 0 || this.#shared !== undefined || hasFolder;
-    if (hasFolder && this.#shared !== undefined) await moveRecords(() => this.#openFolder(), this.#shared);
+    if (hasFolder && this.#shared !== undefined) await moveRecords(() => this.#openReserved(), this.#shared);
     const records = hasStore ? new Records(await this.store(), host) : undefined;
     const stored = await records?.load();
     this.#isUnused = !stored?.size && this.automations.length === 0;

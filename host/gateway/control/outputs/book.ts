@@ -21,7 +21,12 @@ const NONE: Outputs = {};
 export class Book {
   /** It is called when an output gets a doubt. */
   onDoubt: () => void = () => undefined;
-  onChange: () => void = () => undefined;
+  /** It keeps what the log does not take (../reserve.ts), and sets this when it has opened. */
+  reserve!: {
+    readonly isInUse: boolean;
+    changed(): void;
+    keep(toLog: () => Promise<void> | undefined): Promise<void>;
+  };
   /** Something has looked after an output since the start, even if it has changed nothing. */
   isUsed = false;
   readonly #host: GatewayHost;
@@ -63,7 +68,7 @@ export class Book {
       unwritten: mergeOutputs(this.#pages.get(device)?.unwritten, { [state]: changed }),
       offset: -1,
     });
-    this.onChange();
+    this.reserve?.changed();
     if (changed.doubt?.reason !== undefined) this.onDoubt();
     return after;
   }

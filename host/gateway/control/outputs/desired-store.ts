@@ -1,6 +1,6 @@
 /**
  * Writes the desired shadows to the log. In a site, their changes merge by key (state/desired-replica.ts).
- * The reconciler in features/outputs decides what is sent.
+ * The reconciler decides what is sent.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
@@ -54,8 +54,9 @@ export class DesiredStore {
     return this.#write(row, patch).offset;
   }
 
-  remove(row: DeviceRow, keys: readonly string[]): void {
-    this.#tryToWrite(row, Object.fromEntries(keys.map((key) => [key, null])));
+  /** Works like change(), but returns undefined if the log refuses the record. */
+  tryToChange(row: DeviceRow, patch: Patch): number | undefined {
+    return this.#tryToWrite(row, patch)?.offset;
   }
 
   /** Returns a new version above `used`. The shadow gets that version if this node can store it. */

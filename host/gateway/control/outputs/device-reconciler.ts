@@ -192,7 +192,7 @@ export class DeviceReconciler {
     this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
   }
 
-  /** `refused` is the hello of a board that gets no session, because the log is full. */
+  /** `refused` is the hello of a board that gets no session, because the log has refused it. */
   greeted(refused?: Hello): void {
     const { now } = this;
     this.#adapter.greeted();
@@ -342,8 +342,7 @@ export class DeviceReconciler {
     if (!host.copies?.isCatchingUp) for (const [state, report] of this.#postponed) this.#take(state, report);
     const all = Object.keys(this.outputs).flatMap((state) => this.#unsentOf(state, role, now));
     // Changes that are being stored together go out together, with one version.
-    const unsent =
-      this.unstored.size > 0 && host.appender.accepts && !all.some(({ value }) => isOff(value)) ? [] : all;
+    const unsent = this.unstored.size > 0 && !all.some(({ value }) => isOff(value)) ? [] : all;
     if (isFinal) this.#removeReplaced(now);
     const isComplete = isFinal && this.unstored.size === 0;
     const sends = unsent.map(({ delivery }) => delivery.sends);
@@ -396,8 +395,7 @@ export class DeviceReconciler {
       .flatMap((decision) => {
         const value = presentValue(decision);
         if (value === undefined || isLocked) return [];
-        // It has replaced the last decision already, so it cannot wait for as long as the disk is full.
-        if (this.unstored.has(nameOf(state, decision)) && host.log.state !== "full") return [];
+        if (this.unstored.has(nameOf(state, decision))) return [];
         if (needsWriter(decision, isWitnessed) || (isCatchingUp && !isWitnessed(decision))) return [];
         const hasIt = delivery.isWatched && role === "owner" && isEqualAnswer(value, delivery.reported);
         if ((needsReport(decision, isWitnessed) && !hasIt) || deadlineOf(decision) <= now.wallMs) return [];
@@ -440,7 +438,8 @@ export class DeviceReconciler {
         !this.deliveryOf(state).mayUndo(now)
       );
     });
-    if (replaced.length > 0 && book.write(this.id) !== undefined) store.remove(this.row, replaced);
+    if (replaced.length > 0 && book.write(this.id) !== undefined)
+      store.tryToChange(this.row, Object.fromEntries(replaced.map((state) => [state, null])));
   }
 
   /**

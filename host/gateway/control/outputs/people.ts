@@ -55,9 +55,10 @@ export function desire(
   const device = openFor(reconciler, id, patch);
   const { row } = device;
   mustAccept(host, row, patch);
-  const isUnstorable =
-    host.log.state === "full" && options.ifVersion === undefined && Object.values(patch).every(isOff);
-  const offset = isUnstorable ? -1 : store.change(row, patch, options.ifVersion);
+  const isSafe = options.ifVersion === undefined && Object.values(patch).every(isOff);
+  // An "off" applies even if the log refuses the shadow.
+  const offset = isSafe ? store.tryToChange(row, patch) : store.change(row, patch, options.ifVersion);
+  const slot = offset === undefined ? "unstored" : SLOTS.desired;
   const writer = {
     by: options.yieldToAutomations ? "head office" : nameOfWriter(options.by),
     source: options.yieldToAutomations ? "fleet" : "person",
@@ -68,7 +69,7 @@ export function desire(
         ...proposalFor(host, row, state, given ?? undefined, nowMs),
         ...writer,
         ...(options.enforce && given !== null && { isEnforced: true }),
-        ...(isUnstorable && { id: "unstored" }),
+        id: slot,
       };
       const last = ordinaryWinnerOf(before);
       const isUnderWay =
@@ -83,7 +84,7 @@ export function desire(
         ? withBaseline(after, presentValue(ordinaryWinnerOf(before)), nowMs)
         : after;
     });
-    return [state, decisionIn(output, isUnstorable ? "unstored" : SLOTS.desired) as Decision] as const;
+    return [state, decisionIn(output, slot) as Decision] as const;
   });
   return storeAndSend(reconciler, device, decided, offset);
 }
@@ -104,11 +105,6 @@ export function override(
   const values = inDeviceTerms(host, device.row, given);
   mustAccept(host, device.row, values);
   for (const [state, value] of Object.entries(values)) mustBeSettable(reconciler, device, state, value);
-  if (!host.appender.accepts && !Object.values(values).every(isOff))
-    throw new TardigradeError(
-      "QUEUE_FULL",
-      "The gateway cannot store the override now, so nothing was changed. Check its disk.",
-    );
   const forMs = Math.round(forSeconds * 1000);
   const decided = Object.entries(values).map(([state, value]) => {
     const output = device.change(state, (before, nowMs) =>
@@ -242,7 +238,7 @@ function openFor(reconciler: Reconciler, id: string, values: Patch): DeviceRecon
   return device;
 }
 
-/** Sends "off" at once, and any other value when it is on disk or the disk turns out to be full. */
+/** Sends "off" at once, and any other value when it is on disk. */
 async function storeAndSend(
   { host, book }: Reconciler,
   device: DeviceReconciler,
@@ -256,12 +252,9 @@ async function storeAndSend(
   for (const name of waiting) device.unstored.add(name);
   try {
     device.pass();
-    if ((offset === undefined && earlierOffset < 0) || (isSafe && host.log.state === "full"))
-      throw new TardigradeError(
-        "DISK_FULL",
-        `The change is being sent to ${device.id}, but the gateway cannot write it to its log yet. Free some space on its disk.`,
-      );
-    await host.appender.durable(Math.max(offset ?? -1, earlierOffset));
+    await book.reserve.keep(() =>
+      offset === undefined ? undefined : host.appender.durable(Math.max(offset, earlierOffset)),
+    );
   } finally {
     for (const name of waiting) device.unstored.delete(name);
     device.pass();

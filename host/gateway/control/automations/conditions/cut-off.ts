@@ -1,6 +1,6 @@
 /**
- * No run starts without disk space or a majority. But switching off twice does no harm, so a node then takes
- * the first steps of an automation by itself, if they only switch something off.
+ * No run starts in a site that cannot store it, as without a majority. But switching off twice does no harm, so a node
+ * then takes the first steps of an automation by itself, if they only switch something off.
  */
 
 import { decide, isOff } from "../../../../model/arbiter/arbiter.ts";
@@ -12,7 +12,6 @@ import { keyOfName } from "../../expressions/translation.ts";
 import { TICK_MS, type Watcher } from "../../expressions/watchers.ts";
 import type { OffWithoutRun } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
-import { isLogFull } from "../../reserve.ts";
 import { splitVariables } from "../../shadows/variable-store.ts";
 import { HeldFor } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
@@ -122,7 +121,7 @@ export class CutOff implements Watcher {
     const [when, onlyIf] = this.formulas as readonly [Formula, Formula];
     const nowMs = reconciler.host.clock.monotonicMs();
     const value = when.live();
-    const hasNoRuns = isLogFull(reconciler.host) || reconciler.isCutOff;
+    const hasNoRuns = reconciler.isCutOff || reconciler.book.reserve.isInUse;
     if (hasNoRuns && this.#lastOff !== undefined && nowMs < this.#lastOff.untilMs)
       this.#lastOff.untilMs = nowMs + NOTICE_MS;
     const leftMs = this.#held.leftMs(value === true && this.#isArmed);

@@ -90,7 +90,7 @@ export interface StateRecord {
 
 export const STATE_PREFIX = "automations/state/";
 export const SEEN_KEY = "automations/seen";
-const RUNS_PREFIX = "automations/runs/";
+export const RUNS_PREFIX = "automations/runs/";
 export const RUNS_KEPT = 50;
 const WRITES_AT_ONCE = 32;
 const RETRY_MS = 1000;
