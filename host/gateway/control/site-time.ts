@@ -10,7 +10,7 @@
  *   The clock is behind a stored moment.        The length of the outage is unknown. A timed "on" then ends, a timed
  *                                               "off" stays for the rest of its time, and a person is told.
  */
-import { deadlineOf, finish, isOff, isRunning, put, withDoubt } from "../../model/arbiter/arbiter.ts";
+import { amend, deadlineOf, finish, isOff, isRunning, withDoubt } from "../../model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../model/arbiter/decisions.ts";
 import { CLOCK_TOLERANCE_MS, isSetTime, passedMs, STEP_MS_MIN } from "../../model/wall-clock.ts";
 import type { TakeStep } from "../data/time/gateway-time.ts";
@@ -176,5 +176,5 @@ export function cutShort(output: Output, decision: Decision, nowMs: number): Out
 function shifted(output: Output, decision: Decision, byMs: number, nowMs: number): Output {
   if (byMs === 0 || deadlineOf(decision) === NEVER) return output;
   const [untilMs, giveUpMs] = [decision.untilMs, decision.giveUpMs].map((ms) => ms && ms + byMs);
-  return put(output, { ...decision, atMs: decision.atMs + byMs, untilMs, giveUpMs }, nowMs);
+  return amend(output, decision, { atMs: decision.atMs + byMs, untilMs, giveUpMs }, nowMs);
 }

@@ -1,6 +1,9 @@
 /**
- * The arbiter chooses among the decisions of one output (decision 46). Each function takes the output
- * and the time, and returns the next output, or the same object if nothing changes.
+ * Several writers may want one output: people, automations, the device's own button, conditions and interlocks. They
+ * write on different nodes, so nobody can simply overwrite a value. Each stores a decision instead, and the arbiter
+ * chooses the winner by rank and order (decision 46). states.ts has the life of one decision.
+ *
+ * Each function takes the output and the time, and returns the next output, or the same object if nothing changes.
  */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import {
@@ -13,6 +16,7 @@ import {
   type Seen,
   SLOTS,
 } from "./decisions.ts";
+import { assertTransition } from "./states.ts";
 
 export type Proposal = Omit<Decision, "revision" | "order">;
 
@@ -128,6 +132,13 @@ export function put(output: Output, decision: Omit<Decision, "revision">, nowMs:
   return mergeOutput(output, { decisions: [{ ...decision, revision: nextRevision(output, nowMs) }] });
 }
 
+/** Changes a decision, along one of the transitions of its state. */
+export function amend(output: Output, decision: Decision, change: Partial<Decision>, nowMs: number): Output {
+  const next = { ...decision, ...change };
+  assertTransition(decision, next);
+  return put(output, next, nowMs);
+}
+
 export function withSeen(output: Output, seen: Omit<Seen, "revision" | "atMs">, nowMs: number): Output {
   return { ...output, seen: { ...seen, atMs: nowMs, revision: nextRevision(output, nowMs) } };
 }
@@ -151,7 +162,7 @@ function settled(output: Output, nowMs: number): Output {
 export function withdraw(output: Output, id: string, nowMs: number): Output {
   const decision = decisionIn(output, id);
   if (decision === undefined || decision.outcome !== undefined) return output;
-  return put(output, { ...decision, outcome: "withdrawn", giveUpMs: undefined }, nowMs);
+  return amend(output, decision, { outcome: "withdrawn", giveUpMs: undefined }, nowMs);
 }
 
 /** Ends a decision as of `atMs`. A timed step leaves its last value, and any other leaves nothing. */
@@ -160,7 +171,7 @@ export function finish(output: Output, decision: Decision, atMs: number, nowMs: 
   const order = Math.max(orderAt(output, atMs, nowMs), decision.order + 1);
   const last = ordinaryWinnerOf(output);
   const isEnforced = presentValue(last) === decision.after ? last?.isEnforced : undefined;
-  return put(output, { ...decision, isEnforced, outcome: "ended", giveUpMs: undefined, atMs, order }, nowMs);
+  return amend(output, decision, { isEnforced, outcome: "ended", giveUpMs: undefined, atMs, order }, nowMs);
 }
 
 /** Returns when the decision ends or is given up, or infinity. */
@@ -185,7 +196,7 @@ export function markApplied(output: Output, nowMs: number): Output {
   for (const one of output.decisions) {
     if (one.giveUpMs === undefined || one.value !== value) continue;
     const untilMs = one.forMs === undefined ? undefined : nowMs + one.forMs;
-    next = put(next, { ...one, giveUpMs: undefined, delivery: undefined, wasApplied: true, untilMs }, nowMs);
+    next = amend(next, one, { giveUpMs: undefined, delivery: undefined, wasApplied: true, untilMs }, nowMs);
     next = settled(next, nowMs);
   }
   return next;

@@ -3,11 +3,11 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import {
+  amend,
   decisionIn,
   deliveryName,
   isHeld,
   presentValue,
-  put,
   winnerOf,
 } from "../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisions.ts";
@@ -111,18 +111,10 @@ export class AdapterChannel {
     const host = this.#host;
     const { state, value, decision, delivery } = unsent;
     const { target } = delivery;
+    const sent = { outcome: "withdrawn", giveUpMs: undefined, wasApplied: true } as const;
     const markSent = (): void =>
       void this.#device.change(state, (output, nowMs) =>
-        put(
-          output,
-          {
-            ...(decisionIn(output, decision.id) ?? decision),
-            outcome: "withdrawn",
-            giveUpMs: undefined,
-            wasApplied: true,
-          },
-          nowMs,
-        ),
+        amend(output, decisionIn(output, decision.id) ?? decision, sent, nowMs),
       );
     if (delivery.hasMoved || this.#isUnchanged(unsent)) {
       this.#device.change(state, (output) =>

@@ -5,6 +5,7 @@
 
 import type { Dispose } from "../../../io/seams.ts";
 import { mergeOutputs, type Output, type Outputs, outputIn } from "../../../model/arbiter/decisions.ts";
+import { brokenInvariantOf } from "../../../model/arbiter/states.ts";
 import { codeOf, reportError } from "../../../model/ports.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 
@@ -62,6 +63,9 @@ export class Book {
       seen: after.seen === before.seen ? undefined : after.seen,
       doubt: after.doubt === before.doubt ? undefined : after.doubt,
     };
+    // Refusing the change could keep an interlock from acting, so a broken invariant is only reported.
+    for (const broken of changed.decisions.flatMap((one) => brokenInvariantOf(one) ?? []))
+      reportError(this.#host.monitor, "outputs", new Error(`${state} of ${device} breaks a rule: ${broken}`));
     this.#pages.set(device, {
       outputs: { ...outputs, [state]: after },
       stored: this.#host.row(device)?.outputs,

@@ -1,6 +1,7 @@
 /** The rules that keep stored decisions from switching something on when nobody can vouch for them. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import {
+  amend,
   deadlineOf,
   decide,
   deliveryName,
@@ -87,7 +88,7 @@ export function afterRestore(output: Output, nowMs: number): Output {
   const last = ordinaryWinnerOf(next);
   const isDoubtful =
     last !== undefined && last.id !== SLOTS.desired && last.outcome === undefined && !isRunning(last);
-  return withDoubt(isDoubtful ? put(next, { ...last, isUncertain: true }, nowMs) : next, "restored", nowMs);
+  return withDoubt(isDoubtful ? amend(next, last, { isUncertain: true }, nowMs) : next, "restored", nowMs);
 }
 
 /**

@@ -5,6 +5,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 import {
+  amend,
   decide,
   decisionIn,
   deliveryName,
@@ -27,6 +28,7 @@ import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisi
 import type { Accepted } from "../../../model/device-model.ts";
 import { RANKS } from "../../../model/service/outputs.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
+import { assertPhase, NEXT_PHASE, type Phase, type PhaseEvent } from "./phases.ts";
 import { Recheck, type Traits } from "./recheck.ts";
 
 export const REPEAT_MS = 5000;
@@ -128,17 +130,13 @@ export class Delivery {
   #reportedMs = 0;
   #unanswered: Value[] = [];
   #refusals = 0;
-  /** What has happened since the last write. */
-  #since: "nothing" | "answered" | "returned" = "nothing";
+  #phase: Phase = "unsent";
+  /** When the phase was last entered. */
+  #phaseMs = 0;
   #correctionsMs: number[] = [];
   /** The output before the last change at the device, in case that turns out to be a default. */
   #undo: { readonly output: Output; readonly monotonicMs: number } | undefined;
-
   #winnerId = "";
-  /** When a number last moved towards the winner, as the position of a blind does. */
-  #movedMs: number | undefined;
-  /** When a third-party device has restarted, until its next report. */
-  #restartedMs: number | undefined;
   readonly #recheck: Recheck;
   readonly #traits: Traits;
 
@@ -148,7 +146,7 @@ export class Delivery {
   }
 
   get hasMoved(): boolean {
-    return this.#movedMs !== undefined && this.failure === undefined;
+    return this.#phase === "moving" && this.failure === undefined;
   }
 
   /** The device has answered one of this node's writes at once, so it does not sleep. */
@@ -195,13 +193,13 @@ export class Delivery {
       if (isTimerRight && this.#unanswered.length === 0)
         return isBoard ? Number.POSITIVE_INFINITY : this.#recheck.dueMs(winner);
     }
-    if (this.hasMoved) return (this.#movedMs ?? 0) + STILL_MS;
+    if (this.hasMoved) return this.#phaseMs + STILL_MS;
     // Most devices keep their levels through a restart, and writing a level can switch a lamp on.
-    if (this.#restartedMs !== undefined && typeof winner.value !== "boolean" && this.sends === 0)
-      return this.#restartedMs + RESTART_NOTICE_MS;
+    if (this.#phase === "restarted" && typeof winner.value !== "boolean")
+      return this.#phaseMs + RESTART_NOTICE_MS;
     if (this.sends === 0)
       return this.isContested(now, CORRECTIONS_MAX.quick) ? this.#sentMs + PAUSE_MS_MAX.other : 0;
-    if (this.#since === "returned") return 0;
+    if (this.#phase === "lost") return 0;
     return this.#sentMs + (isBoard ? REPEAT_MS : this.#pauseMs(winner));
   }
 
@@ -210,7 +208,7 @@ export class Delivery {
     if (this.#unanswered.at(-1) !== value) this.#unanswered = [...this.#unanswered.slice(-16), value];
     this.sends += 1;
     this.#sentMs = monotonicMs;
-    this.#since = "nothing";
+    this.#on("write", monotonicMs);
     this.#recheck.sent(monotonicMs);
   }
 
@@ -222,7 +220,7 @@ export class Delivery {
 
   /** The device has connected again, so the last write may be lost. */
   returned(): void {
-    this.#since = "returned";
+    this.#on("reconnect");
   }
 
   isContested({ monotonicMs }: Moment, most: number = CORRECTIONS_MAX.alert): boolean {
@@ -255,7 +253,7 @@ export class Delivery {
       now,
     );
     this.aim(next);
-    if (next !== output) this.#restartedMs = now.monotonicMs;
+    if (next !== output) this.#on("restart", now.monotonicMs);
     return next;
   }
 
@@ -266,7 +264,7 @@ export class Delivery {
     const next = this.unconfirmed(output, now);
     const last = ordinaryWinnerOf(next);
     const isOwnOn = next !== output && last?.source === "device" && last.value === true && !last.isUncertain;
-    return isOwnOn ? put(next, { ...last, isUncertain: true }, now.wallMs) : next;
+    return isOwnOn ? amend(next, last, { isUncertain: true }, now.wallMs) : next;
   }
 
   /** Forgets the device's answer, so that the winner is sent again. */
@@ -288,7 +286,7 @@ export class Delivery {
     this.#reportedMs = now.monotonicMs;
     this.isWatched = true;
     this.#recheck.reported(now.monotonicMs);
-    this.#restartedMs = undefined;
+    this.#on("report");
     return next;
   }
 
@@ -318,7 +316,7 @@ export class Delivery {
     }
     // After a restore, a write would cancel the timer of a decision that the backup lacks.
     const mayHaveKept =
-      this.#restartedMs !== undefined || (output.doubt?.reason === "restored" && winner.rank === "ordinary");
+      this.#phase === "restarted" || (output.doubt?.reason === "restored" && winner.rank === "ordinary");
     const isKept =
       mayHaveKept && this.sends === 0 && !isAnswered(output, now.boot) && !output.decisions.some(isRunning);
     if ((winner.delivery === "command" || isKept) && isNear) return this.answered(output, value, false, now);
@@ -365,14 +363,14 @@ export class Delivery {
       return this.answered(output, value, false, now);
     const distance = (one: Value | undefined): number =>
       typeof one === "number" ? Math.abs(one - Number(presentValue(winner))) : Number.NaN;
-    if (distance(value) < distance(this.reported) && !isHeld(winner)) this.#movedMs = now.monotonicMs;
+    if (distance(value) < distance(this.reported) && !isHeld(winner)) this.#on("progress", now.monotonicMs);
     if (!isUnchanged) this.#refusals = 0;
-    if (this.#since !== "nothing") return output;
+    if (this.#phase !== "sent") return output;
     if (now.monotonicMs - this.#sentMs >= REPEAT_MS) {
       if (!this.isPatient(winner)) this.returned();
       return output;
     }
-    this.#since = "answered";
+    this.#on("otherValue");
     this.#refusals += 1;
     // "Off" is worth trying for as long as it takes.
     return this.#refusals < REFUSALS || this.isSafe(presentValue(winner))
@@ -459,10 +457,17 @@ export class Delivery {
     return growingDelayMs({ first: REPEAT_MS, most }, Math.max(this.sends - 1, 0));
   }
 
+  #on(event: PhaseEvent, monotonicMs = this.#phaseMs): void {
+    const next = NEXT_PHASE[this.#phase][event];
+    if (next === undefined) return;
+    assertPhase(next, this.sends);
+    this.#phase = next;
+    this.#phaseMs = monotonicMs;
+  }
+
   #reset(): void {
     this.sends = 0;
-    this.#movedMs = undefined;
-    this.#restartedMs = undefined;
+    this.#phase = "unsent";
     this.timer = undefined;
     this.isWriting = false;
     this.failure = undefined;

@@ -21,11 +21,10 @@ import {
 } from "../../../model/arbiter/arbiter.ts";
 import type { Decision, Output, Outputs } from "../../../model/arbiter/decisions.ts";
 import { reportError } from "../../../model/ports.ts";
-import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
+import { isEqualAnswer } from "../../../model/value-answers.ts";
 import type { Observation } from "../../data/adapter-writes.ts";
 import { isVersionAmbiguous } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { changesBefore } from "../../data/state/state-history.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { afterUnknownOutage, followDeadlines, type SiteTime } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
@@ -44,7 +43,7 @@ import { type Change, Delivery, isAnswered, type Moment, type Report } from "./d
 import type { DesiredStore } from "./desired-store.ts";
 import { adopt, isAdopted } from "./desired-values.ts";
 import { isBoard, isLock, mayBeMeasured, reportedIn } from "./device-terms.ts";
-import { type MinimumTimes, RelayChanges } from "./minimum-times.ts";
+import { type MinimumTimes, Relays } from "./minimum-times.ts";
 import { lockedStatesOf } from "./refusals.ts";
 
 /** A node stands in while it knows no owner of the device. It then only makes things safe. */
@@ -90,11 +89,10 @@ export class DeviceReconciler {
   readonly unstored = new Set<string>();
   /** The key is the writer and the state, with a space between them. */
   readonly offsWithoutRun = new Map<string, OffWithoutRun>();
+  readonly relays: Relays;
   readonly #parts: ReconcilerParts;
   readonly #takeEdit: ReturnType<typeof followDeadlines>;
   readonly #deliveries = new Map<string, Delivery>();
-  /** It has only the outputs with minimum times. */
-  readonly #relays = new Map<string, RelayChanges>();
   /** When each witnessed decision was made, in site time. */
   readonly #witnessed = new Map<string, number>();
   /** A node that is catching up cannot tell yet what these reports mean. */
@@ -110,6 +108,7 @@ export class DeviceReconciler {
     this.openedMs = parts.host.clock.monotonicMs();
     this.#parts = parts;
     this.#takeEdit = followDeadlines(parts.host);
+    this.relays = new Relays(parts.host, parts.time, this);
     this.#board = new BoardChannel(parts.host, parts.store);
     this.#adapter = new AdapterChannel(parts.host, parts.store, this);
   }
@@ -149,11 +148,9 @@ export class DeviceReconciler {
     return delivery?.isWatched ? delivery.reported : reportedIn(this.row, state);
   }
 
-  /** Returns for how much longer a minimum on or off time holds back a decision of this rank and value. */
-  restMs(state: string, rank: Decision["rank"] | undefined, value: Value | undefined): number {
+  minimumsOf(state: string): MinimumTimes | undefined {
     const minimums = this.#parts.minimumsOf(this.id, state);
-    if (minimums === undefined || rank === undefined || value === undefined) return 0;
-    return this.#relayOf(state)?.waitMs(minimums, rank, value, this.#parts.time.nowMs()) ?? 0;
+    return minimums && this.#parts.roleFor(this.id) !== "none" ? minimums : undefined;
   }
 
   /** Changes an output, after it has been brought up to the present time. */
@@ -187,7 +184,7 @@ export class DeviceReconciler {
 
   handedOver(): void {
     this.#deliveries.clear();
-    this.#relays.clear();
+    this.relays.forget();
     this.#postponed.clear();
     this.#board = new BoardChannel(this.#parts.host, this.#parts.store);
   }
@@ -253,7 +250,7 @@ export class DeviceReconciler {
       if (uptimeMs !== undefined) {
         const output = this.change(state, (one) => this.deliveryOf(state).started(one, uptimeMs, this.now));
         if (output.seen?.value === undefined && before[state]?.seen?.value !== undefined)
-          this.#relayOf(state)?.mayBe(false, this.#parts.time.nowMs());
+          this.relays.mayHave(state, undefined);
       }
       if (Object.hasOwn(states, state)) this.#take(state, { value: states[state], isAnswer: true, isPolled });
     }
@@ -351,11 +348,7 @@ export class DeviceReconciler {
         ? this.#adapter.send(unsent, isComplete, now)
         : this.#board.send(row, unsent, isComplete, now);
     for (const [at, { state, value, delivery }] of unsent.entries())
-      if (delivery.sends > (sends[at] as number))
-        this.#relayOf(state)?.mayBe(
-          value === this.#parts.minimumsOf(this.id, state)?.on,
-          this.#parts.time.nowMs(),
-        );
+      if (delivery.sends > (sends[at] as number)) this.relays.mayHave(state, value);
     const outputs = Object.values(this.outputs);
     const deadlineMs = Math.min(...outputs.flatMap(({ decisions }) => decisions.map(deadlineOf)));
     const isCalm = [...this.#deliveries.values()].every(
@@ -382,13 +375,17 @@ export class DeviceReconciler {
     const winner = winnerOf(output);
     // A value may have been decided before its state became read-only.
     const isLocked = lockedStatesOf(host.meanings, this.row).includes(state);
-    const restMs = this.restMs(state, winner?.rank, presentValue(winner));
+    const restMs = this.relays.restMs(state, winner?.rank, presentValue(winner));
     const isRight =
       restMs > 0 ||
       presentValue(winner) === undefined ||
       isLocked ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));
     delivery.differsSinceMs = isRight ? undefined : (delivery.differsSinceMs ?? now.monotonicMs);
+    if (restMs > 0) {
+      this.#arm(now.monotonicMs + restMs);
+      return [];
+    }
     const actions = output.decisions.filter((one) => one.delivery === "action" && one.outcome === undefined);
     return [winner ?? [], (winner?.rank ?? "ordinary") === "ordinary" ? actions : []]
       .flat()
@@ -405,10 +402,7 @@ export class DeviceReconciler {
           return [];
         // Without a session, older firmware does not report its own changes, and a write would wipe them out.
         if (this.#board.unwelcomed && !delivery.isWatched && !isSafe && !isHeld(decision)) return [];
-        const dueMs = Math.max(
-          decision === winner ? delivery.dueMs(output, decision, now) : 0,
-          restMs > 0 ? now.monotonicMs + restMs : 0,
-        );
+        const dueMs = decision === winner ? delivery.dueMs(output, decision, now) : 0;
         return dueMs === NEVER ? [] : { state, value, decision, output, delivery, dueMs, isSafe };
       });
   }
@@ -417,7 +411,7 @@ export class DeviceReconciler {
     const { host } = this.#parts;
     const delivery = this.deliveryOf(state);
     this.#postponed.delete(state);
-    this.#relayOf(state)?.reported(this.#runs(state, report.value), this.#parts.time.nowMs());
+    this.relays.reported(state, report.value);
     if (host.copies?.isCatchingUp && delivery.sends === 0)
       return void this.#postponed.set(state, { ...report, isAnswer: false });
     const { accepts } = host.meanings.ofState(this.row, state);
@@ -473,32 +467,6 @@ export class DeviceReconciler {
 
   #isWitnessed(state: string): IsWitnessed {
     return (decision) => this.#witnessed.has(nameOf(state, decision));
-  }
-
-  /** The wall clock is asked only once, for the change from before this node has looked. */
-  #relayOf(state: string): RelayChanges | undefined {
-    const { host } = this.#parts;
-    if (this.#parts.minimumsOf(this.id, state) === undefined || this.#parts.roleFor(this.id) === "none") {
-      this.#relays.delete(state);
-      return undefined;
-    }
-    if (!this.#relays.has(state)) {
-      const [last, earlier] = changesBefore(host, this.row, state, Number.MAX_SAFE_INTEGER);
-      const ageMs = last && earlier ? Math.max(host.clock.wallMs() - last.timeMs, 0) : NEVER;
-      const value = this.reported(state);
-      const atMs = this.#parts.time.nowMs() - (last === undefined || last.value === value ? ageMs : 0);
-      this.#relays.set(
-        state,
-        new RelayChanges(value === undefined ? undefined : { isOn: this.#runs(state, value), atMs }),
-      );
-    }
-    return this.#relays.get(state);
-  }
-
-  /** Returns whether a reported value shows that a machine with minimum times runs. */
-  #runs(state: string, value: Value | undefined): boolean {
-    const { on = true } = this.#parts.minimumsOf(this.id, state) ?? {};
-    return isNearAnswer(on, value, this.#parts.host.meanings.ofState(this.row, state).accepts);
   }
 
   #forgetPast(): void {

@@ -159,7 +159,7 @@ export function decideCommand(
   for (const [state, value] of values) {
     const { decisions } = device.change(state, (output) => output);
     // A command cannot wait, so a machine that must still rest refuses it.
-    const restMs = device.restMs(state, "ordinary", value);
+    const restMs = device.relays.restMs(state, "ordinary", value);
     if (restMs > 0)
       throw rejected(
         id,

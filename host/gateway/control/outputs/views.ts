@@ -40,7 +40,7 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
         ? "different"
         : "confirmed";
     const hasFailed = status === "different" || device.deliveryOf(state).failure !== undefined;
-    const restMs = device.restMs(state, winner?.rank, value);
+    const restMs = device.relays.restMs(state, winner?.rank, value);
     const resting =
       restMs > 0 && `A minimum on or off time holds this decision back for another ${duration(restMs)}.`;
     const problem = hasFailed

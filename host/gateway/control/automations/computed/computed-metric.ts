@@ -19,7 +19,7 @@ import type { Source } from "../../expressions/source.ts";
 import { outputOf } from "./entry.ts";
 import { computePage, cursorBefore, oldestResultMs } from "./past-pages.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
-import { type Correction, ResultStore } from "./result-store.ts";
+import { alignCursor, type Correction, ResultStore } from "./result-store.ts";
 import { type Cursor, dueMsOf, isOnline, Results } from "./results.ts";
 
 /**
@@ -170,19 +170,8 @@ export class ComputedMetric {
     }
     const timeMs = Math.max(Math.floor(stored.timeMs), oldestResultMs(this.#host));
     const cursor = { timeMs, isKnown: Number.isFinite(stored.value), total };
-    if (timeMs <= stored.timeMs) this.#align(cursor, nowMs);
+    if (timeMs <= stored.timeMs) alignCursor(cursor, this.#results(), this.formula, nowMs);
     return cursor;
-  }
-
-  /**
-   * A step of the clock moves the newest result to between two times for results. The next of these must not
-   * repeat it, because the repetition would be late, and a late value switches nothing.
-   */
-  #align(cursor: Cursor, nowMs: number): void {
-    const results = this.#results();
-    const nextMs = results.stepMs * Math.ceil(cursor.timeMs / results.stepMs);
-    if (nextMs === cursor.timeMs || nextMs > nowMs) return;
-    if (this.formula.times(cursor.timeMs, nextMs, 1).length === 0) results.moveTo(cursor, nextMs);
   }
 
   /** Notes the late data and the edits that the devices' rows remember, if they may not have been used. */

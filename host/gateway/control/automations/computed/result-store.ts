@@ -8,7 +8,9 @@ import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { PAST_SETTINGS_MAX } from "../../../data/state/past-settings.ts";
 import { appendEdit, versionFor } from "../../../feature-api/append-edit.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
+import type { Formula } from "../../expressions/formula.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
+import type { Cursor, Results } from "./results.ts";
 
 /** Results have 12 digits. An integral that goes on from a stored one can differ in the last. */
 const ROUNDING = 2e-11;
@@ -128,7 +130,17 @@ function entryOf({ timeMs, value }: Point): Entry {
   return [timeMs, Number.isFinite(value) ? value : null];
 }
 
-/** A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. */
+/**
+ * A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. So the
+ * cursor goes on to the next multiple without repeating the newest result there.
+ */
+export function alignCursor(cursor: Cursor, results: Results, formula: Formula, nowMs: number): void {
+  const nextMs = results.stepMs * Math.ceil(cursor.timeMs / results.stepMs);
+  if (nextMs === cursor.timeMs || nextMs > nowMs) return;
+  if (formula.times(cursor.timeMs, nextMs, 1).length === 0) results.moveTo(cursor, nextMs);
+}
+
+/** For the same reason, a result that is computed again keeps its stored time. */
 function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): readonly Point[] {
   const byTime = new Map(points.map((point) => [point.timeMs, point]));
   for (const entry of stored) {

@@ -2,7 +2,7 @@
  * One followed condition or interlock for one device. Its only memory is its decision, which all nodes have.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
-import { decide, decisionIn, isOff, put, withdraw } from "../../../../model/arbiter/arbiter.ts";
+import { amend, decide, decisionIn, isOff, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import type { Follower, Interlock } from "../../../../model/service/automations.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -139,7 +139,7 @@ export class Holder implements Watcher {
         );
       return own.by === by && own.otherwise === otherwise
         ? output
-        : put(output, { ...own, by, otherwise }, nowMs);
+        : amend(output, own, { by, otherwise }, nowMs);
     });
   }
 

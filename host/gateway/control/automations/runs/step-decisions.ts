@@ -5,6 +5,7 @@
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import {
+  amend,
   decide,
   decisionIn,
   finish,
@@ -13,7 +14,6 @@ import {
   ordinaryWinnerOf,
   type Proposal,
   presentValue,
-  put,
   winnerOf,
 } from "../../../../model/arbiter/arbiter.ts";
 import type { Decision, Output } from "../../../../model/arbiter/decisions.ts";
@@ -107,7 +107,7 @@ export class StepDecisions {
         const own = decisionIn(output, this.#step.id);
         const isShorter =
           own !== undefined && isRunning(own) && nowMs + inMs < (own.untilMs ?? 0) - RETIME_MS_MIN;
-        return isShorter ? put(output, { ...own, untilMs: nowMs + inMs }, nowMs) : output;
+        return isShorter ? amend(output, own, { untilMs: nowMs + inMs }, nowMs) : output;
       });
     this.#device.pass();
   }
@@ -122,7 +122,7 @@ export class StepDecisions {
         const end = this.#step.ends?.find((one) => nameInDeviceTerms(row, one.state) === state);
         const after = end && valueInDeviceTerms(this.#reconciler.host, row, state, end.value);
         if (!isRunning(own) && !end?.isAlways && !isOff(after)) return output;
-        return put(output, { ...own, after, forMs: end?.inMs, untilMs: end && nowMs + end.inMs }, nowMs);
+        return amend(output, own, { after, forMs: end?.inMs, untilMs: end && nowMs + end.inMs }, nowMs);
       });
     this.#device.pass();
   }
@@ -214,7 +214,7 @@ export class StepDecisions {
       own.delivery === undefined &&
       rank !== "ordinary"
     ) {
-      this.#device.change(state, (output, nowMs) => put(output, { ...own, giveUpMs: undefined }, nowMs));
+      this.#device.change(state, (output, nowMs) => amend(output, own, { giveUpMs: undefined }, nowMs));
       this.#device.passSoon();
     }
     return { overruled: { by, rank } };

@@ -110,6 +110,27 @@ test("a machine that restarts in 1970 still ends the wait", async () => {
   expect(pump.reported.on).toBe(false);
 });
 
+test("a machine that restarts in 1970 keeps a timed off for the rest of its time", async () => {
+  const { site, pump, wet } = await rig({ steps: [OFF, { waitSeconds: 300 }, { ...ON, always: true }] });
+  await wet(true);
+  await site.pass(100);
+  site.cutPower(1);
+  site.stepClocks(-site.world.nowMs);
+  await site.pass(190);
+  expect(pump.reported.on).toBe(false);
+  await site.pass(90);
+  expect(pump.reported.on).toBe(true);
+});
+
+test.each([1, 3])("each of several pulses in one burst starts a run on %i nodes", async (nodes) => {
+  const { site, sensor, seen } = await rig({ when: "wet || level > 5", whileRunning: "queue" }, nodes);
+  for (const level of [1, 9, 1, 9, 1]) sensor.telemetry([level]);
+  await site.pass(5);
+  for (const wet of [true, false, true, false]) report(sensor, { wet });
+  await site.pass(5);
+  expect(seen.doses).toBe(4);
+});
+
 test("readings from a clock that was ahead start no second run after a power cut", async () => {
   const { site, sensor, seen } = await rig({ when: "level > 0", forSeconds: 4 });
   let level = 2;

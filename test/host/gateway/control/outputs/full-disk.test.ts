@@ -1,7 +1,7 @@
 // @module-tag slow
 /** What outputs do at the moments when a disk becomes full, and when it has room again. */
 import { expect, test } from "vitest";
-import { LEAK, OFF, PLUG, rig, whenWet } from "../../../../support/outputs/plug-rig.ts";
+import { LEAK, OFF, ON, PLUG, rig, whenWet } from "../../../../support/outputs/plug-rig.ts";
 
 test("an interlock acts at once on the very message that finds the disk full", async () => {
   const { site, plug, wet, set } = await rig({ interlocks: [LEAK] });
@@ -80,18 +80,38 @@ test("older firmware, which cannot report without a session, gets only an off du
   expect(sent[0]).toEqual([{ key: "running", value: false }]);
 });
 
-test("a value whose own record finds the disk full is sent, and acknowledged when it is stored", async () => {
-  const { site, plug, set } = await rig();
-  await set(false);
-  await site.pass(5);
-  site.inject("full disk", { for: "60s" });
-  let isAcknowledged = false;
-  const request = site.request("shadow/set", { device: PLUG, desired: { power: true } });
-  void request.then(() => (isAcknowledged = true));
-  await site.pass(12);
-  expect([plug.isOn, isAcknowledged]).toEqual([true, false]);
+test.each([0, 20])(
+  "a value that finds the disk full for %i s is acknowledged, and outlasts a crash",
+  async (seconds) => {
+    const { site, plug, heat, set } = await rig();
+    await set(false);
+    await site.pass(5);
+    const makeRoom = site.inject("full disk");
+    if (seconds > 0) await heat(1, seconds);
+    await set(true);
+    expect(plug.isOn).toBe(true);
+    site.inject("power cut", { at: site.node, for: "2s" });
+    makeRoom();
+    await site.pass(60);
+    expect([plug.isOn, site.gateway.outputs(PLUG)[0]?.decision.value]).toEqual([true, true]);
+  },
+);
+
+test("a run starts although the disk is full, goes on after a crash, and repeats no step", async () => {
+  const steps = [ON, { publish: "out/first" }, { waitSeconds: 60 }, OFF, { publish: "out/last" }];
+  const { site, plug, wet, heat, run } = await rig(whenWet(...steps));
+  const published: string[] = [];
+  site.onPublished = (topic) => topic.startsWith("out/") && published.push(topic);
+  const makeRoom = site.inject("full disk");
+  await heat(1, 20);
+  await wet(true, 10);
+  expect([plug.isOn, published]).toEqual([true, ["out/first"]]);
+  site.inject("power cut", { at: site.node, for: "2s" });
+  makeRoom();
+  await site.pass(70);
+  site.cutPower(1);
   await site.pass(60);
-  expect(isAcknowledged).toBe(true);
+  expect([plug.isOn, published, (await run())?.outcome]).toEqual([false, ["out/first", "out/last"], "done"]);
 });
 
 type Relay = { button: { isPressed: boolean }; relay: { isOn: boolean } };
