@@ -129,10 +129,13 @@ export class PresentValues {
 
   /** Takes a batch of stored records. The readers look at each of its messages before the next one replaces it. */
   stored(applied: readonly Applied[], isOwn: boolean, readers: Readers): void {
-    const timesMs = new Map<string, number>();
-    const begin = (device: string, timeMs: number): void => {
-      if ((timesMs.get(device) ?? timeMs) !== timeMs) readers.watchers.look();
-      timesMs.set(device, timeMs);
+    // The values of one message have the same time, and no name occurs twice among them.
+    const messages = new Map<string, { readonly timeMs: number; readonly names: Set<string> }>();
+    const begin = (device: string, name: string, timeMs: number): void => {
+      const last = messages.get(device);
+      const isSame = last?.timeMs === timeMs && !last.names.has(name);
+      if (last !== undefined && !isSame) readers.watchers.look();
+      messages.set(device, { timeMs, names: isSame ? last.names.add(name) : new Set([name]) });
       readers.arrived(device);
     };
     const reports = applied.flatMap((one) =>
@@ -146,7 +149,7 @@ export class PresentValues {
       if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
       if (one.type === "reported" && present) {
         if (one.isBacklog) readers.arrived(id, one.reportedMs);
-        else begin(id, one.reportedMs);
+        else begin(id, "", one.reportedMs);
         if (present.passing && !one.isBacklog) present.passing = one.entries;
         if (isOwn || (!one.isBacklog && this.#host.ownership.serves(id))) continue;
         // Another node hears the device now, or the device has sent changes that this node has missed.
@@ -162,7 +165,7 @@ export class PresentValues {
         if (known?.heard && newerMs < ECHO_MS && !isLate) continue;
         if (isLate || ((one.isBacklog || !isOwn) && newerMs < 0)) readers.arrived(id, timeMs);
         else {
-          begin(id, Math.floor(timeMs));
+          begin(id, metric, Math.floor(timeMs));
           this.measured(id, metric, value, timeMs, false);
         }
       }

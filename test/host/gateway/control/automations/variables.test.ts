@@ -93,25 +93,30 @@ test("a node that lacks the last change does not take the older value for a chan
 });
 
 test.each([
-  ["passes over variables", [{ set: { target: 1 } }, { set: { target: 2, power: false } }], false],
+  ["passes over variables", [{ set: { target: 1 } }, { set: { target: 2, power: false } }], false, 1],
   [
     "leaves out an off that a later branch undoes",
     [{ set: { power: false } }, { waitSeconds: 9 }, { if: "not power", set: { power: true } }],
     true,
+    3,
   ],
-])("with a full disk, a cut-off %s", async (_title, steps, isOn) => {
+])("with a full disk or without a majority, a cut-off %s", async (_title, steps, isOn, nodes) => {
   const device = "tasmota-plug";
-  const site = new AutomatedSite({
-    variables: [{ ...TARGET, device }],
-    automations: [{ name: "a", tag: "pump", triggers: [{ device: "room", when: "wet" }], steps }],
-  });
+  const site = new AutomatedSite(
+    {
+      variables: [{ ...TARGET, device }],
+      automations: [{ name: "a", tag: "pump", triggers: [{ device: "room", when: "wet" }], steps }],
+    },
+    nodes,
+  );
   const room = site.board("room");
   room.reported.wet = false;
   const plug = site.addTasmotaPlug("plug", { startsOn: true });
   await site.open();
   await site.settle(site.gateway.note(device, { tags: ["pump"] }));
   await site.pass(11);
-  site.inject("full disk");
+  if (nodes === 1) site.inject("full disk");
+  for (const at of site.nodes.slice(1)) site.inject("power cut", { at });
   report(room, { other: 1 });
   await site.pass(90);
   report(room, { wet: true });
