@@ -10,7 +10,7 @@ import { ERRORS } from "../../protocols/table.ts";
 import { ROLES } from "../access/access-file.ts";
 import { type Environment, loadDocument } from "../config/load.ts";
 import { ConfigSchema, TOKEN_CHARS_MIN } from "../config/schema.ts";
-import { Alerts, checkAlerts, Ignored } from "../gateway/alerts/config.ts";
+import { Alerts, checkAlerts, checkHeartbeat, Heartbeat, Ignored } from "../gateway/alerts/config.ts";
 import { checkLogin, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, MQTT_URL, oneOf, secret, text, whole } from "../io/yaml/schema-parts.ts";
@@ -24,7 +24,6 @@ export const DEFAULTS = {
   data: "fleet-data",
   mqtt: { port: 1884 },
   http: { host: "127.0.0.1", port: 8090, requestsPerSecond: 1000, trustedProxies: ["127.0.0.1", "::1"] },
-  heartbeat: { everySeconds: 60 },
   retention: { rawDays: 30, hourDays: 1825, auditDays: 400 },
 };
 
@@ -61,7 +60,7 @@ const site = text("Name of a site", NAME);
 const code = Type.Optional(
   oneOf([...Object.keys({ ...ERRORS, ...KINDS }), ...FLEET_CODES], { description: "Code of an alert" }),
 );
-const { receivers, maintenance, waitSeconds } = Alerts.properties;
+const { receivers, maintenance, waitSeconds, acknowledgeMinutes } = Alerts.properties;
 const listOf = <P extends TProperties>(description: string, properties: P) =>
   Type.Optional(Type.Array(Type.Object(properties, closed), { maxItems: 256, description }));
 const FleetAlerts = Type.Object(
@@ -81,14 +80,7 @@ const FleetAlerts = Type.Object(
       code,
     }),
     waitSeconds: Type.Optional(waitSeconds),
-  },
-  closed,
-);
-const Heartbeat = Type.Object(
-  {
-    url: Type.Optional(text("URL that a watchdog expects requests on", { secret: "path" })),
-    urlEnv: receivers.items.properties.urlEnv,
-    everySeconds: Type.Optional(whole("Seconds between two requests", { minimum: 1, maximum: 86_400 })),
+    acknowledgeMinutes: Type.Optional(acknowledgeMinutes),
   },
   closed,
 );
@@ -237,11 +229,7 @@ function checkConfig(
   const demandUrl = (url: string | undefined, path: Path): void =>
     demand(url === undefined || URL.canParse(url), path, "is not a valid URL");
   checkAlerts(Value.Default(Alerts, { ...alerts }) as Static<typeof Alerts>, add);
-  demand(
-    !heartbeat || /^https?:$/.test(URL.parse(heartbeat.url ?? "")?.protocol ?? ""),
-    ["heartbeat"],
-    "needs a url that begins with http:// or https://",
-  );
+  checkHeartbeat(heartbeat, add);
   checkLogin("mqtt", mqtt, add);
   const isOneKind = Object.keys(mqtt).every((key) => (key === "port") === (mqtt.url === undefined));
   demand(isOneKind, ["mqtt"], "needs either url and a log-in, or only port for the embedded broker");

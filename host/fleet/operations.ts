@@ -80,10 +80,10 @@ function report(
 const ACROSS_SITES: Handlers = {
   report,
   alerts: async (_input, { query, sites }) => (await listAlerts(query, sites, ENDED_MAX.fleet)).map(withSite),
-  "alert/acknowledge": async ({ id, comment = "" }, { query, sites, by, passOn }) => {
-    const alert = await acknowledge(query, sites, id, { by, comment });
+  "alert/acknowledge": async ({ id, ...given }, { query, sites, by, passOn }) => {
+    const alert = await acknowledge(query, sites, id, { ...given, by });
     // This also ends the site's own escalation, if the site can be asked.
-    if (!isOurs(alert.id)) passOn(alert.site, { id: alert.id, comment }).catch(() => undefined);
+    if (!isOurs(alert.id)) passOn(alert.site, { ...given, id: alert.id }).catch(() => undefined);
     return withSite(alert);
   },
   silences: (_input, { silences }) => silences.list(),
@@ -116,8 +116,10 @@ const AT_SITE: Handlers = {
   history: (input, { history, site }) => readHistory(history, site, input),
   alerts: async (_input, { query, sites }) =>
     (await listAlerts(query, sites, ENDED_MAX.site)).filter(({ site }) => site !== ""),
-  "alert/acknowledge": ({ id, comment = "" }, { query, site, by, passOn }) =>
-    isOurs(id) ? acknowledge(query, [site], `${site}/${id}`, { by, comment }) : passOn(site, { id, comment }),
+  "alert/acknowledge": ({ id, ...given }, { query, site, by, passOn }) =>
+    isOurs(id)
+      ? acknowledge(query, [site], `${site}/${id}`, { ...given, by })
+      : passOn(site, { ...given, id }),
   "silence/add": (input, { silences, site, by, passOn }) =>
     isOurs(input.match.alert)
       ? silences.add({

@@ -18,6 +18,9 @@ const IS_WATCHED = "retired is null and not is_expected";
 const IS_LATE = `last_seen < now() - interval '${SILENT_MS / 2} milliseconds'`;
 /** So many silent sites have a common cause, if they are also more than half of all. */
 const TOGETHER_MIN = 3;
+/** Nobody hears the rules of a silent site, so its silence is as severe as the worst of them. */
+const SEVERITY_OF_RULES =
+  "case when health->>'watchedSeverity' in ('critical', 'fatal') then health->>'watchedSeverity' else 'error' end";
 const PROBES_MAX = 100;
 const PROBE_MS = 15_000;
 
@@ -119,23 +122,24 @@ export function judgeSites(database: Connections): Promise<void> {
     for (const [code, text] of Object.entries(OUTAGES))
       await setAlerts(
         query,
-        { ...text, code, severity: "critical" },
-        `select '' as site where ${code === outage}`,
+        { ...text, code },
+        `select '' as site, 'critical' as severity where ${code === outage}`,
         true,
       );
     for (const { when, ...text } of WATCHES) {
       const mayRaise = hasListened || text.code === "DESIRED_STATE_FAILED";
+      const severity = text.code === "SITE_SILENT" ? SEVERITY_OF_RULES : "'error'";
       await setAlerts(
         query,
-        { ...text, severity: "error" },
-        `select site from fleet.sites where ${IS_WATCHED} and ${when}`,
+        text,
+        `select site, ${severity} as severity from fleet.sites where ${IS_WATCHED} and ${when}`,
         mayRaise,
       );
     }
     await setAlerts(
       query,
-      { ...SUSPENDED, code: "LOGINS_SUSPENDED", severity: "error" },
-      `select '' as site where ${ARE_LOGINS_SUSPENDED}`,
+      { ...SUSPENDED, code: "LOGINS_SUSPENDED" },
+      `select '' as site, 'error' as severity where ${ARE_LOGINS_SUSPENDED}`,
       true,
     );
     await setChangeAlerts(query);
@@ -193,18 +197,18 @@ async function setChangeAlerts(query: Query): Promise<void> {
   );
 }
 
-/** Keeps the alert open for just the sites that a query selects. */
+/** Keeps the alert open for just the sites that a query selects, each with its severity. */
 async function setAlerts(
   query: Query,
-  text: Readonly<Record<"code" | "severity" | "summary" | "advice", string>>,
+  text: Readonly<Record<"code" | "summary" | "advice", string>>,
   sites: string,
   mayRaise: boolean,
 ): Promise<void> {
   const id = `fleet ${text.code}`;
   await query(
     `with found as (${sites}),
-       ended as (update fleet.alerts set cleared = now() where id = $1 and cleared is null and site not in (table found))
-     insert into fleet.alerts select site, $1, now(), null, $2::text::jsonb from found
+       ended as (update fleet.alerts set cleared = now() where id = $1 and cleared is null and site not in (select site from found))
+     insert into fleet.alerts select site, $1, now(), null, $2::text::jsonb || jsonb_build_object('severity', severity::text) from found
      where $3 and site not in (select site from fleet.alerts where id = $1 and cleared is null)`,
     [id, JSON.stringify({ ...text, id, message: `${text.summary}. ${text.advice}` }), mayRaise],
   );

@@ -104,3 +104,5 @@ export interface Ownership {
 export const RESTORED_MARK = "just-restored";
 /** This file in the data folder takes the decisions that a full disk has no room for. */
 export const CONTROL_RESERVE = "control-reserve";
+/** The file that says when the gateway has last run. */
+export const LAST_ALIVE = "last-alive";

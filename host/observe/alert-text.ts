@@ -40,7 +40,7 @@ export function messageOf(notification: Notification): Message {
 
 export function levelOf({ status, update, alert }: Notification): string {
   if (status === "resolved") return alert.isPast ? "Past breach" : "Resolved";
-  return `${alert.severity.toUpperCase()}${update === undefined ? "" : " (update)"}`;
+  return `${alert.severity.toUpperCase()}${update === undefined ? "" : update === "reminder" ? " (reminder)" : " (update)"}`;
 }
 
 export function asTitle(text: string): string {
@@ -64,6 +64,9 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
     values = [],
   } = alert;
   const answer = alert.history?.findLast(({ by }) => by !== undefined);
+  const { acknowledgedUntilMs: untilMs } = alert;
+  const until =
+    untilMs && answer?.step === "acknowledged" ? ` until ${localTime(untilMs, { timeZone })}` : "";
   const more = deviceCount > devices.length ? ` and ${deviceCount - devices.length} more` : "";
   const facts = {
     Where: [alert.place, ...gateways.map((name) => `node ${name}`)].filter(Boolean).join(", "),
@@ -77,12 +80,14 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
     "Next step": clearedMs === undefined || alert.isPast ? alert.advice : "",
     "Last values": values
       .map(
-        ({ device, metric, value, unit, worst = value }) =>
-          `${deviceCount > 1 ? `${device} ` : ""}${metric} ${quantity(value, unit)}${worst === value ? "" : ` (worst ${quantity(worst, unit)})`}`,
+        ({ device, metric, label = metric, value, unit, worst = value }) =>
+          `${deviceCount > 1 ? `${device} ` : ""}${label} ${quantity(value, unit)}${worst === value ? "" : ` (worst ${quantity(worst, unit)})`}`,
       )
       .join(", "),
+    "Blind rules": alert.blindRules?.join(", "),
     Also: alert.effects?.join("; "),
-    Answered: answer && `${answer.step} by ${answer.by}${answer.comment ? `: ${answer.comment}` : ""}`,
+    Answered:
+      answer && `${answer.step} by ${answer.by}${until}${answer.comment ? `: ${answer.comment}` : ""}`,
     Devices: deviceCount > 1 ? devices.join(", ") + more : "",
   };
   const ofNotice = {

@@ -6,7 +6,7 @@ import { withoutEnding } from "../../protocols/trim.ts";
 import type { postWebhook, WebhookOptions } from "../io/http/webhook.ts";
 import type { sendMail } from "../io/mail.ts";
 import type { Clock, Templates } from "../io/seams.ts";
-import { noticeEndsOf } from "../model/alerts/receiver-config.ts";
+import { defaultsOf } from "../model/alerts/receiver-config.ts";
 import { isNotice } from "../model/alerts/records.ts";
 import type { Notification, Receiver } from "../model/alerts/settings.ts";
 import type { RECEIVER_TYPES } from "../model/service/alerts.ts";
@@ -148,7 +148,7 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
 };
 
 export function receiverOf(config: ReceiverConfig, ways: Ways): Receiver {
-  return { ...config, noticeEnds: noticeEndsOf(config), ...TYPES[config.type]({ url: "", ...config }, ways) };
+  return { ...config, ...defaultsOf(config), ...TYPES[config.type]({ url: "", ...config }, ways) };
 }
 
 /** See https://docs.ntfy.sh/publish/. A message replaces the one that has the same `sequence_id`. */

@@ -2,6 +2,7 @@
 
 import { typedValue } from "../../protocols/typed-value.ts";
 import { unitText } from "../../protocols/unit-text.ts";
+import { spacedName } from "../model/wording/labels.ts";
 
 export { unitText };
 
@@ -17,10 +18,7 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 
 /** Turns start-batch and startBatch into "Start batch". */
 export function wordsOf(name: string): string {
-  const words = name
-    .replace(/[-_]/g, " ")
-    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`)
-    .replace(/(?<=[a-z]{2})[A-Z]$/, " $&");
+  const words = spacedName(name);
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 

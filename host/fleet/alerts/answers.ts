@@ -1,13 +1,21 @@
 /** Lists the alerts of all sites, and takes people's answers to them. Any instance can do so. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { hasRunOut } from "../../gateway/alerts/answers.ts";
 import { listUndelivered, UNDELIVERED_MAX } from "../../gateway/alerts/deliveries.ts";
 import { occurrences } from "../../gateway/alerts/recurring.ts";
-import { checkedRemark, Silences } from "../../gateway/alerts/silences.ts";
+import { checkedAcknowledgement, Silences } from "../../gateway/alerts/silences.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock } from "../../io/seams.ts";
 import { type KeptAlert, type Records, TableMaps, type Tables, viewOf } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
-import type { AlertMatch, Remark, Silence, SilenceRequest, Undelivered } from "../../model/service/alerts.ts";
+import type {
+  Acknowledgement,
+  AlertMatch,
+  Remark,
+  Silence,
+  SilenceRequest,
+  Undelivered,
+} from "../../model/service/alerts.ts";
 import { type Query, storableJson } from "../database.ts";
 import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";
@@ -39,14 +47,26 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
   );
   return rows.map(({ site, alert: given, acknowledged, kept }) => {
     const alert = understood(given);
-    const { history = [], silence, state }: Partial<FleetAlert> = kept === null ? {} : viewOf(kept);
-    const isNoted = acknowledged === null || history.some(({ step }) => step === "acknowledged");
+    const {
+      history = [],
+      silence,
+      state,
+      acknowledgedUntilMs,
+    }: Partial<FleetAlert> = kept === null ? {} : viewOf(kept);
+    const isNoted =
+      acknowledged === null ||
+      history.some(({ step, timeMs }) => step === "acknowledged" && timeMs === acknowledged.timeMs);
     const isOurs = alert.clearedMs === undefined && alert.silence === undefined;
     return {
       ...alert,
       site,
       history: isNoted ? history : [...history, { step: "acknowledged", ...acknowledged }],
-      ...(isOurs && acknowledged && { state: "acknowledged" }),
+      ...(isOurs &&
+        acknowledged &&
+        !hasRunOut(history, acknowledged.timeMs) && {
+          state: "acknowledged",
+          ...(isNoted && acknowledgedUntilMs && { acknowledgedUntilMs }),
+        }),
       ...(isOurs && silence && state && { silence, state }),
     };
   });
@@ -69,18 +89,20 @@ export async function readUndelivered(
     .slice(0, UNDELIVERED_MAX);
 }
 
-/** `id` is SITE/ID. The first answer stays on record. Throws NOT_FOUND. */
+/** `id` is SITE/ID. A later answer renews one that has an end, as at a gateway. Throws NOT_FOUND. */
 export async function acknowledge(
   query: Query,
   sites: Sites,
   id: string,
-  remark: Remark,
+  given: Acknowledgement,
 ): Promise<FleetAlert> {
   const [site, own] = splitId(id);
   const rows = await query(
-    `update fleet.alerts set acknowledged = coalesce(acknowledged, $4::text::jsonb || jsonb_build_object('timeMs', ${msOf("now()")}))
+    `update fleet.alerts set acknowledged = case
+       when acknowledged is null or alert->>'severity' in ('critical', 'fatal') or (acknowledged || $4::text::jsonb) ? 'forMs'
+       then $4::text::jsonb || jsonb_build_object('timeMs', ${msOf("now()")}) else acknowledged end
      where ${IS_ALLOWED} and site = $2 and id = $3 and cleared is null returning id`,
-    [sites, site, own, storableJson(checkedRemark(remark))],
+    [sites, site, own, storableJson(checkedAcknowledgement(given))],
   );
   const alert = rows.length > 0 && (await listAlerts(query, [site])).find((one) => one.id === own);
   if (alert) return alert;

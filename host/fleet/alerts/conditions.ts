@@ -89,6 +89,7 @@ export function conditionsOf(
     suspect,
     rule,
     notice,
+    blindRules,
     raisedMs,
     sinceMs = raisedMs,
     endedMs,
@@ -113,6 +114,8 @@ export function conditionsOf(
       ...(suspect && { suspect }),
       ...(rule && { rule }),
       ...(notice && { notice }),
+      // As at the site, a short gap wakes nobody.
+      ...(blindRules && { blindRules, ownSeverity: "warning" }),
       message,
       values: values.filter(({ device }) => device === member.device),
       isUrgent: isNotice(alert) || (severity === "critical" && (endedMs ?? sinceMs) - sinceMs < INSTANT_MS),
@@ -133,6 +136,17 @@ export function conditionsOf(
     `${group} ${at}`,
     at === 0 ? one : { ...one, id: `${one.id} ${at}` },
   ]);
+}
+
+/** Returns the acknowledgement that the alert has at its site. */
+export function acknowledgementOf({
+  state,
+  history,
+  raisedMs,
+}: AlertView): Tables["acknowledgements"] | undefined {
+  if (state !== "acknowledged") return undefined;
+  const { timeMs = raisedMs, forMs } = history?.findLast(({ step }) => step === "acknowledged") ?? {};
+  return { by: "the site", timeMs, ...(forMs !== undefined && { forMs }) };
 }
 
 /** What a site has silenced is silent at the fleet server too. */

@@ -5,6 +5,8 @@
 
 import { isTimeZone } from "../../core/time-zone.ts";
 import { AlertManager } from "../../gateway/alerts/alert-manager.ts";
+import { hasRunOut } from "../../gateway/alerts/answers.ts";
+import { Heartbeat } from "../../gateway/alerts/heartbeat.ts";
 import type { Origin } from "../../gateway/alerts/notifier.ts";
 import { occurrences } from "../../gateway/alerts/recurring.ts";
 import { postWebhook } from "../../io/http/webhook.ts";
@@ -13,10 +15,10 @@ import type { Clock, Logger, Meter, Templates } from "../../io/seams.ts";
 import { isOpen, keyOf, type Tables } from "../../model/alerts/records.ts";
 import { type AlertSettings, DEFAULT_SETTINGS, type Receiver } from "../../model/alerts/settings.ts";
 import { receiverOf, type Ways } from "../../observe/receivers.ts";
-import { DEFAULTS, type FleetConfig } from "../config.ts";
+import type { FleetConfig } from "../config.ts";
 import type { Query } from "../database.ts";
 import { readNames, SiteNames } from "../identity/names.ts";
-import { conditionsOf, type OpenAlert, readOpenAlerts, silenceOf } from "./conditions.ts";
+import { acknowledgementOf, conditionsOf, type OpenAlert, readOpenAlerts, silenceOf } from "./conditions.ts";
 import { takePastAlerts } from "./past-alerts.ts";
 import { LeasedRecords, readRecords } from "./records.ts";
 
@@ -34,22 +36,29 @@ export interface NotificationParts extends Pick<Ways, "publish"> {
 export class Notifications {
   readonly settings: AlertSettings;
   readonly #parts: NotificationParts;
-  readonly #heartbeat: FleetConfig["heartbeat"];
+  readonly #heartbeat: Heartbeat;
   readonly #records: LeasedRecords;
   readonly #manager: AlertManager;
   /** The time zones that the sites have reported, as far as this server knows the zones. */
   #zones: ReadonlyMap<string, string> | undefined;
   #names = new SiteNames();
   readonly #configured: AlertSettings;
-  #heartbeatMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   constructor(config: FleetConfig, parts: NotificationParts) {
     const records = new LeasedRecords(parts.query, parts.clock);
-    this.settings = { ...DEFAULT_SETTINGS, ...config.alerts, receivers: receiversOf(config, parts) };
+    const heartbeat = config.heartbeat && {
+      ...config.heartbeat,
+      send: () => postWebhook(new URL(config.heartbeat?.url ?? ""), { status: "ok" }, {}),
+    };
+    this.settings = {
+      ...DEFAULT_SETTINGS,
+      ...config.alerts,
+      receivers: receiversOf(config, parts),
+      heartbeat,
+    };
     this.#configured = { ...this.settings };
     this.#parts = parts;
-    this.#heartbeat = config.heartbeat;
     this.#records = records;
     this.#manager = new AlertManager({
       ...parts,
@@ -68,6 +77,7 @@ export class Notifications {
         records.isLoaded = false;
       },
     });
+    this.#heartbeat = new Heartbeat(parts, this.#manager.notifier);
   }
 
   get leads(): boolean {
@@ -97,7 +107,8 @@ export class Notifications {
     );
     records.show("acknowledgements", this.#acknowledgements(open));
     this.#manager.step();
-    if (open.every(({ site, alert }) => site !== "" || alert.code === "LOGINS_SUSPENDED")) this.#beat();
+    if (open.every(({ site, alert }) => site !== "" || alert.code === "LOGINS_SUSPENDED"))
+      this.#heartbeat.beat(this.settings);
   }
 
   /** The lease is handed over at once, unless a notification is still on its way. */
@@ -147,31 +158,18 @@ export class Notifications {
     return { site: this.#names.nameOf(site, raisedMs) || FLEET, id, timeZone: this.#zones?.get(site) };
   }
 
+  /** The fleet's own acknowledgement counts until it has run out. A site may have given a later one. */
   #acknowledgements(open: readonly OpenAlert[]): [string, Tables["acknowledgements"]][] {
-    const keys = new Map(
-      [...this.#records.all("alerts")]
-        .filter(([, one]) => isOpen(one))
-        .map(([key, { group }]) => [group, key]),
+    const kept = new Map(
+      [...this.#records.all("alerts").values()].filter(isOpen).map((one) => [one.group, one]),
     );
-    return open
-      .filter(({ acknowledged, alert }) => acknowledged !== null || alert.state === "acknowledged")
-      .map(({ site, group, alert, foundMs, acknowledged }) => [
-        keys.get(group) ?? keyOf({ id: `${site}/${alert.id}`, raisedMs: foundMs }),
-        acknowledged ?? { by: "the site", timeMs: this.#parts.clock.wallMs() },
-      ]);
-  }
-
-  #beat(): void {
-    const [{ url, everySeconds = DEFAULTS.heartbeat.everySeconds } = {}, { clock, logger }] = [
-      this.#heartbeat,
-      this.#parts,
-    ];
-    const isFailing = this.settings.receivers.some(({ name }) => this.#manager.notifier.failureOf(name));
-    if (url === undefined || isFailing || clock.monotonicMs() < this.#heartbeatMs) return;
-    this.#heartbeatMs = clock.monotonicMs() + everySeconds * 1000;
-    postWebhook(new URL(url), { status: "ok" }, {}).catch(({ message }: Error) =>
-      logger.warn("the heartbeat was not delivered", { reason: message }),
-    );
+    return open.flatMap(({ site, group, alert, foundMs, acknowledged }) => {
+      const known = kept.get(group);
+      const own =
+        acknowledged && !hasRunOut(known?.history ?? [], acknowledged.timeMs) ? acknowledged : undefined;
+      const given = own ?? acknowledgementOf(alert);
+      return given ? [[keyOf(known ?? { id: `${site}/${alert.id}`, raisedMs: foundMs }), given]] : [];
+    });
   }
 }
 

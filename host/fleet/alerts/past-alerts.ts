@@ -29,12 +29,13 @@ export async function takePastAlerts(
   );
   const closed = new Map<string, ClosedBreach>();
   for (const one of ended) {
-    const { raisedMs, clearedMs = raisedMs, endedMs = clearedMs, severity } = one.alert;
-    // As at a gateway, a brief fault notifies nobody, unless it is critical or a rule's breach.
+    const { raisedMs, clearedMs = raisedMs, endedMs = clearedMs, severity, blindRules } = one.alert;
+    // As at a gateway, a brief fault notifies nobody, unless it is critical by itself or a rule's breach.
+    const briefMs = (settings.waitSeconds + (blindRules ? settings.silentSeconds : 0)) * 1000;
     const isBrief =
       one.alert.endedMs === undefined &&
-      severity !== "critical" &&
-      Math.abs(endedMs - raisedMs) < settings.waitSeconds * 1000;
+      (severity !== "critical" || blindRules !== undefined) &&
+      Math.abs(endedMs - raisedMs) < briefMs;
     if (isBrief || isNotice(one.alert) || sent.has(one.group)) continue;
     for (const [key, { breach, ...condition }] of conditionsOf(one, []))
       if (breach) closed.set(key, { ...condition, breach: { ...breach, endedMs }, outcome: "report" });

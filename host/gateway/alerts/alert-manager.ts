@@ -10,7 +10,8 @@ import {
   viewOf,
 } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
-import type { AlertView, Remark, Undelivered } from "../../model/service/alerts.ts";
+import type { Acknowledgement, AlertView, Undelivered } from "../../model/service/alerts.ts";
+import { hasRunOut } from "./answers.ts";
 import { isReported, REPORTED_MS, withReported } from "./closed-breaches.ts";
 import { hasTaken, highestSerial, listUndelivered } from "./deliveries.ts";
 import type { Facts } from "./facts.ts";
@@ -24,6 +25,7 @@ const UNSHOWN_TABLES: ReadonlySet<Table> = new Set([
   "patience",
   "waited",
   "clocks",
+  "gaps",
   "sent",
   "deliveries",
   "reported",
@@ -122,11 +124,12 @@ export class AlertManager {
     return listUndelivered(records, settings().receivers, clock.wallMs());
   }
 
-  /** The first to answer stays on record. */
-  async acknowledge(alert: AlertView, remark: Remark): Promise<void> {
+  /** A later answer renews one that has an end. Otherwise the first to answer stays on record. */
+  async acknowledge(alert: AlertView, given: Acknowledgement): Promise<void> {
     const { records, clock } = this.#parts;
-    if (!records.all("acknowledgements").has(keyOf(alert)))
-      await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...remark });
+    const isFirst = alert.state === "raised" || !records.all("acknowledgements").has(keyOf(alert));
+    if (isFirst || (given.forMs ?? alert.acknowledgedUntilMs) !== undefined)
+      await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...given });
     await records.flush();
   }
 
@@ -149,6 +152,11 @@ export class AlertManager {
     try {
       await records.replace("alerts", changed);
       this.notifier.wake();
+      for (const [key, { history }] of changed) {
+        const given = records.all("acknowledgements").get(key);
+        if (given && hasRunOut(history, given.timeMs))
+          await records.write("acknowledgements", key, undefined);
+      }
       if (settled.size > 0) await this.#settle(settled);
       await this.#prune();
     } catch {

@@ -7,14 +7,15 @@ import type { Dispose } from "../../io/seams.ts";
 import { isOpen, keyOf } from "../../model/alerts/records.ts";
 import type { AlertSettings, SiteAlerts } from "../../model/alerts/settings.ts";
 import { reportError } from "../../model/ports.ts";
-import type { AlertView, Remark, Silence, Undelivered } from "../../model/service/alerts.ts";
+import type { Acknowledgement, AlertView, Silence, Undelivered } from "../../model/service/alerts.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
 import { AlertList } from "./alert-list.ts";
 import { AlertManager } from "./alert-manager.ts";
 import { UNDELIVERED_MAX } from "./deliveries.ts";
+import type { Facts } from "./facts.ts";
 import type { FileRecords } from "./file-records.ts";
 import { Leadership } from "./leadership.ts";
-import { checkedRemark } from "./silences.ts";
+import { checkedAcknowledgement } from "./silences.ts";
 import { SiteRecords } from "./site-records.ts";
 
 /** Changes are gathered for so long: a fleet that dies is judged once, not once a device. */
@@ -34,6 +35,7 @@ export class Alerting {
   readonly own: AlertManager;
   /** The same as `own` for a gateway that is alone. */
   readonly site: AlertManager;
+  readonly silencesAt: Facts["silencesAt"];
   readonly #host: GatewayHost;
   readonly #onAlert: AlertingOptions["onAlert"];
   readonly #list: AlertList;
@@ -51,13 +53,14 @@ export class Alerting {
     const onChange = (): void => {
       if (!this.#isClosed) this.#stopDue ??= clock.alarm(GATHER_MS, () => this.step(), { background: true });
     };
+    this.silencesAt = (timeMs) =>
+      new Map([
+        ...this.site.records.all("silences"),
+        ...recurring(timeMs).map((one) => [one.id, one] as const),
+      ]);
     const parts = {
       ...{ ...host, settings, onChange },
-      silencesAt: (timeMs: number) =>
-        new Map([
-          ...this.site.records.all("silences"),
-          ...recurring(timeMs).map((one) => [one.id, one] as const),
-        ]),
+      silencesAt: this.silencesAt,
       originOf: (id: string) => ({ id, site: host.site, timeZone: host.timeZone }),
       onDoubt: () => this.#leadership?.reload(),
     };
@@ -116,7 +119,7 @@ export class Alerting {
     await this.own.records.flush().catch(() => undefined);
   }
 
-  async acknowledge(id: string, remark: Remark): Promise<AlertView> {
+  async acknowledge(id: string, given: Acknowledgement): Promise<AlertView> {
     const open = this.alerts().filter(isOpen);
     const alert = open.find((one) => one.id === id);
     if (alert === undefined) {
@@ -126,7 +129,7 @@ export class Alerting {
       throw new TardigradeError("NOT_FOUND", `No alert "${id.slice(0, 100)}" is open; ${hint}.`);
     }
     const manager = this.own.records.all("alerts").has(keyOf(alert)) ? this.own : this.site;
-    await manager.acknowledge(alert, checkedRemark(remark));
+    await manager.acknowledge(alert, checkedAcknowledgement(given));
     return this.alerts().find((one) => keyOf(one) === keyOf(alert)) ?? alert;
   }
 

@@ -6,7 +6,6 @@
  *                or box         a cause      who is called
  */
 
-import { generalReceivers } from "../../model/alerts/match.ts";
 import { isOpen, keyOf } from "../../model/alerts/records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS } from "../../model/alerts/settings.ts";
 import { codeOf, reportError } from "../../model/ports.ts";
@@ -17,14 +16,17 @@ import type { Feature } from "../feature-api/feature.ts";
 import { AlertLog } from "./alert-log.ts";
 import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
+import { Blindness } from "./blindness.ts";
 import { DeviceErrors } from "./device-errors.ts";
+import { DeviceExpressions } from "./device-expressions.ts";
 import { FileRecords } from "./file-records.ts";
 import { Findings } from "./findings.ts";
-import { IdleDevices } from "./idle-devices.ts";
+import { Heartbeat } from "./heartbeat.ts";
 import { occurrences } from "./recurring.ts";
 import { previewRule } from "./rules/preview.ts";
 import { Silences } from "./silences.ts";
-import { testReceiver } from "./test-receiver.ts";
+import { testReceivers } from "./test-receiver.ts";
+import { absenceWatch, readLastAlive } from "./watches/absence.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { clockWatch } from "./watches/clock.ts";
@@ -45,6 +47,7 @@ const WATCHES = [
   boxesWatch,
   machineWatch,
   clockWatch,
+  absenceWatch,
   crashesWatch,
   silenceWatch,
   sensorsWatch,
@@ -56,6 +59,9 @@ const WATCHES = [
   batteryForecastWatch,
   proxyWatch,
 ];
+
+/** While the monitor has one of these conditions, no new readings reach the rules. */
+const STOPS_JUDGING = ["broker", "disk-full", "failed"];
 
 export const alerts: Feature<
   keyof AlertService | "errors",
@@ -76,6 +82,7 @@ export const alerts: Feature<
     reportError(monitor, "alerts", error);
     return error.message;
   });
+  const lastAliveMs = await readLastAlive(host.disk);
   monitor.restore(projection.alerts);
   if (damage) monitor.raise("alerts-damaged", { code: "STATE_CORRUPT", message: damage });
   const logged = new Set(projection.alerts.map(keyOf));
@@ -97,16 +104,14 @@ export const alerts: Feature<
     },
   });
   const sources = new Sources(host);
-  const findings = new Findings(
-    host,
-    alerting.site.conditions,
-    site?.gateway,
-    new IdleDevices(sources, settings),
-  );
-  const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems };
+  const blindness = new Blindness(sources, settings);
+  const expressions = new DeviceExpressions(sources, settings);
+  const findings = new Findings(host, alerting.site.conditions, site?.gateway, { expressions, blindness });
+  const parts = { host, findings, alerting, sources, settings, site, machine, proxyProblems, lastAliveMs };
   const watches = WATCHES.map((open) => open(parts));
   const deviceErrors = new DeviceErrors(monitor);
   const silences = new Silences(alerting.site.records, host, recurring);
+  const heartbeat = new Heartbeat(host, alerting.site.notifier);
   alerting.step();
   return {
     name: "alerts",
@@ -122,6 +127,9 @@ export const alerts: Feature<
     presence: (device, state) => {
       for (const watch of watches) watch.presence?.(device, state);
     },
+    cutOff: (device) => {
+      for (const watch of watches) watch.cutOff?.(device);
+    },
     brokerUp: topic.publish,
     ownershipGained: () => {
       topic.publish();
@@ -134,7 +142,9 @@ export const alerts: Feature<
       );
       for (const watch of watches) watch.look(served);
       findings.followDevices();
+      findings.followRules();
       alerting.step();
+      if (alerting.leads && !STOPS_JUDGING.some((id) => monitor.isRaised(id))) heartbeat.beat(settings());
       alertLog.flush();
       void alerting.save();
     },
@@ -147,11 +157,11 @@ export const alerts: Feature<
       unsilence: (id, remark) => silences.end(id, remark),
       previewRule: (rule, options) => host.longReads.run(previewRule(rule, sources.forPreview()), options),
       undelivered: () => alerting.undelivered(),
-      testReceivers: () => Promise.all(generalReceivers(settings()).map((one) => testReceiver(one, host))),
+      watchedSeverity: () => blindness.severityOfSite(),
+      testReceivers: () => testReceivers(settings(), host),
     },
-    close: () => {
-      for (const watch of watches) watch.close?.();
-      return alerting.close();
+    close: async () => {
+      await Promise.all([...watches.map((watch) => watch.close?.()), alerting.close()]);
     },
   };
 };

@@ -19,7 +19,12 @@ import {
 import { KINDS } from "../../model/alerts/kinds.ts";
 import { SAFETY_CODES } from "../../model/alerts/match.ts";
 import { receiverProblem } from "../../model/alerts/receiver-config.ts";
-import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "../../model/alerts/settings.ts";
+import {
+  DEFAULT_SETTINGS,
+  EVENT_HOLD_SECONDS,
+  HEARTBEAT_SECONDS,
+  REPEAT_MINUTES,
+} from "../../model/alerts/settings.ts";
 import { NOTICE_ENDS, RECEIVER_TYPES } from "../../model/service/alerts.ts";
 import { MaxAgeSeconds } from "../control/expressions/config.ts";
 import { expressionProblem } from "../control/expressions/expression.ts";
@@ -111,7 +116,9 @@ const Rule = Type.Object(
       },
     ),
     severity: severity("Severity of the rule's alerts", "error"),
-    advice: Type.Optional(text("Instructions for the person who receives the alert")),
+    advice: Type.Optional(
+      text("Instructions for the person who receives the alert; may contain {{ expressions }}"),
+    ),
   },
   closed,
 );
@@ -219,6 +226,12 @@ const Receiver = Type.Object(
         default: 0,
       },
     ),
+    repeatMinutes: Type.Optional(
+      whole(
+        `Minutes after which a critical alert is sent again, or 0 for never (default: ${REPEAT_MINUTES} for ntfy, chats and mail, otherwise 0)`,
+        { minimum: 0, maximum: 10_080 },
+      ),
+    ),
     onlyNamed: Type.Optional(
       Type.Boolean({
         description: "The receiver gets only the notices of steps that name it, and no alert or test",
@@ -268,6 +281,11 @@ export const Alerts = section(
       maximum: 3600,
       default: DEFAULT_SETTINGS.waitSeconds,
     }),
+    acknowledgeMinutes: whole("Minutes for which an acknowledgement of a critical alert lasts", {
+      minimum: 1,
+      maximum: 525_600,
+      default: DEFAULT_SETTINGS.acknowledgeMinutes,
+    }),
     batteryLowPercent: whole("Battery level, in percent, at or below which BATTERY_LOW is raised", {
       minimum: 0,
       maximum: 80,
@@ -282,6 +300,25 @@ export const Alerts = section(
   },
   "Alert rules and receivers",
 );
+
+export const Heartbeat = Type.Object(
+  {
+    url: Type.Optional(text("URL that a watchdog expects requests on", { secret: "path" })),
+    urlEnv: variable("URL"),
+    everySeconds: Type.Optional(
+      whole(`Seconds between two requests (default: ${HEARTBEAT_SECONDS})`, { minimum: 1, maximum: 86_400 }),
+    ),
+  },
+  { ...closed, description: "An outside watchdog, such as healthchecks.io or Uptime Kuma" },
+);
+
+export function checkHeartbeat(
+  heartbeat: Static<typeof Heartbeat> | undefined,
+  add: (path: Path, message: string) => void,
+): void {
+  if (heartbeat && !/^https?:$/.test(URL.parse(heartbeat.url ?? "")?.protocol ?? ""))
+    add(["heartbeat"], "heartbeat needs a url that begins with http:// or https://");
+}
 
 export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, message: string) => void): void {
   const check = <T extends object>(

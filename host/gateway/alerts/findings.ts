@@ -4,13 +4,19 @@ import { KINDS } from "../../model/alerts/kinds.ts";
 import { rankOf } from "../../model/alerts/match.ts";
 import type { Condition, Finding } from "../../model/alerts/records.ts";
 import type { LastValue } from "../../model/service/alerts.ts";
+import { nameOfValue } from "../../model/wording/labels.ts";
+import type { SeriesName } from "../control/expressions/stored-samples.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
+import type { Meanings } from "../data/state/meanings.ts";
+import { nameOf } from "../data/state/summary.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
+import type { Blindness } from "./blindness.ts";
 import { suspectOf } from "./causes/causes.ts";
-import type { IdleDevices } from "./idle-devices.ts";
+import type { DeviceExpressions } from "./device-expressions.ts";
 import type { WriteBehind } from "./write-behind.ts";
 
 const VALUES_MAX = 6;
+const CAUSES_MAX = 16;
 /** Searches for a suspect in ten seconds: a fleet that breaks at once has one. */
 const SEARCHES_MAX = 20;
 /**
@@ -18,25 +24,30 @@ const SEARCHES_MAX = 20;
  * longer, so that the records get a bounded number of writes each second.
  */
 const REFRESH_MS = { least: 30_000, perCondition: 200, most: 600_000 };
+/** One look finds the blind rules of at most this many conditions again. The others take turns. */
+const MARKS_MAX = 200;
 const CODES = { ...ERRORS, ...KINDS };
 
 export class Findings {
   readonly conditions: WriteBehind<"conditions">;
   readonly #host: GatewayHost;
   readonly #gateway: string | undefined;
-  readonly #idle: IdleDevices | undefined;
+  readonly #expressions: DeviceExpressions | undefined;
+  readonly #blindness: Blindness | undefined;
   /** When this node last wrote each condition, by the monotonic clock. */
   readonly #writtenMs = new Map<string, number>();
   #searchesMs: readonly number[] = [];
+  #looks = 0;
 
   constructor(
     host: GatewayHost,
     conditions: WriteBehind<"conditions">,
     gateway: string | undefined,
-    idle?: IdleDevices,
+    rules?: { readonly expressions: DeviceExpressions; readonly blindness: Blindness },
   ) {
     this.#host = host;
-    this.#idle = idle;
+    this.#expressions = rules?.expressions;
+    this.#blindness = rules?.blindness;
     this.conditions = conditions;
     this.#gateway = gateway;
   }
@@ -55,13 +66,27 @@ export class Findings {
     return new Set(Array.from(this.conditions.all(), ([, { device }]) => device));
   }
 
+  /** Returns the keys of the conditions about the values that a reader, such as "interlock leak", reads. */
+  keysConcerning(reader: string): readonly string[] {
+    const found = [...this.conditions.all()].filter(([, one]) => this.#blindness?.concerns(one, reader));
+    return found.slice(0, CAUSES_MAX).map(([key]) => key);
+  }
+
   ofBox(id: string, finding: Finding): void {
     this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
   }
 
-  ofDevice(id: string, row: DeviceRow, finding: Finding): void {
-    if (this.#isDue(id, finding))
-      this.#set(id, id, { ...(row.id && { device: row.id }), values: valuesOf(row), ...finding });
+  ofDevice(id: string, row: DeviceRow, given: Finding): void {
+    const finding = this.withAdvice(given, row.id);
+    if (!this.#isDue(id, finding)) return;
+    const values = valuesOf(this.#host.meanings, row);
+    this.#set(id, id, { ...(row.id && { device: row.id }), values, ...finding });
+  }
+
+  /** Returns the finding of a rule with the present values in its advice. */
+  withAdvice(finding: Finding, device: string): Finding {
+    const advice = finding.rule && finding.advice && this.#expressions?.fillAdvice(finding.advice, device);
+    return advice ? { ...finding, advice } : finding;
   }
 
   ofSite(id: string, finding: Finding): void {
@@ -76,15 +101,31 @@ export class Findings {
   /** A removed device has no conditions, and silences find the others by their tags and place of today. */
   followDevices(): void {
     const { row: rowOf, ownership } = this.#host;
-    for (const [key, { tags, place, isOutOfService, ...condition }] of this.conditions.all()) {
+    for (const [key, { label, tags, place, isOutOfService, ...condition }] of this.conditions.all()) {
       const row = rowOf(condition.device ?? "");
       if (row === undefined || !ownership.serves(row.id)) continue;
       const notes = this.#notesOf(row, condition, isOutOfService);
       if (row.isRemoved && key === condition.id) this.clear(key);
-      else if (JSON.stringify({ tags, place, isOutOfService }) !== JSON.stringify(notes))
+      else if (JSON.stringify({ label, tags, place, isOutOfService }) !== JSON.stringify(notes))
         this.conditions.set(key, { ...condition, ...notes });
     }
-    this.#idle?.dropUnused();
+    this.#expressions?.dropUnused();
+  }
+
+  /** A condition's severity follows the rules that it blinds, also when rules are edited or devices are tagged. */
+  followRules(): void {
+    const { ownership } = this.#host;
+    const all = [...this.conditions.all()];
+    const turns = Math.ceil(all.length / MARKS_MAX);
+    this.#looks += 1;
+    for (const [at, [key, known]] of all.entries()) {
+      const { id, device } = known;
+      const isOurs =
+        key !== id ? key === this.own(id) : device ? ownership.serves(device) : ownership.isSpokesman;
+      const marked = isOurs && (at + this.#looks) % turns === 0 ? this.#blindness?.mark(known) : undefined;
+      if (marked && `${marked.severity} ${marked.blindRules}` !== `${known.severity} ${known.blindRules}`)
+        this.conditions.set(key, marked);
+    }
   }
 
   /** Returns the condition that a finding stands for. One that is `known` keeps its place in its alert. */
@@ -92,7 +133,7 @@ export class Findings {
     const nowMs = this.#host.clock.wallMs();
     const isNew = known === undefined && !finding.breach?.isClosed;
     const suspect = isNew ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known?.suspect;
-    return {
+    const condition = {
       ...(suspect && { suspect }),
       id,
       group: id,
@@ -101,22 +142,24 @@ export class Findings {
       foundMs: nowMs,
       ...this.#notesOf(this.#host.row(finding.device ?? ""), finding, known?.isOutOfService),
       ...finding,
-      ...(known && { sinceMs: known.sinceMs, foundMs: known.foundMs }),
+      ...(known && { group: known.group, sinceMs: known.sinceMs, foundMs: known.foundMs }),
     };
+    return this.#blindness?.mark(condition) ?? condition;
   }
 
   #notesOf(
     row: DeviceRow | undefined,
     { code, breach }: Pick<Condition, "code" | "breach">,
     wasIdle = false,
-  ): Pick<Condition, "tags" | "place" | "isOutOfService"> {
+  ): Pick<Condition, "label" | "tags" | "place" | "isOutOfService"> {
     if (row === undefined) return {};
     // A breach that has ended while its device was idle is no news when the device is needed again.
     const staysIdle = wasIdle && breach?.endedMs !== undefined;
     return {
+      ...(nameOf(row) !== row.id && { label: nameOf(row) }),
       ...(row.tags && { tags: row.tags }),
       ...(row.place && { place: row.place }),
-      ...((row.isOutOfService || staysIdle || this.#idle?.isIdle(row, code, wasIdle)) && {
+      ...((row.isOutOfService || staysIdle || this.#expressions?.isIdle(row, code, wasIdle)) && {
         isOutOfService: true,
       }),
     };
@@ -132,11 +175,11 @@ export class Findings {
   #isDue(key: string, finding: Finding): boolean {
     const known = this.conditions.get(key);
     if (known === undefined || isNews(finding, known)) return true;
-    const { code, severity = CODES[code].severity, summary, breach, values } = finding;
+    const { code, severity = CODES[code].severity, summary, advice, rule, breach, values } = finding;
     // Only an edit of its rule lowers the severity of a condition.
-    if (severity !== known.severity) return breach !== undefined;
-    if (summary === known.summary && (values ?? known.values)?.[0]?.value === known.values?.[0]?.value)
-      return false;
+    if (severity !== (known.ownSeverity ?? known.severity)) return breach !== undefined;
+    const isSameText = summary === known.summary && (rule === undefined || advice === known.advice);
+    if (isSameText && (values ?? known.values)?.[0]?.value === known.values?.[0]?.value) return false;
     const ageMs = this.#host.clock.monotonicMs() - (this.#writtenMs.get(key) ?? Number.NEGATIVE_INFINITY);
     return (
       ageMs >=
@@ -157,7 +200,7 @@ function isNews(finding: Finding, known: Condition): boolean {
   const { code, severity = CODES[code].severity, occurrences, breach, version } = finding;
   return (
     code !== known.code ||
-    rankOf(severity) > rankOf(known.severity) ||
+    rankOf(severity) > rankOf(known.ownSeverity ?? known.severity) ||
     occurrences !== known.occurrences ||
     version !== known.version ||
     breach?.sinceMs !== known.breach?.sinceMs ||
@@ -165,9 +208,18 @@ function isNews(finding: Finding, known: Condition): boolean {
   );
 }
 
-export function valuesOf({ id, values }: DeviceRow, only?: string): readonly LastValue[] {
-  return Object.entries(values)
+export function valuesOf(meanings: Meanings, row: DeviceRow, only?: string): readonly LastValue[] {
+  return Object.entries(row.values)
     .filter(([metric, { value }]) => (only ?? metric) === metric && Number.isFinite(value))
     .slice(0, VALUES_MAX)
-    .map(([metric, { value, unit, timeMs }]) => ({ device: id, metric, value, unit, timeMs }));
+    .map(([metric, { value, unit, timeMs }]) => {
+      const label = nameOfValue(metric, meanings.ofMetric(row, metric).label);
+      return { device: row.id, metric, ...(label !== metric && { label }), value, unit, timeMs };
+    });
+}
+
+/** Returns what the dashboard calls a value, as in "Dissolved oxygen of Tank 2". */
+export function titleOf(meanings: Meanings, { row, subject, name }: SeriesName): string {
+  const { label } = subject === "metric" ? meanings.ofMetric(row, name) : meanings.ofState(row, name);
+  return `${nameOfValue(name, label)} of ${nameOf(row)}`;
 }

@@ -64,11 +64,19 @@ export function incidentsOf(
     }
   }
   const followed = new Set([...effects.values()].flatMap(({ follows = [] }) => follows));
-  for (const [key, effect] of effects) {
-    const incident = explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "");
-    incident?.effects.push(effect);
-    // The effects of an effect need their time to end too.
-    if (followed.has(key)) incident?.explains.add(key);
+  // Each round lists the effects of what the round before has listed.
+  for (let count = 0; count !== effects.size; ) {
+    count = effects.size;
+    for (const [key, effect] of effects) {
+      const incident = explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "");
+      if (incident === undefined) continue;
+      effects.delete(key);
+      incident.effects.push(effect);
+      for (const cause of [key, ...(effect.explains ?? [])])
+        if (!explainers.has(cause)) explainers.set(cause, incident);
+      // The effects of an effect need their time to end too.
+      if (followed.has(key)) incident.explains.add(key);
+    }
   }
   return [...groups.values()].flat();
 }

@@ -1,15 +1,19 @@
 /** Alerts: the gateway watches for faults, groups them, and notifies receivers. */
 
+import { Type } from "typebox";
 import { counter, gauge } from "../../io/metric-rows.ts";
 import type { AlertsOptions } from "../../model/alerts/settings.ts";
 import { configSection, declareFeature } from "../feature-api/declaration.ts";
-import { Alerts, checkAlerts } from "./config.ts";
+import { Alerts, checkAlerts, checkHeartbeat, Heartbeat } from "./config.ts";
 import { OPERATIONS } from "./operations.ts";
 
 export const alerts = declareFeature({
   load: async () => (await import("./alerts.ts")).alerts,
   operations: OPERATIONS,
-  sections: { alerts: configSection({ schema: Alerts, isLive: true, check: checkAlerts }) },
+  sections: {
+    alerts: configSection({ schema: Alerts, isLive: true, check: checkAlerts }),
+    heartbeat: configSection({ schema: Type.Optional(Heartbeat), isLive: true, check: checkHeartbeat }),
+  },
   start: async (_, machine: { openAlerts(): Promise<AlertsOptions> }) => ({
     alerts: await machine.openAlerts(),
   }),

@@ -2,7 +2,7 @@
  * The life of alerts, as a function of what is kept and the time. Every box runs it to show alerts; the
  * leader alone stores the result, and only what is stored is sent.
  *
- *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called
+ *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called (answers.ts)
  *      │          └── notified again when it worsens, grows or repeats (updates.ts)
  *      └── silenced, maintenance: nothing is sent until that ends
  *
@@ -21,6 +21,7 @@ import {
   keyOf,
   type Tables,
 } from "../../model/alerts/records.ts";
+import { answerOf, reminderOf, withAcknowledgement } from "./answers.ts";
 import { settleBreaches } from "./closed-breaches.ts";
 import type { Facts } from "./facts.ts";
 import { type Incident, incidentsOf, lingering } from "./grouping.ts";
@@ -100,7 +101,7 @@ function raised(incident: Incident, ids: Set<string>, isTaken: (key: string) => 
 
 /** `successor` is the notice that takes this one's place. */
 function resolved(
-  { silence, notified, peak, ...last }: KeptAlert,
+  { silence, notified, peak, acknowledgedUntilMs, ...last }: KeptAlert,
   facts: Facts,
   successor?: KeptAlert,
 ): KeptAlert {
@@ -110,7 +111,12 @@ function resolved(
   const known = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
   const to = isNotice(alert) ? known.filter((name) => getsEnd(name, alert, successor, facts)) : known;
   const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
-  return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
+  return {
+    ...alert,
+    state: "resolved",
+    clearedMs: facts.nowMs,
+    history: [...withAcknowledgement(alert, facts), step],
+  };
 }
 
 function getsEnd(
@@ -129,24 +135,25 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const { members } = incident;
   const lasting = members.filter((one) => !hasEnded(one));
   const described = describe(incident);
-  const history = answered(alert, facts).map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
-  const isAcknowledged = facts.acknowledgements.has(keyOf(alert));
+  const { code, severity } = described;
+  const { isAcknowledged, untilMs, ...answer } = answerOf({ ...alert, severity }, facts);
+  const history = answer.history.map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
   const silence = silenceOf(id, lasting.length > 0 ? lasting : members, facts);
   const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");
-  if (silence?.id !== alert.silence) {
-    if (history.length >= STEPS_MAX)
-      history.splice(
-        history.findIndex(({ step }) => /silenced|maintenance/.test(step)),
-        1,
-      );
+  if (silence?.id !== alert.silence)
     history.push(silence && muted ? mutedStep(muted, silence, history) : unsilencedStep(alert, facts));
-  }
-  const { code, severity } = described;
   const steps =
     muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
   const isAnnounced = steps.length > 0;
-  const update =
-    muted || lasting.length === 0 ? undefined : updateStep(alert, { members, severity, isAnnounced }, facts);
+  const isLive = !muted && lasting.length > 0;
+  const update = isLive
+    ? updateStep(alert, { members, severity, isAnnounced, isAcknowledged }, facts)
+    : undefined;
+  const updated = update ? withUpdate(history, update) : history;
+  const reminder =
+    isLive && !isAcknowledged && facts.uptimeMs >= RECHECK_MS
+      ? reminderOf({ ...alert, severity, history: updated }, [...lasting, ...incident.effects], facts)
+      : undefined;
   const isRenamed = update?.update === "worsened" || (isAnnounced && alert.notifiedAs === undefined);
   const notifiedAs = isRenamed ? { code, severity } : alert.notifiedAs;
   // An alert that an earlier version has sent does not say what it was about then.
@@ -159,6 +166,7 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
     ...{ id, ...described, raisedMs, sinceMs, group },
     ...spanOf(members),
     state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
+    ...(untilMs !== undefined && { acknowledgedUntilMs: untilMs }),
     ...(silence && { silence: silence.id }),
     ...(notifiedAs && { notifiedAs }),
     ...(notified && { notified }),
@@ -168,8 +176,16 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
       ...[...incident.explains].map((cause) => [cause, null] as const),
       ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
     ].slice(0, EXPLAINS_MAX),
-    history: [...(update ? withUpdate(history, update) : history), ...steps],
+    history: shortened([...(reminder ? withUpdate(updated, reminder) : updated), ...steps]),
   };
+}
+
+/** The first step stays, and so do the last acknowledgement and its end. */
+function shortened(history: readonly KeptStep[]): readonly KeptStep[] {
+  const kept = ["acknowledged", "raised"].map((kind) => history.findLastIndex(({ step }) => step === kind));
+  const spare = history.filter((step, at) => at > 0 && !kept.includes(at) && step.to === undefined);
+  const dropped = new Set(spare.slice(0, Math.max(history.length - STEPS_MAX, 0)));
+  return history.filter((step) => !dropped.has(step));
 }
 
 function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
@@ -190,13 +206,14 @@ function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
 /** `isAnnounced`: a further receiver gets the alert now, so the others must not be left behind it. */
 function updateStep(
   alert: KeptAlert,
-  now: Pick<Incident, "members"> & Pick<KeptAlert, "severity"> & { readonly isAnnounced: boolean },
+  now: Pick<Incident, "members"> &
+    Pick<KeptAlert, "severity"> & { readonly isAnnounced: boolean; readonly isAcknowledged: boolean },
   facts: Facts,
 ): KeptStep | undefined {
   const { id, notified, notifiedAs, history } = alert;
   if (notified === undefined || notifiedAs === undefined) return undefined;
   const isPaused = facts.ageOf(id, notified.timeMs) < pauseMsAfter(notified) && !now.isAnnounced;
-  const news = newsOf(alert, now, facts.acknowledgements.has(keyOf(alert)));
+  const news = newsOf(alert, now, now.isAcknowledged);
   const hasWorsened = news?.update === "worsened";
   if (news === undefined || (isPaused && !hasWorsened)) return undefined;
   const about = news.about.filter((one) => silenceOf(id, [one], facts) === undefined);
@@ -228,12 +245,6 @@ function recalled(step: KeptStep, { hasTaken, nowMs }: Facts): KeptStep {
 
 function receiversOf(history: readonly KeptStep[]): ReadonlySet<string> {
   return new Set(history.flatMap((step) => step.to ?? []));
-}
-
-function answered(alert: KeptAlert, { acknowledgements }: Facts): KeptStep[] {
-  const given = acknowledgements.get(keyOf(alert));
-  const isNew = given !== undefined && !alert.history.some(({ step }) => step === "acknowledged");
-  return isNew ? [...alert.history, { step: "acknowledged", ...given }] : [...alert.history];
 }
 
 /** One device in maintenance does not silence the fifty-nine that died with it. */
@@ -273,6 +284,12 @@ function notifyingSteps(
   const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
   const isUrgent = severity === "fatal" || members.some((one) => one.isUrgent);
   if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && !isUrgent) return [];
+  // A restart of a probe or a broker must not ring as the rules that it blinds for a moment would.
+  const isShortGap = ({ ownSeverity, breach, sinceMs, foundMs }: Condition): boolean =>
+    ownSeverity !== undefined &&
+    Math.max(breach ? breach.firedMs - breach.sinceMs : foundMs - sinceMs, 0) + ageMs <
+      (settings.silentSeconds + settings.waitSeconds) * 1000;
+  if (members.every(isShortGap)) return [];
   // Smoke that lasted only an instant is still sent at once. Other breaches that have ended wait to close.
   const isFresh = isUrgent && history.length === 1 && ageMs < RECHECK_MS;
   const all = [...members, ...effects].filter((one) => isFresh || !hasEnded(one));

@@ -283,7 +283,8 @@ export class Notifier {
   }
 
   #notificationOf({ alert, step }: Pick<Pending, "alert" | "step">): Notification {
-    const { serial, timeMs, update, replaces } = step;
+    const { serial, timeMs, replaces } = step;
+    const update = step.isReminder ? "reminder" : step.update;
     const { site, id, timeZone } = this.#parts.originOf(alert.id, alert.raisedMs);
     return {
       id: `${this.#parts.site}-${timeMs}-${serial}`,

@@ -33,7 +33,7 @@ export const OPERATIONS = [
     handle: (_input, { service }) => service.alerts(),
   }),
   operation({
-    summary: "Acknowledges an alert, so that it is not escalated",
+    summary: "Acknowledges an alert, so that it is neither escalated nor repeated",
     role: "operator",
     input: Acknowledgement,
     output: Alert,

@@ -6,6 +6,7 @@ import { ERRORS } from "../../../protocols/table.ts";
 import { KINDS } from "../../model/alerts/kinds.ts";
 import type { Records } from "../../model/alerts/records.ts";
 import {
+  type Acknowledgement,
   type AlertMatch,
   COMMENT_CHARS_MAX,
   type Remark,
@@ -150,6 +151,13 @@ export function checkedRemark({ by, comment = "" }: Remark): Remark {
   if (comment.length > COMMENT_CHARS_MAX)
     throw requestError(`A comment can have at most ${COMMENT_CHARS_MAX} characters.`);
   return { by: by.slice(0, 100), ...(comment.trim() && { comment: comment.trim() }) };
+}
+
+/** Throws REQUEST_INVALID. */
+export function checkedAcknowledgement({ forMs, ...remark }: Acknowledgement): Acknowledgement {
+  if (forMs !== undefined && !(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
+    throw requestError("An acknowledgement must last between a second and a year.");
+  return { ...checkedRemark(remark), ...(forMs !== undefined && { forMs }) };
 }
 
 function among(what: string, text: string, names: readonly string[]): string {

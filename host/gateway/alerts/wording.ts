@@ -1,7 +1,7 @@
 /** An incident in words: what, where, the last values, a likely cause, the next step. */
 
 import { KINDS, type Kind } from "../../model/alerts/kinds.ts";
-import { rankOf } from "../../model/alerts/match.ts";
+import { rankOf, worstOf } from "../../model/alerts/match.ts";
 import { type Condition, hasEnded, type KeptAlert } from "../../model/alerts/records.ts";
 import type { AlertLabels, AlertView } from "../../model/service/alerts.ts";
 import type { Incident } from "./grouping.ts";
@@ -10,6 +10,7 @@ const DEVICES_MAX = 100;
 const NAMED_MAX = 3;
 const VALUES_MAX = 8;
 const EFFECTS_MAX = 8;
+const BLIND_RULES_MAX = 12;
 
 export function describe({
   members,
@@ -19,16 +20,22 @@ export function describe({
   const worst = present.reduce((one, other) => (rankOf(other.severity) > rankOf(one.severity) ? other : one));
   const [devices, gateways] = [namesOf(members, "device"), namesOf(members, "gateway")];
   const kind = (KINDS as Readonly<Record<string, Kind>>)[worst.code];
-  const { cause, advice } = { ...kind, ...worst, ...(devices.length > 1 && kind?.together) };
+  const { cause, advice } = {
+    ...kind,
+    ...worst,
+    ...(devices.length > 1 && worst.group !== "bridge" && kind?.together),
+  };
   const summary = summaryOf(present, worst);
   // Of one among several it explains little.
   const suspect = devices.length > 1 ? commonSuspect(members) : worst.suspect;
   const place = commonPlace(members);
   const values = members.flatMap((one) => one.values?.slice(0, devices.length > 1 ? 1 : undefined) ?? []);
   const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
+  const blinding = [...present, ...effects].filter((one) => one.blindRules);
+  const blindRules = [...new Set(blinding.flatMap((one) => one.blindRules ?? []))].slice(0, BLIND_RULES_MAX);
   const message = devices.length > 1 ? undefined : worst.message;
   return {
-    ...{ code: worst.code, severity: worst.severity, summary },
+    ...{ code: worst.code, severity: worstOf([worst, ...blinding]), summary },
     message: message ?? [`${summary}.`, cause, advice].filter(Boolean).join(" "),
     ...(worst.rule && { rule: worst.rule }),
     ...(worst.receiver && { receiver: worst.receiver }),
@@ -40,6 +47,7 @@ export function describe({
     ...(place && { place }),
     ...(gateways.length > 0 && { gateways }),
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
+    ...(blindRules.length > 0 && { blindRules }),
     ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
   };
 }
@@ -73,7 +81,10 @@ function summaryOf(members: readonly Condition[], { summary, ofMany, code, tags,
   const tag = tags?.find((one) => members.every((member) => member.tags?.includes(one)));
   const where = place ? ` at ${place}` : tag ? ` of tag:${tag}` : "";
   const more = devices.length > NAMED_MAX ? ` and ${devices.length - NAMED_MAX} more` : "";
-  return `${devices.length} devices${where} ${ofMany ?? `have ${code}`}: ${devices.slice(0, NAMED_MAX).join(", ")}${more}`;
+  const names = devices
+    .slice(0, NAMED_MAX)
+    .map((id) => members.find((one) => one.device === id)?.label ?? id);
+  return `${devices.length} devices${where} ${ofMany ?? `have ${code}`}: ${names.join(", ")}${more}`;
 }
 
 function namesOf(members: readonly Condition[], field: "device" | "gateway"): readonly string[] {

@@ -18,6 +18,7 @@ export interface AlertParts {
       set(key: string, condition: Condition | undefined): void;
     };
     has(key: string): boolean;
+    keysConcerning(reader: string): readonly string[];
     ofSite(id: string, finding: Finding): void;
     clear(key: string): void;
     conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition;

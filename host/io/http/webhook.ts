@@ -20,7 +20,7 @@ export interface WebhookOptions {
 export async function postWebhook(
   url: URL,
   body: object | string,
-  { headers, tls, method = "POST" }: WebhookOptions & { readonly method?: "POST" | "PUT" },
+  { headers, tls, method = "POST" }: WebhookOptions & { readonly method?: "POST" | "PUT" | "GET" },
 ): Promise<void> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const options = {

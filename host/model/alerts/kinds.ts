@@ -193,7 +193,7 @@ export const KINDS = {
   },
   OUTPUT_OVERRULED: {
     severity: "warning",
-    when: "an interlock keeps a decision from applying, or the site overrules head office",
+    when: "the site overrules head office, or an interlock has overruled a decision for two minutes and no alert about its inputs says why",
     cause: "Two writers want different values.",
     advice: "The device's page shows both. If one is an interlock, the other applies again when it ends.",
   },
@@ -223,6 +223,12 @@ export const KINDS = {
     cause: "The rule does not suit what its devices report.",
     advice:
       "Correct the rule, which stays in force as it is written. `tardi doctor` lists all such findings.",
+  },
+  GATEWAY_ABSENT: {
+    severity: "warning",
+    when: "a gateway starts, and no node of its site has run for five minutes or more; the alert ends after an hour, or when it is acknowledged",
+    cause: "The gateway had no power or was not running, so no alert could be sent and no automation ran.",
+    advice: "Check what the site looks after. To hear of the next outage while it lasts, set heartbeat.url.",
   },
   CLOCK_OFF: {
     severity: "warning",

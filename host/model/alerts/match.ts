@@ -38,6 +38,14 @@ export function hasSelector({ device, tag, place }: DeviceMatch): boolean {
   return (device ?? tag ?? place) !== undefined;
 }
 
+/** Returns the highest of the severities, or "info" if there are none. */
+export function worstOf(all: readonly { readonly severity: Severity }[]): Severity {
+  return all.reduce<Severity>(
+    (worst, { severity }) => (rankOf(severity) > rankOf(worst) ? severity : worst),
+    "info",
+  );
+}
+
 export function rankOf(severity: Severity): number {
   return SEVERITIES.indexOf(severity);
 }

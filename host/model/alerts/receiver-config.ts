@@ -1,5 +1,6 @@
 /** Checks the keys of an entry in `alerts.receivers` against its type, and finds what follows from them. */
 import type { NoticeEnds, RECEIVER_TYPES } from "../service/alerts.ts";
+import { REPEAT_MINUTES, type Receiver } from "./settings.ts";
 
 type Type = (typeof RECEIVER_TYPES)[number];
 type Keys = { readonly type: Type; readonly url?: string; readonly [key: string]: unknown };
@@ -40,6 +41,15 @@ export function receiverProblem(receiver: Keys): string | undefined {
   return type === "ntfy" && parsed.pathname === "/"
     ? "needs the topic in its url: https://ntfy.sh/TOPIC"
     : undefined;
+}
+
+/** Returns the keys whose defaults depend on whether people read the receiver, or a program does. */
+export function defaultsOf(
+  receiver: Parameters<typeof noticeEndsOf>[0] & { readonly repeatMinutes?: number },
+): Required<Pick<Receiver, "noticeEnds" | "repeatMinutes">> {
+  const isProgram = ["webhook", "mqtt", "alertmanager"].includes(receiver.type);
+  const { repeatMinutes = isProgram ? 0 : REPEAT_MINUTES } = receiver;
+  return { noticeEnds: noticeEndsOf(receiver), repeatMinutes };
 }
 
 /** A pager needs the end of what it has opened, whereas people would only get a needless "Resolved". */

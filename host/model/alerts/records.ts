@@ -2,12 +2,12 @@
 
 import type { ErrorCode, Severity } from "../../../protocols/table.ts";
 import type {
+  Acknowledgement,
   AlertLabels,
   AlertStep,
   AlertView,
   LastValue,
   NoticeDetails,
-  Remark,
   Silence,
   Undelivered,
 } from "../service/alerts.ts";
@@ -21,6 +21,9 @@ export interface Condition {
   readonly group: string;
   readonly code: string;
   readonly severity: Severity;
+  /** The rules that cannot see while it stands. If they have raised its severity, `ownSeverity` is the former. */
+  readonly blindRules?: readonly string[];
+  readonly ownSeverity?: Severity;
   readonly summary: string;
   /** The name of the rule that has found it. */
   readonly rule?: string;
@@ -45,6 +48,8 @@ export interface Condition {
   readonly device?: string;
   /** Its device is idle on purpose, as a person has said or an entry of `ignore` has found. */
   readonly isOutOfService?: boolean;
+  /** What the dashboard calls its device, if that is not its id. */
+  readonly label?: string;
   readonly tags?: readonly string[];
   readonly place?: string;
   readonly gateway?: string;
@@ -71,6 +76,8 @@ export interface KeptStep extends AlertStep {
   readonly serial?: number;
   /** The receivers that had not taken it when the breach ended. They get a relapse, or the end. */
   readonly missed?: readonly string[];
+  /** When the leader has first seen an acknowledgement. */
+  readonly notedMs?: number;
   /** The code and severity under which the receivers knew the alert before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
 }
@@ -138,11 +145,14 @@ export interface Tables {
   /** The serial up to which each receiver has taken everything. */
   readonly sent: number;
   readonly deliveries: Delivery;
-  readonly acknowledgements: Remark & { readonly timeMs: number };
+  /** The leader removes one that has run out, because version 0.5.0 takes no second one. */
+  readonly acknowledgements: Acknowledgement & { readonly timeMs: number };
   readonly silences: Silence & { readonly endedBy?: string };
   readonly patience: Patience;
   /** For how many milliseconds the site has listened for each overdue device (waiting-times.ts). */
   readonly waited: number;
+  /** The last long time in which each node did not run, and the last one that was reported (absence.ts). */
+  readonly gaps: { readonly fromMs: number; readonly toMs: number };
   /** What each box's clock showed lately. */
   readonly clocks: number;
 }
@@ -194,7 +204,7 @@ export function viewOf({
   return {
     ...view,
     sinceMs: beganMs ?? view.sinceMs,
-    history: history.map(({ serial, replaces, missed, ...step }) => step),
+    history: history.map(({ serial, replaces, missed, notedMs, ...step }) => step),
   };
 }
 

@@ -12,11 +12,15 @@ import type {
   NoticeEnds,
   Rule,
 } from "../service/alerts.ts";
+import type { Automation, AutomationSettings } from "../service/automations.ts";
 import type { KINDS } from "./kinds.ts";
 
 export type { DeviceMatch, Rule };
 
 export const EVENT_HOLD_SECONDS = 300;
+export const HEARTBEAT_SECONDS = 60;
+/** The default of `repeatMinutes` for the receivers that people read. */
+export const REPEAT_MINUTES = 30;
 
 /** A maintenance window that comes back every day or week. */
 export interface RecurringWindow extends DeviceMatch, Pick<AlertMatch, "code"> {
@@ -38,7 +42,7 @@ export interface Notification {
   readonly timeZone?: string;
   readonly status: "firing" | "resolved";
   /** Why the receiver gets an alert again that it knows already. */
-  readonly update?: AlertUpdate;
+  readonly update?: AlertUpdate | "reminder";
   /** The code and severity that the alert had before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
   /** What all devices of the alert had in common when it was first sent. It never changes afterwards. */
@@ -53,6 +57,8 @@ export interface Receiver extends DeviceMatch {
   readonly severity?: Severity;
   /** If set, the receiver gets only alerts that nobody has acknowledged for this many minutes. */
   readonly afterMinutes?: number;
+  /** A critical alert is sent again after this many minutes. The default is 0, which means never. */
+  readonly repeatMinutes?: number;
   /** It gets only the notices of steps that name it, because a call to it may switch something. */
   readonly onlyNamed?: boolean;
   /** The notices whose end the receiver is notified of. The default is all. */
@@ -82,17 +88,24 @@ export interface AlertSettings {
    * The delay before an alert is sent, so that related problems join it and a brief fault notifies nobody.
    */
   readonly waitSeconds: number;
+  /** An acknowledgement of a critical alert lasts this long, unless it states a time. */
+  readonly acknowledgeMinutes: number;
   /** A battery is low at this percentage or less. */
   readonly batteryLowPercent: number;
   readonly rules: readonly Rule[];
   readonly ignore: readonly (AlertMatch & { readonly unless?: string })[];
   readonly receivers: readonly Receiver[];
   readonly maintenance?: readonly RecurringWindow[];
+  /** An outside watchdog. `send` must time out by itself. */
+  readonly heartbeat?: { readonly everySeconds?: number; send(): Promise<void> } | undefined;
+  /** The other settings that read values, so that an alert can name those that it blinds. */
+  readonly control?: Pick<AutomationSettings<Automation>, "computed" | "outputs" | "interlocks">;
 }
 
 export const DEFAULT_SETTINGS: AlertSettings = {
   silentSeconds: 60,
   waitSeconds: 30,
+  acknowledgeMinutes: 60,
   batteryLowPercent: 10,
   rules: [],
   ignore: [],

@@ -23,7 +23,21 @@ export const SilenceMatch = Type.Object(
   { ...closed, description: "An alert must match all given fields; {} matches the whole site" },
 );
 
-export const Acknowledgement = Type.Object({ id: Id, comment: Comment }, closed);
+export const Acknowledgement = Type.Object(
+  {
+    id: Id,
+    comment: Comment,
+    forMs: Type.Optional(
+      Type.Number({
+        minimum: 1000,
+        maximum: SILENCE_MS_MAX,
+        description:
+          "How long it lasts (default: alerts.acknowledgeMinutes if the alert is critical, otherwise until it ends)",
+      }),
+    ),
+  },
+  closed,
+);
 
 export const NewSilence = Type.Object(
   {
@@ -67,6 +81,7 @@ const WebUrl = Type.Optional(Type.String({ pattern: "^https?://[^\\s<>]+$" }));
 const Value = Type.Object({
   device: Type.String(),
   metric: Type.String(),
+  label: Text,
   value: Type.Number(),
   unit: Type.String(),
   timeMs: TimeMs("When it was measured"),
@@ -81,6 +96,8 @@ const Step = Type.Object({
   comment: Text,
   to: Texts,
   update: Type.Optional(oneOf(ALERT_UPDATES)),
+  isReminder: Type.Optional(Type.Boolean()),
+  forMs: Type.Optional(Type.Number()),
 });
 
 export const Alert = Type.Object(
@@ -97,6 +114,7 @@ export const Alert = Type.Object(
       Type.Boolean({ description: "The breach was over before anybody could be notified" }),
     ),
     state: Type.Optional(oneOf(ALERT_STATES)),
+    acknowledgedUntilMs: Type.Optional(TimeMs("When its acknowledgement ends")),
     summary: Text,
     rule: Text,
     receiver: Text,
@@ -110,6 +128,9 @@ export const Alert = Type.Object(
     deviceCount: Type.Optional(Count),
     gateways: Texts,
     effects: Texts,
+    blindRules: Type.Optional(
+      Type.Array(Type.String(), { description: "The rules that cannot see because of this problem" }),
+    ),
     values: Type.Optional(Type.Array(Value)),
     history: Type.Optional(Type.Array(Step)),
   },

@@ -6,7 +6,10 @@ import type { RulePreview } from "./rule-preview.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
 export type AlertState = (typeof ALERT_STATES)[number];
-/** notified: receivers get it. escalated: further ones do, since nobody answered. */
+/**
+ * notified: receivers get it. escalated: further ones do, since nobody answered. A second "raised" is the end of
+ * an acknowledgement.
+ */
 export const ALERT_STEPS = [...ALERT_STATES, "unsilenced", "notified", "escalated"] as const;
 
 /** Why an alert is sent again: its severity rose, another device joined it, or its event happened again. */
@@ -23,11 +26,17 @@ export interface AlertStep {
   readonly to?: readonly string[];
   /** Set if the receivers knew the alert already. The history keeps the last update for each receiver. */
   readonly update?: AlertUpdate;
+  /** The update only says that the alert still stands. */
+  readonly isReminder?: boolean;
+  /** For how long an acknowledgement was given, if a time was stated. */
+  readonly forMs?: number;
 }
 
 export interface LastValue {
   readonly device: string;
   readonly metric: string;
+  /** What the dashboard calls the metric, if that is not its name. */
+  readonly label?: string;
   readonly value: number;
   readonly unit: string;
   readonly timeMs: number;
@@ -64,6 +73,8 @@ export interface AlertView {
   readonly raisedMs: number;
   readonly clearedMs?: number;
   readonly state?: AlertState;
+  /** When its acknowledgement ends. It is absent if that lasts for as long as the alert. */
+  readonly acknowledgedUntilMs?: number;
   /** What is wrong, in one line. */
   readonly summary?: string;
   /** The name of the rule that has raised the alert. */
@@ -92,6 +103,8 @@ export interface AlertView {
   readonly values?: readonly LastValue[];
   /** Consequences that get no alert of their own, such as "60 devices are silent". */
   readonly effects?: readonly string[];
+  /** The rules that cannot see because of this problem. The alert is at least as severe as they are. */
+  readonly blindRules?: readonly string[];
   /** The id of the silence that suppresses the alert's notifications. */
   readonly silence?: string;
   /** The steps in the alert's life, oldest first. */
@@ -161,6 +174,11 @@ export interface Remark {
   readonly comment?: string;
 }
 
+export interface Acknowledgement extends Remark {
+  /** The default is `acknowledgeMinutes` for a critical alert. For any other, it lasts until the alert ends. */
+  readonly forMs?: number;
+}
+
 export interface SilenceRequest extends Remark {
   /** Both kinds suppress notifications. "maintenance" also says that the fault is expected. */
   readonly kind: "silence" | "maintenance";
@@ -203,8 +221,8 @@ export interface Undelivered {
 export interface AlertService {
   /** The open ones first, then the last 200 alerts and 200 notices that ended; each the newest first. */
   alerts(): readonly AlertView[];
-  /** Somebody looks after it, so it is not escalated. Resolves when durable. Rejects with NOT_FOUND. */
-  acknowledge(id: string, remark: Remark): Promise<AlertView>;
+  /** Somebody looks after it, so it is neither escalated nor repeated. Resolves when durable. Rejects with NOT_FOUND. */
+  acknowledge(id: string, acknowledgement: Acknowledgement): Promise<AlertView>;
   /** Those that have not ended. */
   silences(): readonly Silence[];
   /** Resolves when durable. Rejects with REQUEST_INVALID, QUEUE_FULL. */
@@ -215,6 +233,8 @@ export interface AlertService {
   previewRule(rule: Omit<Rule, "name">, options?: ReadOptions): Promise<RulePreview>;
   /** Returns up to 500 notifications that wait or were given up, the newest first. */
   undelivered(): readonly Undelivered[];
+  /** Returns the highest severity among the rules that watch a device. A fleet server needs it for silent sites. */
+  watchedSeverity(): Severity;
   /** Sends each receiver a test from this box, once. */
   testReceivers(): Promise<readonly ReceiverTest[]>;
 }

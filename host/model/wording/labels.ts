@@ -9,3 +9,16 @@ export function labelOfValue(device: Partial<DeviceSummary> | undefined, name: s
   if (label === undefined) return name;
   return all.some((one) => one.label === label && one.name !== name) ? `${label} (${name})` : label;
 }
+
+/** Returns a name as words: "doseCapped" becomes "dose capped". Names such as pH and co2 stay. */
+export function spacedName(name: string): string {
+  return name
+    .replace(/[-_]/g, " ")
+    .replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (first) => ` ${first.toLowerCase()}`)
+    .replace(/(?<=[a-z]{2})[A-Z]$/, " $&");
+}
+
+/** Returns what a sentence calls a value: its label, or else its name as words. */
+export function nameOfValue(name: string, label: string | undefined): string {
+  return label ?? (/^[a-z]{3}/.test(name) ? spacedName(name) : name);
+}

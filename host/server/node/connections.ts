@@ -3,6 +3,7 @@
 import type { ModbusConfig } from "../../gateway/devices/modbus/config.ts";
 import type { LineBinding } from "../../gateway/devices/modbus/modbus-source.ts";
 import type { portsFor } from "../../io/devices/serial.ts";
+import { postWebhook } from "../../io/http/webhook.ts";
 import type { openExternalBroker } from "../../io/mqtt/external-broker.ts";
 import type { ForwardLinkOptions, forwardLink } from "../../io/mqtt/forward-connection.ts";
 import type { Broker } from "../../io/seams.ts";
@@ -17,6 +18,7 @@ export interface Connections {
   externalBroker(options: Parameters<typeof openExternalBroker>[0]): Promise<Broker & { begin(): void }>;
   uplink(options: ForwardLinkOptions): Promise<ReturnType<typeof forwardLink>>;
   readonly receiver: typeof receiverOf;
+  heartbeat(url: URL): Promise<void>;
   readonly serialPorts: typeof portsFor;
   modbusLines(config: ModbusConfig): Promise<readonly LineBinding[]>;
   readonly plugin: typeof openPluginFile;
@@ -29,6 +31,8 @@ export const SYSTEM_CONNECTIONS: Connections = {
     (await import("../../io/mqtt/external-broker.ts")).openExternalBroker(options),
   uplink: async (options) => (await import("../../io/mqtt/forward-connection.ts")).forwardLink(options),
   receiver: receiverOf,
+  // Uptime Kuma takes only GET before its version 2, and healthchecks.io takes any method.
+  heartbeat: (url) => postWebhook(url, "", { method: "GET" }),
   serialPorts: async (links) => (await import("../../io/devices/serial.ts")).portsFor(links),
   modbusLines: async (config) => (await import("../setup/modbus.ts")).loadModbusLines(config),
   plugin: async (file, options) => (await import("../setup/plugins.ts")).openPluginFile(file, options),

@@ -43,8 +43,19 @@ export async function openAlerts(
     mail: sendMail,
     pageUrl: config.http.publicUrl,
   };
-  const settingsOf = ({ alerts }: Config): AlertSettings => ({
+  const settingsOf = ({
+    alerts,
+    heartbeat,
+    computed = [],
+    outputs = [],
+    interlocks = [],
+  }: Config): AlertSettings => ({
     ...alerts,
+    heartbeat: heartbeat && {
+      ...heartbeat,
+      send: () => parts.machine.connections.heartbeat(new URL(heartbeat.url ?? "")),
+    },
+    control: { computed, outputs, interlocks },
     receivers: alerts.receivers.map((one) => parts.machine.connections.receiver(one, ways)),
   });
   let settings = settingsOf(config);

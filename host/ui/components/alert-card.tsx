@@ -36,6 +36,7 @@ export function AlertCard({ alert }: Props) {
     Suspect: alert.suspect,
     "Likely cause": alert.cause,
     "Next step": alert.advice,
+    "Blind rules": alert.blindRules?.join(", "),
     Effects: alert.effects?.join("; "),
   }).filter(([, text]) => text);
   return (
@@ -224,13 +225,24 @@ function Details({ alert }: Props) {
           <div>
             <h3>Last values</h3>
             <ul class="past">
-              {values.map(({ device, metric, value, unit, timeMs, worst = value, worstMs = timeMs }) => (
-                <li key={`${device} ${metric} ${timeMs}`}>
-                  <time>{timeText(timeMs, nowMs())}</time> {device} {metric}{" "}
-                  <strong>{valueText(value, unit)}</strong>
-                  {worst !== value && `, worst ${valueText(worst, unit)} at ${timeText(worstMs, nowMs())}`}
-                </li>
-              ))}
+              {values.map(
+                ({
+                  device,
+                  metric,
+                  label = metric,
+                  value,
+                  unit,
+                  timeMs,
+                  worst = value,
+                  worstMs = timeMs,
+                }) => (
+                  <li key={`${device} ${metric} ${timeMs}`}>
+                    <time>{timeText(timeMs, nowMs())}</time> {device} {label}{" "}
+                    <strong>{valueText(value, unit)}</strong>
+                    {worst !== value && `, worst ${valueText(worst, unit)} at ${timeText(worstMs, nowMs())}`}
+                  </li>
+                ),
+              )}
             </ul>
           </div>
         )}

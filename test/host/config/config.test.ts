@@ -33,6 +33,7 @@ const DEFAULTS: Config = {
     ignore: [],
     silentSeconds: 60,
     waitSeconds: 30,
+    acknowledgeMinutes: 60,
     batteryLowPercent: 10,
     thresholds: [],
   },

@@ -24,8 +24,13 @@ const BATTERY_MS = 600_000;
 const BATTERY_HYSTERESIS_PERCENT = 10;
 const LOW_BATTERY = { code: "BATTERY_LOW", ofMany: "have low batteries" } as const;
 
-export function hasStateCheck({ name, class: named }: StateModel): boolean {
-  return named === "battery" || (HAZARDS.has(named) && !(named === "moisture" && OUTDOORS.test(name)));
+/** Returns the code of the alert that a state raises if it is a sensor for leaks, smoke or gas. */
+export function hazardOf({ name, class: named }: StateModel): Finding["code"] | undefined {
+  return named === "moisture" && OUTDOORS.test(name) ? undefined : HAZARDS.get(named)?.[0];
+}
+
+export function hasStateCheck(state: StateModel): boolean {
+  return state.class === "battery" || hazardOf(state) !== undefined;
 }
 
 /** A number with a unit, or one that people set, is a level or a threshold, so its 1 is no alarm. */

@@ -5,7 +5,7 @@ import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
 import { EVENT_HOLD_SECONDS, type Rule } from "../../../model/alerts/settings.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
-import { comparableOf, type Worded } from "../../../model/value-words.ts";
+import { comparableOf, type Worded, wordOfValue } from "../../../model/value-words.ts";
 import { duration, quantity } from "../../../model/wording/amounts.ts";
 import { shownInputs, shownValue } from "../../../model/wording/inputs.ts";
 import { BurnSignal, fits, judgeLevel, type Signal, SlopeSignal } from "../../control/tracks/signals.ts";
@@ -34,6 +34,9 @@ export interface Check {
   describe(breach: Breach, unit: string): Finding;
 }
 
+/** What decides how the values of a state are shown. */
+type Shown = Worded & { readonly unit?: string };
+
 export const METRIC_CALM_MS = 300_000;
 export const STATE_CALM_MS = 60_000;
 /** An alert names a gap of this length in its readings, because nobody knows what happened in it. */
@@ -54,7 +57,7 @@ export function versionOf({ severity, advice, ...deciding }: Rule): string {
   return crc32(new TextEncoder().encode(JSON.stringify(Object.entries(deciding).sort()))).toString(36);
 }
 
-export function checksOf(rule: Rule, subject: Subject, words: Worded): readonly Check[] {
+export function checksOf(rule: Rule, subject: Subject, words: Shown): readonly Check[] {
   const version = versionOf(rule);
   if (subject === "event") return [{ ...eventCheck(rule), rule, version }];
   if (subject === "state") return [{ ...stateCheck(rule, words), rule, version }];
@@ -142,7 +145,7 @@ function ageCheck(group: string, gapMs: number): RuleCheck {
   };
 }
 
-function stateCheck(rule: Rule, words: Worded): RuleCheck {
+function stateCheck(rule: Rule, words: Shown): RuleCheck {
   const timing = { forMs: (rule.forSeconds ?? 60) * 1000, calmMs: STATE_CALM_MS };
   const judge: Signal["judge"] = ({ value = "" }) => {
     if (!fits(rule, value, words)) return "good";
@@ -155,14 +158,21 @@ function stateCheck(rule: Rule, words: Worded): RuleCheck {
     isImmediate: timing.forMs === 0,
     begin: () => new ConditionTrack({ judge }, timing),
     describe: (breach) => {
-      const [now, worst] = [breach.last, breach.worst].map((one) => shownValue(one?.value ?? "", words));
-      const present = `is ${now}${breach.limit && now !== worst ? `, and has reached ${worst}` : ""}`;
+      const [now, worst] = [breach.last, breach.worst].map((one) => stateText(one?.value ?? "", words));
+      const [is, was] = worst === "problem" ? ["has a", "had a"] : ["is", "was"];
+      const present = `${is} ${now}${breach.limit && now !== worst ? `, and has reached ${worst}` : ""}`;
       return {
         code: "STATE",
-        summary: breach.endedMs === undefined ? present : `was ${worst}${lasted(breach)}`,
+        summary: breach.endedMs === undefined ? present : `${was} ${worst}${lasted(breach)}`,
       };
     },
   };
+}
+
+/** A device's own text keeps its quotes, so that it cannot pass for the gateway's words. */
+function stateText(value: Value, words: Shown): string {
+  if (typeof value === "number") return words.unit ? quantity(value, words.unit) : String(value);
+  return typeof value === "boolean" ? wordOfValue(value, words) : shownValue(value);
 }
 
 function eventCheck(rule: Rule): RuleCheck {

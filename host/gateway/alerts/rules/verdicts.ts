@@ -3,10 +3,12 @@
 import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Condition, Finding } from "../../../model/alerts/records.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
+import type { Meanings } from "../../data/state/meanings.ts";
 import { nameOf } from "../../data/state/summary.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
-import { type Findings, valuesOf } from "../findings.ts";
+import { type Findings, titleOf, valuesOf } from "../findings.ts";
+import { outagesOf } from "../watches/silence.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
 
@@ -26,8 +28,10 @@ export function conditionIdOf({ row, subject, name }: SeriesName, { group }: Che
 export class Verdicts {
   readonly #findings: Findings;
   readonly #manager: AlertManager;
+  readonly #meanings: Meanings;
 
-  constructor(findings: Findings, manager: AlertManager) {
+  constructor(findings: Findings, manager: AlertManager, meanings: Meanings) {
+    this.#meanings = meanings;
     this.#findings = findings;
     this.#manager = manager;
   }
@@ -48,7 +52,7 @@ export class Verdicts {
     for (const breach of breaches) {
       const before = breach === continued ? standing : undefined;
       const isNews = (breach.endedMs ?? 0) >= newsFromMs;
-      if (breach === open) this.#findings.ofDevice(id, series.row, findingOf(series, check, breach));
+      if (breach === open) this.#findings.ofDevice(id, series.row, this.#findingOf(series, check, breach));
       else if (before !== undefined) this.#close(series, check, breach, { before, isNews: true });
       else if ((isNews || isMoved) && !check.isOnlyPresent && !isReported(this.#manager.records, id, breach))
         this.#close(series, check, breach, { isNews });
@@ -63,7 +67,7 @@ export class Verdicts {
   ): void {
     const [id, { before, isNews }] = [conditionIdOf(series, check), how];
     const finding = {
-      ...findingOf(series, check, breach),
+      ...this.#findings.withAdvice(this.#findingOf(series, check, breach), series.row.id),
       ...(series.row.id && { device: series.row.id }),
       foundMs: breach.firedMs,
     };
@@ -77,14 +81,44 @@ export class Verdicts {
   }
 
   /** The alert was raised on a value that was taken to hold, and late samples show that it did not. */
-  #withdraw({ row, name }: SeriesName, check: Check, standing: Condition, breach: Breach): void {
+  #withdraw(series: SeriesName, check: Check, standing: Condition, breach: Breach): void {
     if (check.rule === undefined) return;
     this.#manager.closed.set(`${standing.id} ${breach.sinceMs}`, {
       ...standing,
-      summary: `Later data shows that ${name} of ${nameOf(row)} did not break the rule ${check.rule.name}`,
+      summary: `Later data shows that ${titleOf(this.#meanings, series)} did not break the rule ${check.rule.name}`,
       breach,
       outcome: "withdraw",
     });
+  }
+
+  #findingOf(series: SeriesName, check: Check, breach: Breach): Finding {
+    const [{ row, subject, name }, { group, rule, version }] = [series, check];
+    const described = check.describe(breach, unitOf(series));
+    const about = check.isAboutDevice ? nameOf(row) : titleOf(this.#meanings, series);
+    const { worst } = breach;
+    const peak = described.code === "THRESHOLD" &&
+      worst && { worst: Number(worst.value), worstMs: worst.timeMs };
+    const battery = [`low battery ${row.id}`];
+    const outages = described.code === "READING_STALE" ? outagesOf(row, this.#findings) : [];
+    return {
+      ...(rule && {
+        rule: rule.name,
+        severity: rule.severity ?? "error",
+        ofMany: `${breach.endedMs === undefined ? "break" : "broke"} the rule ${rule.name}`,
+      }),
+      ...(rule?.advice && { advice: rule.advice }),
+      ...described,
+      summary: `${about} ${described.summary}${rule ? ` (${rule.name})` : ""}`,
+      group,
+      version,
+      breach,
+      sinceMs: breach.sinceMs,
+      ...(subject === "metric" && {
+        values: valuesOf(this.#meanings, row, name).map((value) => ({ ...value, ...peak })),
+        follows: rule ? [`sensor ${row.id} ${name}`, `silent ${row.id}`, ...outages] : battery,
+      }),
+      ...(subject === "state" && described.code === "BATTERY_LOW" && { explains: battery }),
+    };
   }
 }
 
@@ -97,33 +131,4 @@ function overlaps({ sinceMs, endedMs = Number.POSITIVE_INFINITY }: Breach, known
     sinceMs === known.sinceMs ||
     (sinceMs <= Math.max(known.firedMs, known.last.timeMs) && endedMs > known.sinceMs)
   );
-}
-
-function findingOf(series: SeriesName, check: Check, breach: Breach): Finding {
-  const [{ row, subject, name }, { group, rule, version }] = [series, check];
-  const described = check.describe(breach, unitOf(series));
-  const about = check.isAboutDevice ? nameOf(row) : `${name} of ${nameOf(row)}`;
-  const { worst } = breach;
-  const peak = described.code === "THRESHOLD" &&
-    worst && { worst: Number(worst.value), worstMs: worst.timeMs };
-  const battery = [`low battery ${row.id}`];
-  return {
-    ...(rule && {
-      rule: rule.name,
-      severity: rule.severity ?? "error",
-      ofMany: `${breach.endedMs === undefined ? "break" : "broke"} the rule ${rule.name}`,
-    }),
-    ...(rule?.advice && { advice: rule.advice }),
-    ...described,
-    summary: `${about} ${described.summary}${rule ? ` (${rule.name})` : ""}`,
-    group,
-    version,
-    breach,
-    sinceMs: breach.sinceMs,
-    ...(subject === "metric" && {
-      values: valuesOf(row, name).map((value) => ({ ...value, ...peak })),
-      follows: rule ? [`sensor ${row.id} ${name}`, `silent ${row.id}`] : battery,
-    }),
-    ...(subject === "state" && described.code === "BATTERY_LOW" && { explains: battery }),
-  };
 }

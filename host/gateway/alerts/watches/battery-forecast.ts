@@ -6,8 +6,7 @@ import type { Timed } from "../../../insight/even-steps.ts";
 import { mean } from "../../../insight/numbers.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { nameOf } from "../../data/state/summary.ts";
-import { valuesOf } from "../findings.ts";
+import { titleOf, valuesOf } from "../findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 const GROUP = "battery-forecast";
@@ -39,9 +38,9 @@ export function batteryForecastWatch({ host, findings, settings }: WatchParts): 
     findings.ofDevice(id, row, {
       code: "BATTERY_DRAINING",
       group: GROUP,
-      summary: `${metric} of ${nameOf(row)} loses ${quantity(Math.round(loss), "%")} a day, and will be empty around ${day}`,
+      summary: `${titleOf(host.meanings, { row, subject: "metric", name: metric })} loses ${quantity(Math.round(loss), "%")} a day, and will be empty around ${day}`,
       ofMany: "have batteries that will be empty within a week",
-      values: valuesOf(row, metric),
+      values: valuesOf(host.meanings, row, metric),
     });
   };
 

@@ -53,6 +53,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
           code: "RULE_IDLE",
           summary: `The alert rule ${rule.name} matches no ${rule.metric ? "readings" : `${subjectOf(rule)}s`}`,
           cause: whyIdle(rule, rows),
+          follows: findings.keysConcerning(rule.name),
         });
       }
       for (const [key, { code }] of findings.conditions.all())

@@ -3,8 +3,7 @@
  * last readings, and the errors that the board's drivers have reported since.
  */
 
-import type { Severity } from "../../../../protocols/table.ts";
-import { matches, rankOf } from "../../../model/alerts/match.ts";
+import { hasSelector, matches } from "../../../model/alerts/match.ts";
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { LogEntry } from "../../../model/service/log-search.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
@@ -23,6 +22,7 @@ const LIMIT_AFTER_ERROR = { pauses: 3, ms: MINUTE_MS };
 const PART_GONE = /^(PART_MISSING|PART_WRONG|BUS_STUCK)$/;
 const PART_ERROR = /^(PART_(?!BUSY)|BUS_|SENSOR_)/;
 const UPLOAD_LAG_MS_MAX = 60 * MINUTE_MS;
+const FIRST_READING_MS = 60 * MINUTE_MS;
 const ERRORS_MAX = 50;
 /** The cadence is read from the shortest of these spans that has enough readings. */
 const SPANS_MS = [60 * MINUTE_MS, 24 * 60 * MINUTE_MS, 32 * 24 * 60 * MINUTE_MS];
@@ -76,13 +76,13 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   const isMute = isBoard && Object.values(row.values).every(({ timeMs }) => timeMs <= lastMs + limitMs / 2);
   const hasFailed = error && (isEven || (PART_GONE.test(error.name) && (isMute || newest === undefined)));
   const isExpected = isMeasured || isMute || (rules.length > 0 && (isBoard || repeats));
-  if (!hasFailed && !(isExpected && (isScheduled || (isMute && isEven && repeats)))) return undefined;
-  // A rule is blind without its metric, so whoever would get the rule's alert must get this one.
-  const severities = rules.map(({ severity = "error" }) => severity);
-  const least: Severity = hasFailed || isMute ? "error" : "warning";
+  // A rule that selects this device counts on a value that the device has declared.
+  const neverCame = newest === undefined && rules.some(hasSelector) && ageMs >= FIRST_READING_MS;
+  if (!hasFailed && !neverCame && !(isExpected && (isScheduled || (isMute && isEven && repeats))))
+    return undefined;
   return {
     code: "READING_STALE",
-    severity: severities.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a), least),
+    severity: hasFailed || isMute ? "error" : "warning",
     summary: newest === undefined ? "has never been reported" : "is no longer being reported",
     sinceMs: Math.round(lastMs),
     ...(hasFailed && {

@@ -22,6 +22,8 @@ const OF_PORT = {
   cause: "The cable is unplugged, the board is off, or another program is using the port.",
   advice: "Check the cable; `tardi ports` lists what is plugged in.",
 };
+/** The devices of one bus or hub that fail together are one alert. They are polled one after another. */
+const OF_LINK = /^(serial|firmata|modbus) /;
 /** Every box raises these alike. They are one condition of the site, which the leader keeps. */
 const OF_SITE: ReadonlySet<string> = new Set(["ROLLOUT_STOPPED"]);
 const MESSAGE_CHARS_MAX = 2000;
@@ -56,19 +58,22 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     // A sleeper's line is silent most of the time; it is missed by its rhythm.
     if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs)
       return findings.clear(findings.own(id));
-    const message = whole.slice(0, MESSAGE_CHARS_MAX);
+    const row = device === undefined ? undefined : host.row(device);
+    const named = row && whole.startsWith(`${device}: `) ? nameOf(row) + whole.slice(row.id.length) : whole;
+    const message = named.slice(0, MESSAGE_CHARS_MAX);
     const [summary = ""] = message.split(/\.(?: |$)/);
     const more = message.slice(summary.length + 1).trim();
     const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
     const causedBy = monitor.causeOf(id);
-    // A board on Wi-Fi has a serial link too, whose port is its connection.
-    const row = device && /^SERIAL_(SILENT|LOST)$/.test(code) ? host.row(device) : undefined;
+    const link = device && OF_LINK.exec(id)?.[1];
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
       ...(given && more && { cause: more }),
       ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_|CLOCK_)/.test(code) && OF_PORT) }),
-      ...(row && weakSignalOf(row)),
+      // A board on Wi-Fi has a serial link too, whose port is its connection.
+      ...(row && /^SERIAL_(SILENT|LOST)$/.test(code) && weakSignalOf(row)),
+      ...(link && { group: `link ${link}`, ofMany: "cannot be reached", slackMs: MINUTE_MS }),
       // The report of a node that was cut off reaches the leader only when the partition is over.
       ...(code === "ONE_COPY" && site && { follows: [`box ${site.gateway}`] }),
       ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),

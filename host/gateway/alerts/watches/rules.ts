@@ -8,6 +8,7 @@ import { reportError } from "../../../model/ports.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
 import { CATCH_UP_MS, reportLagOf } from "../../control/expressions/report-lag.ts";
 import { sampleOf } from "../../control/expressions/stored-samples.ts";
+import { isLogFull } from "../../control/reserve.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { LATE_PERIOD_MS } from "../../data/state/late-data.ts";
@@ -65,7 +66,7 @@ class RulesWatch implements Watch {
     const { host, findings, alerting, settings } = parts;
     this.#parts = parts;
     this.#ages = new RuleAges(alerting.site.records, host.clock);
-    const verdicts = new Verdicts(findings, alerting.site);
+    const verdicts = new Verdicts(findings, alerting.site, host.meanings);
     this.#seriesParts = { host, verdicts, inForceMs: ({ version }) => this.#ages.sinceMs(version) };
     this.#plans = new Plans(settings(), host.meanings);
     this.#takeStep = host.time.follow();
@@ -128,6 +129,7 @@ class RulesWatch implements Watch {
     this.#ages.save(alerting.leads);
     const nowMs = host.clock.monotonicMs();
     this.#followClock();
+    if (isLogFull(host)) this.#takeUnstored();
     const judged = new Set<Device>();
     for (const series of nowMs < this.#pausedUntilMs ? [] : this.#active) {
       const device = this.#devices.get(series.row.id);
@@ -219,6 +221,19 @@ class RulesWatch implements Watch {
       this.#add(series, sampleOf(reportedMs, value), offset);
       this.#urgent.add(series);
     }
+  }
+
+  /** A full disk must not hide a leak, so states then come from the table of present values. */
+  #takeUnstored(): void {
+    const { host, sources } = this.#parts;
+    for (const { state } of this.#devices.values())
+      for (const series of state?.values() ?? []) {
+        const value = series && sources.present.read(series, Number.POSITIVE_INFINITY);
+        if (series === null || value === undefined || value === null || value === series.last?.value)
+          continue;
+        this.#add(series, sampleOf(host.clock.wallMs(), value), Number.POSITIVE_INFINITY);
+        this.#urgent.add(series);
+      }
   }
 
   #add(series: WatchedSeries, sample: Sample | undefined, offset: number): void {

@@ -3,8 +3,7 @@
 import type { Finding } from "../../../model/alerts/records.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
-import { nameOf } from "../../data/state/summary.ts";
-import { valuesOf } from "../findings.ts";
+import { titleOf, valuesOf } from "../findings.ts";
 import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
 import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
 import { outagesOf } from "./silence.ts";
@@ -128,15 +127,20 @@ function renewChecks(row: DeviceRow, watched: Watched): void {
   watched.version = row.version;
 }
 
-function raise({ findings }: WatchParts, row: DeviceRow, metric: string, finding: Finding): void {
+function raise({ host, findings }: WatchParts, row: DeviceRow, metric: string, finding: Finding): void {
   findings.ofDevice(`${GROUP} ${row.id} ${metric}`, row, {
     ...finding,
     group: GROUP,
-    summary: `${metric} of ${nameOf(row)} ${finding.summary}`,
+    summary: `${titleOf(host.meanings, { row, subject: "metric", name: metric })} ${finding.summary}`,
     ofMany: "have failing sensors",
-    values: valuesOf(row, metric),
+    values: valuesOf(host.meanings, row, metric),
     ...(finding.code === "READING_STALE" && {
-      follows: [`silent ${row.id}`, `app ${row.id}`, ...outagesOf(row, findings)],
+      follows: [
+        `silent ${row.id}`,
+        `app ${row.id}`,
+        findings.own(`modbus-read ${row.id}`),
+        ...outagesOf(row, findings),
+      ],
     }),
   });
 }

@@ -32,6 +32,11 @@ const WILL_MS = 2 * MINUTE_MS;
 const FLAPS = 5;
 const FLAP_WINDOW_MS = 10 * MINUTE_MS;
 const NEVER = Number.MAX_SAFE_INTEGER;
+const BEHIND_BRIDGE = {
+  group: "bridge",
+  cause: "A bridge, such as Zigbee2MQTT, is offline, so nothing comes from its devices.",
+  advice: "Start the bridge, and check its radio stick and its connection to the broker.",
+};
 
 /** Times are monotonic. */
 interface Habit {
@@ -44,6 +49,8 @@ interface Habit {
   /** It was seen to stay connected longer than a sleeper does. */
   stays: boolean;
   wasGone: boolean;
+  /** When its bridge went offline, until that is back. */
+  cutOffMs?: number | undefined;
   /** One a look at most; negative where its connection ended meanwhile. */
   readonly pausesMs: number[];
   readonly dropsMs: number[];
@@ -134,6 +141,23 @@ export function silenceWatch(parts: WatchParts): Watch {
     if (findings.has(id)) return;
     const isUrgent = heard === undefined && hasOutputAtRisk(row.outputs);
     if (heard === undefined && nowMs - habit.servedMs < (isUrgent ? URGENT_ARRIVAL_MS : ARRIVAL_MS)) return;
+    const silent = {
+      code: "DEVICE_SILENT",
+      group: "silent",
+      summary: `${nameOf(row)} is silent`,
+      ofMany: "are silent",
+    } as const;
+    // Nothing can come through a bridge that is offline, however seldom the device reports.
+    if (habit.cutOffMs !== undefined) {
+      if (nowMs - habit.cutOffMs < floorMs) return;
+      const sinceMs = Math.round(clock.wallMs() - (nowMs - habit.cutOffMs));
+      return findings.ofDevice(id, row, {
+        ...silent,
+        ...BEHIND_BRIDGE,
+        sinceMs,
+        follows: outagesOf(row, findings),
+      });
+    }
     const isGone = host.isGone(row.id);
     // A device without readings has nothing to say, but a board that stays awake must answer when asked.
     const answerMs = heard && arrivalMs !== NEVER ? heard.limitMs + ARRIVAL_MS : NEVER;
@@ -152,12 +176,7 @@ export function silenceWatch(parts: WatchParts): Watch {
     const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(lostMs, slackMs);
     if (unreachable === undefined) return;
     findings.ofDevice(id, row, {
-      ...{
-        code: "DEVICE_SILENT",
-        group: "silent",
-        summary: `${nameOf(row)} is silent`,
-        ofMany: "are silent",
-      },
+      ...silent,
       sinceMs: Math.round(clock.wallMs() - silentMs),
       slackMs,
       follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
@@ -183,6 +202,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       const habit = habits.of(device);
       if (state === "online") {
         habit.cameMs = clock.monotonicMs();
+        habit.cutOffMs = undefined;
         findings.clear(`silent ${device}`);
       } else if (host.isGone(device)) {
         const heard = host.heard(device);
@@ -191,6 +211,9 @@ export function silenceWatch(parts: WatchParts): Watch {
         habit.wasGone = true;
         if (habit.dropsMs.push(clock.monotonicMs()) > FLAPS) habit.dropsMs.shift();
       }
+    },
+    cutOff: (device) => {
+      if (host.presence(device) !== "offline") habits.of(device).cutOffMs = clock.monotonicMs();
     },
     look: (served) => {
       habits.keepOnly(served);

@@ -17,14 +17,17 @@ export interface WatchParts extends AlertParts {
   readonly findings: Findings;
   readonly alerting: Alerting;
   readonly site: SiteAlerts | undefined;
+  /** When this node had last run before its start. */
+  readonly lastAliveMs: number | undefined;
   readonly machine: () => MachineResources;
   readonly proxyProblems?: AlertsOptions["proxyProblems"];
 }
 
-export interface Watch extends Pick<OpenFeature, "applied" | "copied" | "presence" | "ownershipGained"> {
+export interface Watch
+  extends Pick<OpenFeature, "applied" | "copied" | "presence" | "cutOff" | "ownershipGained"> {
   /** Every ten seconds, with the devices that this gateway serves. */
   look(served: readonly DeviceRow[]): void;
-  close?(): void;
+  close?(): void | Promise<void>;
 }
 
 /** What a watch remembers of each device, for as long as this gateway serves it. */

@@ -14,6 +14,8 @@ import { DOUBTS, differenceOf, overruledOf } from "./views.ts";
 
 const PREFIX = "output ";
 const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
+/** An interlock may engage before the rule that watches the same value has fired. */
+const INTERLOCK_MS = 120_000;
 const DOUBT_MS = 86_400_000;
 
 /** A problem that is not due yet still keeps open the alert that another node has raised for it. */
@@ -30,7 +32,7 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
         output.decisions.every(({ rank, source }) => rank !== "interlock" && source !== "fleet")
       )
         continue;
-      for (const { isDue, ...finding } of problemsOf(reconciler, device, state, output)) {
+      for (const { isDue, ...finding } of problemsOf(reconciler, findings, device, state, output)) {
         const id = `${PREFIX}${finding.code} ${device.id} ${state}`;
         standing.add(id);
         if (isDue) findings.ofSite(id, { ...finding, device: device.id, group: `${PREFIX}${finding.code}` });
@@ -43,6 +45,7 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
 
 function* problemsOf(
   { host }: Reconciler,
+  findings: AlertParts["findings"],
   device: DeviceReconciler,
   state: string,
   output: Output,
@@ -52,8 +55,9 @@ function* problemsOf(
   if (winner === undefined || value === undefined) return;
   const { row, now } = device;
   const delivery = device.deliveryOf(state);
-  const subject = `The output "${state}" of ${nameOf(row)}`;
-  const word = wordOfValue(value, host.meanings.ofState(row, state));
+  const meaning = host.meanings.ofState(row, state);
+  const subject = `The output "${meaning.label ?? state}" of ${nameOf(row)}`;
+  const word = wordOfValue(value, meaning);
   // A shadow may hold keys that are meant for other programs, and a step has its own alert.
   const isForeign = winner.rank === "ordinary" && device.reported(state) === undefined;
   // An app may reset a plain setting by design, as it does with one that starts something.
@@ -73,19 +77,26 @@ function* problemsOf(
       summary: `${subject} should be ${word}`,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
+      // A thermostat whose relay is dead would otherwise raise an alert at each of its switches.
+      ...(winner.rank === "condition" && { follows: [`silent ${row.id}`] }),
       isDue:
         now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
     };
   }
   const loser = overruledOf(output);
-  if (loser !== undefined)
+  if (loser !== undefined) {
+    // An interlock that works is only an effect of the alert about the leak, or about the dead sensor.
+    const isInterlock = winner.rank === "interlock";
+    const follows = isInterlock ? findings.keysConcerning(winner.by) : [];
     yield {
       code: "OUTPUT_OVERRULED",
       summary: `${subject} is held ${word} by ${winner.by}`,
       ofMany: "have an output on which a decision is overruled",
       cause: `That overrules ${loser.by}, whose value is ${presentValue(loser)}.`,
-      isDue: true,
+      follows,
+      isDue: !isInterlock || follows.length > 0 || Math.abs(now.wallMs - winner.atMs) >= INTERLOCK_MS,
     };
+  }
   if (output.doubt === undefined) return;
   const { reason, atMs, revision } = output.doubt;
   const uncertain = {

@@ -120,8 +120,12 @@ export function stateJson(row: DeviceRow, state: DeviceState): string {
   });
 }
 
-/** The row of a rule about the whole site has an empty id. */
+/**
+ * Returns a device's label, with its id unless the label spells it, as "Tank 2" does for tank-2. The row of a
+ * rule about the whole site has an empty id.
+ */
 export function nameOf({ id, givenLabel, label }: DeviceRow): string {
   const called = givenLabel || label;
-  return called && !id.endsWith(called) ? `${called} (${id})` : id || "The site";
+  if (!called || id.endsWith(called)) return id || "The site";
+  return called.toLowerCase().replaceAll(" ", "-") === id ? called : `${called} (${id})`;
 }

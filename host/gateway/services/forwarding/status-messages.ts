@@ -80,6 +80,8 @@ export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>,
   /** Only a fleet server gets the time zone, and the digests of the rules that the site has from it. */
   readonly timeZone?: string;
   readonly rules?: Readonly<Record<string, number>> | undefined;
+  /** The site's silence is as severe as this, which is the highest severity of its rules. */
+  readonly watchedSeverity?: string;
   readonly generation?: Generation | null;
   readonly delivery: string | undefined;
   /** "failed" means that requests are turned on, but that the broker does not let them through. */

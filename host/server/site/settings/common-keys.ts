@@ -49,6 +49,11 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     ...(isAuto(config.http) && { http: listener(config.http, true) }),
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     alerts: alertsFor(config, host),
+    heartbeat: config.heartbeat && {
+      ...config.heartbeat,
+      url: reachable(config.heartbeat.url ?? "", host),
+      urlEnv: undefined,
+    },
     computed: config.computed,
     variables: config.variables,
     automations: config.automations,

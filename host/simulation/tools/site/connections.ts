@@ -3,7 +3,7 @@
 import { systemClock } from "../../../io/clock.ts";
 import type { ExternalBrokerLink, ExternalBrokerOptions } from "../../../io/mqtt/external-broker.ts";
 import type { SerialPorts } from "../../../io/seams.ts";
-import { noticeEndsOf } from "../../../model/alerts/receiver-config.ts";
+import { defaultsOf } from "../../../model/alerts/receiver-config.ts";
 import { type Connections, SYSTEM_CONNECTIONS } from "../../../server/node/connections.ts";
 import type { ProcessClock } from "./heartbeats.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -31,12 +31,16 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
     uplink: async () => (store, live) => site.uplink.link({ store, live, clock, isOnline }),
     receiver: (config) => ({
       ...config,
-      noticeEnds: noticeEndsOf(config),
+      ...defaultsOf(config),
       send: async (notification) => {
         if (!isOnline()) throw new Error("The network is down.");
         site.notify(config.name, notification);
       },
     }),
+    heartbeat: async () => {
+      if (!isOnline()) throw new Error("The network is down.");
+      site.lastHeartbeatMs = time.wallMs();
+    },
     serialPorts: async () => process.ports,
     modbusLines: async (config) =>
       (await import("../../../server/setup/modbus.ts"))

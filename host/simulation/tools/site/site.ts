@@ -72,6 +72,7 @@ export class SimulatedSite implements Site, FaultySite {
   readonly devices: Device[] = [];
   readonly siteFaults = new Set<(device: Device) => void>();
   readonly notifications: SentNotification[] = [];
+  lastHeartbeatMs: number | undefined;
   readonly outages = { uplink: new Outage((isDown) => this.uplink.setUp(!isDown)), receivers: new Outage() };
   onNotification: Site["onNotification"] = () => undefined;
   onForwarded: Site["onForwarded"] = () => undefined;

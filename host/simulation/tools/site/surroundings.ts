@@ -29,6 +29,8 @@ export interface Surroundings {
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly isRunning: boolean }[];
   /** Takes the place of a receiver's server. */
   notify(receiver: string, ...sent: Parameters<Receiver["send"]>): void;
+  /** Takes the place of the watchdog at `heartbeat.url`. */
+  lastHeartbeatMs: number | undefined;
   /** Most nodes run, can write, and can be reached from this address. */
   hasMajority(address: string): boolean;
   /** Must be called when something happens that only heartbeats can reveal. */

@@ -89,6 +89,8 @@ export interface Site {
   readonly gateway: Gateway;
   /** What the receivers in `alerts.receivers` have been sent, in order. */
   readonly notifications: readonly SentNotification[];
+  /** When the watchdog at `heartbeat.url` was last called. */
+  readonly lastHeartbeatMs: number | undefined;
   onNotification: (notification: SentNotification) => void;
   /** Receives what the site sends to the broker in `forward`. */
   onForwarded: (topic: string, payload: Uint8Array) => void;

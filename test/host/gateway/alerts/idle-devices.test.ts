@@ -1,6 +1,6 @@
 /** While the stored times have not yet followed a step of the clock, `unless` would read another time. */
 import { expect, test } from "vitest";
-import { IdleDevices } from "../../../../host/gateway/alerts/idle-devices.ts";
+import { DeviceExpressions } from "../../../../host/gateway/alerts/device-expressions.ts";
 import { Sources } from "../../../../host/gateway/control/expressions/sources.ts";
 import { newRow } from "../../../../host/gateway/data/state/device-row.ts";
 
@@ -17,6 +17,6 @@ test.each([
     row: () => row,
   };
   const settings = Object({ ignore: [{ device: row.id, unless: "true" }] });
-  const devices = new IdleDevices(new Sources(Object(host)), () => settings);
+  const devices = new DeviceExpressions(new Sources(Object(host)), () => settings);
   expect(devices.isIdle(row, "DEVICE_SILENT", wasIdle)).toBe(isIdle);
 });

@@ -133,7 +133,7 @@ describe("rules on states", () => {
       expect(open()).toEqual([]);
     }
     await pass(31_000);
-    expect(open()).toMatchObject([{ summary: "contact of door is false (ajar)" }]);
+    expect(open()).toMatchObject([{ summary: "contact of door is off (ajar)" }]);
   });
 
   test("a rule that is added applies to what was reported before, and its alert ends with it", async () => {

@@ -320,6 +320,7 @@ export class UplinkLive implements LiveSide {
       ...(this.#options.confirm && {
         timeZone: nameOfZone(this.#host.timeZone),
         rules: this.#host.queries.rules().fleet,
+        watchedSeverity: this.#host.queries.watchedSeverity(),
         generation: this.#host.queries.fleetGeneration(),
       }),
       backlogBytes,

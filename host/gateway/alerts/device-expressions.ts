@@ -1,13 +1,18 @@
-/** Evaluates the entries of `alerts.ignore` that have `unless`, for the devices that have a condition. */
+/** Evaluates `unless` in `alerts.ignore`, and the templates in `advice`, for the devices that have a condition. */
 
 import { matches } from "../../model/alerts/match.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
-import { compile } from "../control/expressions/expression.ts";
+import { textOf } from "../control/automations/runs/notices.ts";
+import { templatesIn } from "../control/automations/templates.ts";
+import { compile, expressionProblem } from "../control/expressions/expression.ts";
 import { Formula } from "../control/expressions/formula.ts";
 import type { Sources } from "../control/expressions/sources.ts";
+import type { ValueType } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 
-export class IdleDevices {
+const ADVICE_CHARS_MAX = 2000;
+
+export class DeviceExpressions {
   readonly #sources: Sources;
   readonly #settings: () => AlertSettings;
   /** The formulas by device and expression. */
@@ -26,10 +31,21 @@ export class IdleDevices {
       // Until the stored times have followed a step of the clock, the formula would read another time.
       if (wasIdle && !this.#sources.host.time.isSettled()) return true;
       this.#sources.followClock();
-      const formula = this.#formulaOf(device, entry.unless);
+      const formula = this.#formulaOf(device, entry.unless, "truth");
       const result = formula.resultAt(formula.presentMs());
       return result === false || result === null;
     });
+  }
+
+  /** Fills the {{ expressions }} as a step `notify` does. Braces around anything else stay as they were typed. */
+  fillAdvice(advice: string, device: string): string {
+    if (templatesIn(advice).length === 0) return advice;
+    const evaluate = (text: string) => {
+      if (expressionProblem(text, "any", true) !== undefined) return `{{${text}}}`;
+      const value = this.#formulaOf(device, text, "any").live();
+      return typeof value === "number" ? Number(value.toPrecision(12)) : value;
+    };
+    return textOf(advice, evaluate, ADVICE_CHARS_MAX);
   }
 
   /** Closes the formulas that were not needed since the last call. */
@@ -41,9 +57,9 @@ export class IdleDevices {
     }
   }
 
-  #formulaOf(device: string, text: string): Formula {
-    const key = `${device} ${text}`;
-    const formula = this.#formulas.get(key) ?? new Formula(this.#sources, compile(text, "truth"), { device });
+  #formulaOf(device: string, text: string, type: ValueType): Formula {
+    const key = `${device} ${type} ${text}`;
+    const formula = this.#formulas.get(key) ?? new Formula(this.#sources, compile(text, type), { device });
     this.#formulas.set(key, formula);
     this.#used.add(key);
     return formula;

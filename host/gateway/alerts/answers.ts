@@ -1,0 +1,83 @@
+/**
+ * An acknowledgement says that somebody looks after an alert. People fall asleep again, so that of a critical
+ * alert lasts only for a time, and a critical alert that nobody looks after is repeated until it ends. OPC UA
+ * calls this ReAlarmTime, and Alertmanager repeat_interval.
+ *
+ * The end of an acknowledgement is another step "raised", and a reminder is an update "repeated". Nodes and fleet
+ * servers of version 0.5.0 know both, and would refuse an alert with a new kind of step.
+ */
+import { generalReceivers, matches, rankOf } from "../../model/alerts/match.ts";
+import {
+  type Condition,
+  isNotice,
+  type KeptAlert,
+  type KeptStep,
+  keyOf,
+} from "../../model/alerts/records.ts";
+import type { Facts } from "./facts.ts";
+
+export interface Answer {
+  readonly history: KeptStep[];
+  readonly isAcknowledged: boolean;
+  /** It is absent if the acknowledgement lasts until the alert ends. */
+  readonly untilMs?: number;
+}
+
+/** Returns the alert's history with its acknowledgement, if that is new. */
+export function withAcknowledgement(alert: KeptAlert, { acknowledgements, nowMs }: Facts): KeptStep[] {
+  const given = acknowledgements.get(keyOf(alert));
+  const isKnown = alert.history.some(
+    ({ step, timeMs }) => step === "acknowledged" && timeMs === given?.timeMs,
+  );
+  // Its time may come from another clock, so it lasts from when it is noted here.
+  return given && !isKnown
+    ? [...alert.history, { step: "acknowledged", ...given, notedMs: nowMs }]
+    : [...alert.history];
+}
+
+/** `alert` has its present severity. */
+export function answerOf(alert: KeptAlert, facts: Facts): Answer {
+  const history = withAcknowledgement(alert, facts);
+  const last = history.findLast(({ step }) => step === "acknowledged" || step === "raised");
+  if (last?.step !== "acknowledged") return { history, isAcknowledged: false };
+  const { timeMs, notedMs = timeMs } = last;
+  const forMs = last.forMs ?? (isRepeated(alert) ? facts.settings.acknowledgeMinutes * 60_000 : undefined);
+  const hasEnded = forMs !== undefined && facts.ageOf(alert.id, notedMs) >= forMs;
+  if (hasEnded || !facts.acknowledgements.has(keyOf(alert)))
+    return { history: [...history, { step: "raised", timeMs: facts.nowMs }], isAcknowledged: false };
+  return { history, isAcknowledged: true, ...(forMs !== undefined && { untilMs: notedMs + forMs }) };
+}
+
+/** Returns whether the acknowledgement that was given at this time is in the history, and has ended. */
+export function hasRunOut(history: readonly KeptStep[], givenMs: number): boolean {
+  const at = history.findIndex(({ step, timeMs }) => step === "acknowledged" && timeMs === givenMs);
+  return at >= 0 && at < history.findLastIndex(({ step }) => step === "raised");
+}
+
+/** Returns the reminder that is due for an alert that is neither acknowledged nor shelved. */
+export function reminderOf(
+  alert: KeptAlert,
+  about: readonly Condition[],
+  facts: Facts,
+): KeptStep | undefined {
+  const { id, history } = alert;
+  const raisedAt = history.findLastIndex(({ step }) => step === "raised");
+  const to = generalReceivers(facts.settings).flatMap((receiver) => {
+    const { name, repeatMinutes = 0 } = receiver;
+    const lastAt = history.findLastIndex((step) => step.to?.includes(name));
+    const { timeMs = 0, serial } = history[lastAt] ?? {};
+    if (repeatMinutes === 0 || serial === undefined) return [];
+    const isDue =
+      lastAt < raisedAt || (isRepeated(alert) && facts.ageOf(id, timeMs) >= repeatMinutes * 60_000);
+    // A receiver that is unreachable still has the last message waiting.
+    return isDue && facts.hasTaken(name, serial) && about.some((one) => matches(receiver, one)) ? name : [];
+  });
+  return to.length > 0
+    ? { step: "notified", timeMs: facts.nowMs, to, update: "repeated", isReminder: true }
+    : undefined;
+}
+
+/** A notice is one message, whatever its severity is. */
+function isRepeated(alert: KeptAlert): boolean {
+  return rankOf(alert.severity) >= rankOf("critical") && !isNotice(alert);
+}
