@@ -12,6 +12,7 @@ import { testReceiver } from "../gateway/alerts/test-receiver.ts";
 import { type InputOf, OPERATIONS, type Verb } from "../gateway/assembly/operation-table.ts";
 import { Dashboards } from "../gateway/services/dashboards/dashboards.ts";
 import type { Clock } from "../io/seams.ts";
+import { listQuiet } from "../model/alerts/quiet.ts";
 import type { AlertSettings } from "../model/alerts/settings.ts";
 import type { DashboardEdit } from "../model/dashboards/schemas.ts";
 import { LongReads } from "../model/long-reads.ts";
@@ -86,6 +87,16 @@ const ACROSS_SITES: Handlers = {
     if (!isOurs(alert.id)) passOn(alert.site, { ...given, id: alert.id }).catch(() => undefined);
     return withSite(alert);
   },
+  "alerts/quiet": async (_input, { query, sites, silences, settings }) =>
+    listQuiet({
+      alerts: (await listAlerts(query, sites)).map(withSite),
+      silences: await silences.list(),
+      settings: {
+        rules: [],
+        ignore: settings.ignore.filter(({ site }) => !site || (sites?.includes(site) ?? true)),
+      },
+      everything: "all sites",
+    }),
   silences: (_input, { silences }) => silences.list(),
   "silence/add": (input, { silences, by }) =>
     silences.add({ kind: "silence", ...input, by } as SilenceRequest),

@@ -72,33 +72,33 @@ test("the keyboard keeps its place, silences the alert and takes that back", asy
   await idle();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await button("End silence").waitFor();
+  await button("Unshelve").waitFor();
   await idle();
   expect(site.gateway.silences().map(({ fromMs, untilMs }) => untilMs - fromMs)).toEqual([3_600_000]);
   await page.keyboard.press("Enter");
-  await button("Silence 1 h").waitFor();
+  await button("Shelve 1 h").waitFor();
   expect(site.gateway.silences()).toEqual([]);
 });
 
 test("a board that goes during maintenance of its place calls nobody, until that ends", async () => {
   await go("/alerts");
-  await button("Start maintenance").click();
+  await button("Shelve now").click();
   await sees("No device has the id");
-  await choose("Work on", "place");
+  await choose("Alerts of", "place");
   await choose("Which", "Orchard");
   await page.getByLabel("Reason").fill("new cable");
-  await button("Start maintenance").click();
+  await button("Shelve now").click();
   await sees("new cable");
   site.kill("orchard-01");
   await site.pass(180_000);
   await page
     .getByRole("article")
-    .getByText(/^maintenance/)
+    .getByText(/^shelved/)
     .waitFor();
   await button("Details").first().click();
   await expectUsable(page, "alerts");
   expect((await csv("alerts")).map(({ state }) => state).sort()).toEqual(["acknowledged", "maintenance"]);
-  await button("End maintenance of place Orchard").click();
+  await button("Unshelve place Orchard").click();
   await page.getByText("Unacknowledged alerts: 1").waitFor();
 });
 

@@ -1,6 +1,7 @@
 /** `tardi alerts`: what is wrong at a site, and answers to it. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertMatch, Silence, Undelivered } from "../../model/service/alerts.ts";
+import { listQuiet, termsOf, wordOfState } from "../../model/alerts/quiet.ts";
+import type { AlertMatch, Quiet, Silence, Undelivered } from "../../model/service/alerts.ts";
 import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
 import { nextStep } from "../../terminal/next-step.ts";
 import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";
@@ -16,27 +17,38 @@ interface Options extends SiteOptions {
 }
 
 export async function listCommand(options: Options & { readonly all?: boolean }): Promise<void> {
-  const [every, silences, undelivered] = await withBridge(options, (bridge) =>
+  const [every, silences, undelivered, quiet] = await withBridge(options, (bridge) =>
     Promise.all([
       bridge.request("alerts"),
       bridge.request("silences"),
       // A gateway of version 0.4.0 does not know this request.
       bridge.request("receivers/undelivered").catch(() => undefined),
+      // Nor does one of version 0.5.0 know this one.
+      bridge.request("alerts/quiet").catch(() => undefined),
     ]),
   );
   const alerts = every.filter(({ clearedMs }) => options.all || clearedMs === undefined);
-  if (options.json) return printJson({ alerts, silences, undelivered });
+  if (options.json) return printJson({ alerts, silences, undelivered, quiet });
   if (alerts.length === 0) print(`No alert is open at site ${options.site}.`);
   for (const alert of alerts) {
     const { id, state = "raised", severity, summary, message } = alert;
-    const mark = state === "raised" ? red(severity) : (state === "resolved" ? green : yellow)(state);
+    const mark =
+      state === "raised" ? red(severity) : (state === "resolved" ? green : yellow)(wordOfState(state));
     print(`${mark}  ${bold(oneLine(summary ?? message))}`);
     for (const [heading, text] of [...factsOf(alert), ["Id", oneLine(id)] as const])
       print(`  ${dim(heading.padEnd(13))}${text}`);
     print("");
   }
-  for (const silence of silences) print(lineOf(silence));
+  for (const one of quiet ?? listQuiet({ alerts, silences })) print(lineOf(one));
   printUndelivered(undelivered ?? []);
+}
+
+export async function quietCommand(options: Options): Promise<void> {
+  const quiet = await withBridge(options, (bridge) => bridge.request("alerts/quiet"));
+  if (options.json) return printJson(quiet);
+  if (quiet.length === 0)
+    print(`Nothing is acknowledged, shelved or out of service at site ${options.site}.`);
+  for (const one of quiet) print(lineOf(one));
 }
 
 function printUndelivered(all: readonly Undelivered[]): void {
@@ -50,41 +62,48 @@ function printUndelivered(all: readonly Undelivered[]): void {
   }
 }
 
-export async function acknowledgeCommand(id: string, options: Options): Promise<void> {
+export async function acknowledgeCommand(
+  id: string,
+  options: Options & { readonly for?: number },
+): Promise<void> {
   const alert = await withBridge(options, (bridge) =>
-    bridge.request("alert/acknowledge", { id, comment: options.comment }),
+    bridge.request("alert/acknowledge", {
+      id,
+      comment: options.comment,
+      forMs: options.for && options.for * 1000,
+    }),
   );
   if (options.json) return printJson(alert);
-  print(
-    `Acknowledged: ${oneLine(alert.summary ?? alert.message)}. The alert will not be escalated, and ` +
-      "ends when the problem is gone.",
-  );
+  const { acknowledgedUntilMs: untilMs, summary, message } = alert;
+  const end = untilMs === undefined ? "for as long as it lasts" : `until ${localTime(untilMs)}`;
+  print(`Acknowledged: ${oneLine(summary ?? message)}. It is neither escalated nor repeated ${end}.`);
 }
 
 export async function silenceCommand(
   kind: Silence["kind"],
   id: string,
-  options: Options & AlertMatch & { readonly for: number; readonly from?: number },
+  options: Options & AlertMatch & { readonly for: number; readonly from?: number; readonly all?: boolean },
 ): Promise<void> {
   const { device, tag, place, gateway, code, comment } = options;
   const match = { alert: id || undefined, device, tag, place, gateway, code };
-  if (kind === "silence" && Object.values(match).every((one) => one === undefined))
+  const selectsAll = Object.values(match).every((one) => one === undefined);
+  if (options.all ? !selectsAll : kind === "silence" && selectsAll)
     throw new TardigradeError(
       "ARGUMENT",
-      "Name an alert, or select alerts with --device, --tag, --place, --gateway or --code. To silence " +
-        "the whole site, use `tardi alerts maintenance`.",
+      "Name an alert, or select alerts with --device, --tag, --place, --gateway or --code. To shelve " +
+        "those of the whole site, give --all alone.",
     );
   const request = { kind, match, comment, fromMs: options.from, forMs: options.for * 1000 };
   const silence = await withBridge(options, (bridge) => bridge.request("silence/add", request));
   if (options.json) return printJson(silence);
-  const end = nextStep`tardi alerts unsilence ${silence.id} ${siteOptionsOf(options)}`;
-  print(`${lineOf(silence)}\nTo end it early: ${end}`);
+  const end = nextStep`tardi alerts unshelve ${silence.id} ${siteOptionsOf(options)}`;
+  print(`${listQuiet({ alerts: [], silences: [silence] }).map(lineOf)}\nTo end it early: ${end}`);
 }
 
 export async function unsilenceCommand(id: string, options: Options): Promise<void> {
   await withBridge(options, (bridge) => bridge.request("silence/end", { id }));
   if (options.json) return printJson({ ended: id });
-  print(`Silence ${id} has ended.`);
+  print(`The shelving ${id} has ended.`);
 }
 
 export async function testCommand(options: Options): Promise<number> {
@@ -100,12 +119,8 @@ export async function testCommand(options: Options): Promise<number> {
   return tests.length > 0 && tests.every(({ ok }) => ok) ? 0 : 1;
 }
 
-function lineOf({ id, kind, match, fromMs, untilMs, by, comment }: Silence): string {
-  const what =
-    Object.entries(match)
-      .map((entry) => entry.join(" "))
-      .join(", ") || "the whole site";
-  return oneLine(
-    `${kind} ${id}: ${what}, ${localTime(fromMs)} to ${localTime(untilMs)}, by ${by}${comment ? `: ${comment}` : ""}`,
-  );
+function lineOf(quiet: Quiet): string {
+  const { way, what, comment, silence } = quiet;
+  const terms = termsOf(quiet, Date.now(), localTime);
+  return `${yellow(way.padEnd(14))}  ${oneLine(`${what}: ${terms}${comment ? `: ${comment}` : ""}${silence ? ` (id ${silence})` : ""}`)}`;
 }

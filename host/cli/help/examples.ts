@@ -102,7 +102,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   "plugin run": ["tardi plugin run tank.wasm --topic tank/north/raw --hex 04b00e7401"],
   "alerts ack": ["tardi alerts ack silent pump-1"],
-  "alerts silence": ["tardi alerts silence --tag barn --for 8h"],
+  "alerts shelve": ["tardi alerts shelve --tag barn --for 8h"],
   "alerts maintenance": ["tardi alerts maintenance --for 2h"],
   why: ["tardi why silent pump-1"],
   report: ["tardi report tag:freezer temperature --on 2026-03", "tardi report --by month --csv"],

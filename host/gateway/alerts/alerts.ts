@@ -6,6 +6,7 @@
  *                or box         a cause      who is called
  */
 
+import { listQuiet } from "../../model/alerts/quiet.ts";
 import { isOpen, keyOf } from "../../model/alerts/records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS } from "../../model/alerts/settings.ts";
 import { codeOf, reportError } from "../../model/ports.ts";
@@ -152,6 +153,13 @@ export const alerts: Feature<
       errors: () => monitor.errors(),
       alerts: () => alerting.alerts(),
       acknowledge: (id, remark) => alerting.acknowledge(id, remark),
+      quiet: () =>
+        listQuiet({
+          alerts: alerting.alerts(),
+          silences: silences.list(),
+          devices: host.queries.devices({ withoutMetrics: true }),
+          settings: settings(),
+        }),
       silences: () => silences.list(),
       silence: (request) => silences.add(request),
       unsilence: (id, remark) => silences.end(id, remark),

@@ -8,6 +8,7 @@ import {
   Alert,
   ErrorCount,
   NewSilence,
+  Quiet,
   Silence,
   Undelivered,
 } from "../../model/schemas/alerts.ts";
@@ -42,6 +43,15 @@ export const OPERATIONS = [
     handle: ({ id, ...remark }, { service, by }) => service.acknowledge(id, { ...remark, by }),
   }),
   operation({
+    summary: "Lists what is acknowledged, shelved or out of service, why, and until when",
+    role: "viewer",
+    input: NoFields,
+    output: Type.Array(Quiet),
+    mqtt: { verb: "alerts/quiet" },
+    http: { method: "GET", path: "/api/alerts/quiet", id: "listQuiet", ...listedAs("quiet", Quiet) },
+    handle: (_input, { service }) => service.quiet(),
+  }),
+  operation({
     summary: "Lists silences and maintenance windows",
     role: "viewer",
     input: NoFields,
@@ -56,7 +66,7 @@ export const OPERATIONS = [
     handle: (_input, { service }) => service.silences(),
   }),
   operation({
-    summary: "Suppresses alert notifications for a time",
+    summary: "Shelves alerts for a time, in which they are shown but not sent",
     role: "operator",
     input: NewSilence,
     output: Silence,

@@ -1,5 +1,6 @@
 /** Turns the recurring maintenance windows into silences: for each, the present occurrence or the next. */
 import { timeOfLocal, WEEKDAYS, zoneOffsetMs } from "../../core/time-zone.ts";
+import { RECURRING } from "../../model/alerts/quiet.ts";
 import type { RecurringWindow } from "../../model/alerts/settings.ts";
 import type { Silence } from "../../model/service/alerts.ts";
 
@@ -40,7 +41,7 @@ function occurrenceOf(
     const untilMs = endMs > fromMs ? endMs : fromMs + lengthMs;
     if (untilMs > nowMs)
       return {
-        id: `recurring ${name}`,
+        id: RECURRING + name,
         kind: "maintenance",
         match,
         by: "alerts.maintenance",

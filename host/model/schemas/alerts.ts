@@ -7,6 +7,7 @@ import {
   ALERT_STEPS,
   ALERT_UPDATES,
   COMMENT_CHARS_MAX,
+  QUIET_WAYS,
   SILENCE_MS_MAX,
 } from "../service/alerts.ts";
 
@@ -150,6 +151,19 @@ export const Silence = Type.Object(
   },
   { title: "Silence" },
 );
+
+export const Quiet = Type.Object({
+  way: oneOf(QUIET_WAYS),
+  what: Type.String({ description: "The alerts that it covers" }),
+  match: Type.Object(SilenceMatch.properties),
+  by: Text,
+  setting: Type.Optional(Type.String({ description: "The key of the settings that has it" })),
+  comment: Text,
+  fromMs: Type.Optional(TimeMs("When it starts")),
+  untilMs: Type.Optional(TimeMs("When it ends")),
+  until: Type.Optional(Type.String({ description: "When it ends, if that is no time" })),
+  silence: Type.Optional(Type.String({ description: "The id with which it can be ended early" })),
+});
 
 export const Undelivered = Type.Object({
   receiver: Type.String(),

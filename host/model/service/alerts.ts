@@ -29,7 +29,7 @@ export interface AlertStep {
   /** The update only says that the alert still stands. */
   readonly isReminder?: boolean;
   /** For how long an acknowledgement was given, if a time was stated. */
-  readonly forMs?: number;
+  readonly forMs?: number | undefined;
 }
 
 export interface LastValue {
@@ -176,7 +176,7 @@ export interface Remark {
 
 export interface Acknowledgement extends Remark {
   /** The default is `acknowledgeMinutes` for a critical alert. For any other, it lasts until the alert ends. */
-  readonly forMs?: number;
+  readonly forMs?: number | undefined;
 }
 
 export interface SilenceRequest extends Remark {
@@ -193,6 +193,26 @@ export interface Silence extends Remark, Pick<SilenceRequest, "kind" | "match"> 
   readonly createdMs: number;
   readonly fromMs: number;
   readonly untilMs: number;
+}
+
+export const QUIET_WAYS = ["acknowledged", "shelved", "out of service"] as const;
+
+/** Something that keeps alerts from being sent, now or at a planned time. */
+export interface Quiet {
+  readonly way: (typeof QUIET_WAYS)[number];
+  /** The alerts that it covers, in words and as a match. */
+  readonly what: string;
+  readonly match: AlertMatch;
+  /** The person who has asked for it, or else the key of the settings that has it. */
+  readonly by?: string;
+  readonly setting?: string;
+  readonly comment?: string;
+  readonly fromMs?: number;
+  /** When it ends. If that is no time, `until` says it in words. */
+  readonly untilMs?: number;
+  readonly until?: string;
+  /** The id with which it can be ended early. */
+  readonly silence?: string;
 }
 
 export interface ReceiverTest {
@@ -223,6 +243,8 @@ export interface AlertService {
   alerts(): readonly AlertView[];
   /** Somebody looks after it, so it is neither escalated nor repeated. Resolves when durable. Rejects with NOT_FOUND. */
   acknowledge(id: string, acknowledgement: Acknowledgement): Promise<AlertView>;
+  /** Lists everything that keeps alerts from being sent. */
+  quiet(): readonly Quiet[];
   /** Those that have not ended. */
   silences(): readonly Silence[];
   /** Resolves when durable. Rejects with REQUEST_INVALID, QUEUE_FULL. */

@@ -2,6 +2,7 @@
 
 import { useId, useState } from "preact/hooks";
 import { headlineOf, isSummaryDetail } from "../../model/alerts/headline.ts";
+import { wordOfState } from "../../model/alerts/quiet.ts";
 import type { AlertView } from "../../model/service/alerts.ts";
 import { useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
@@ -15,11 +16,16 @@ import { isUnanswered, moodOf, stateOf, titleOf } from "../triage.ts";
 import { DeviceLink } from "./device-link.tsx";
 import { Choice, Failure, Input } from "./fields.tsx";
 import { Prose, Severity } from "./parts.tsx";
-import { DURATIONS, endSilence } from "./silences.tsx";
+import { DURATIONS, unshelve } from "./quiet.tsx";
 
 const DEVICES_SHOWN = 3;
 /** A chart of an alert shows so much before and after it. */
 const AROUND_MS = 1_800_000;
+const STEP_WORDS: Readonly<Record<string, string>> = {
+  silenced: "shelved",
+  maintenance: "shelved",
+  unsilenced: "unshelved",
+};
 
 interface Props {
   readonly alert: AlertView;
@@ -85,7 +91,7 @@ export function AlertCard({ alert }: Props) {
                 value={comment}
                 onInput={(event) => setComment(event.currentTarget.value)}
               />
-              <Choice label="Silence for" value={duration} options={DURATIONS} onChange={setDuration} />
+              <Choice label="Shelve for" value={duration} options={DURATIONS} onChange={setDuration} />
             </div>
           )}
         </div>
@@ -109,7 +115,8 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
   const shown = devices.slice(0, devicesMax);
   const more = (alert.deviceCount ?? devices.length) - shown.length;
   const by = alert.history?.findLast(({ step }) => step === state)?.by;
-  const untilMs = store.model.silences.find(({ id }) => id === alert.silence)?.untilMs;
+  const untilMs =
+    store.model.silences.find(({ id }) => id === alert.silence)?.untilMs ?? alert.acknowledgedUntilMs;
   return (
     <p class="meta">
       <Severity of={alert.severity} />
@@ -120,7 +127,7 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
       )}
       {state !== "raised" && (
         <span class="pill good">
-          {state}
+          {wordOfState(state)}
           {by !== undefined && ` by ${by}`}
           {untilMs !== undefined && state !== "resolved" && ` until ${timeText(untilMs, now)}`}
         </span>
@@ -168,7 +175,9 @@ function Answers({
     store.changeAlerts("api/alerts/acknowledge", { method: "POST", body: { id, ...remark } });
   const toggle = () => {
     const body = { match: { alert: id }, forMs: durationMsOf(duration), ...remark };
-    return own === undefined ? store.changeAlerts("api/silences", { method: "POST", body }) : endSilence(own);
+    return own === undefined
+      ? store.changeAlerts("api/silences", { method: "POST", body })
+      : unshelve(own.id);
   };
   const guard = { disabled: refusal !== undefined, title: refusal, "aria-busy": isBusy };
   // The second half of a double click would undo the first, or hit the alert that has moved up.
@@ -186,7 +195,7 @@ function Answers({
       </button>
       {(silence === undefined || own !== undefined) && (
         <button type="button" {...guard} onClick={once(toggle)}>
-          {own === undefined ? `Silence ${durationText(duration)}` : "End silence"}
+          {own === undefined ? `Shelve ${durationText(duration)}` : "Unshelve"}
         </button>
       )}
       <Failure text={failure} />
@@ -210,10 +219,12 @@ function Details({ alert }: Props) {
         <div>
           <h3>History</h3>
           <ol class="past">
-            {history.map(({ step, timeMs, by, to = [], comment, update }) => (
+            {history.map(({ step, timeMs, by, to = [], comment, update, isReminder }, at) => (
               <li key={`${step} ${timeMs} ${update}`}>
-                <time>{timeText(timeMs, nowMs())}</time> {step}
-                {update !== undefined && ` again because it ${update}`}
+                <time>{timeText(timeMs, nowMs())}</time> {STEP_WORDS[step] ?? step}
+                {step === "raised" && at > 0 && " again, because the acknowledgement has ended"}
+                {update !== undefined &&
+                  (isReminder ? " again as a reminder" : ` again because it ${update}`)}
                 {by !== undefined && ` by ${by}`}
                 {to.length > 0 && ` (${to.join(", ")})`}
                 {comment !== undefined && `: ${comment}`}

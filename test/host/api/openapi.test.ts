@@ -12,6 +12,7 @@ const ROUTES = [
   "DELETE /api/session logOut",
   "DELETE /api/silences/{id} endSilence",
   "GET /api/alerts getAlerts",
+  "GET /api/alerts/quiet listQuiet",
   "GET /api/audit getAudit",
   "GET /api/audit.csv exportAudit",
   "GET /api/causes listCauses",

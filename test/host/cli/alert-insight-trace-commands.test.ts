@@ -28,7 +28,7 @@ const alert = (id: string, more: object = {}) => ({
 describe("alerts", () => {
   const SINCE = "Since 1970-01-01 00:00 UTC";
   const silence = { id: "s1", kind: "silence", match: { tag: "t" }, fromMs: 0, untilMs: 60_000, by: "ann" };
-  const SPAN = "1970-01-01 00:00 UTC to 1970-01-01 00:01 UTC, by ann";
+  const SPAN = "until 1970-01-01 00:01 UTC, by ann";
 
   test("lists the open ones and the silences, and with --all those that have ended", async () => {
     gateway.answers = {
@@ -41,7 +41,8 @@ describe("alerts", () => {
     };
     await prints(
       "alerts",
-      `error Alert a ${SINCE} Id a acknowledged Alert b ${SINCE} Id b silence s1: tag t, ${SPAN}`,
+      `error Alert a ${SINCE} Id a acknowledged Alert b ${SINCE} Id b
+      acknowledged Alert b: until the alert ends shelved tag t: ${SPAN} (id s1)`,
     );
     await says("alerts --all", "resolved Alert c");
     expect(await jsonOf("alerts")).toMatchObject({ alerts: [{ id: "a" }, { id: "b" }], silences: [silence] });
@@ -68,20 +69,23 @@ describe("alerts", () => {
       "silence/add": { ...silence, match: {}, comment: "Paint" },
       "silence/end": {},
     };
-    await says("alerts ack a b --comment seen", "Acknowledged: Alert a.");
+    await says("alerts ack a b --comment seen --for 2h", "Acknowledged: Alert a.");
     await says("alerts silence --for 1h", "ARGUMENT Name an alert");
     await prints(
       "alerts silence a --for 90 --site s",
-      `silence s1: the whole site, ${SPAN}: Paint To end it early: tardi alerts unsilence s1 --site s`,
+      `shelved the whole site: ${SPAN}: Paint (id s1) To end it early: tardi alerts unshelve s1 --site s`,
     );
     expect(await jsonOf("alerts maintenance --for 1m --from 1970-01-02T00:00")).toEqual(
       gateway.answers["silence/add"],
     );
-    await prints("alerts unsilence s1", "Silence s1 has ended.");
+    await says("alerts shelve --all --tag t --for 1h", "ARGUMENT Name an alert");
+    await says("alerts shelve --all --for 1h", "shelved the whole site");
+    await prints("alerts unsilence s1", "The shelving s1 has ended.");
     expect(gateway.asked().map(([, body]) => body)).toEqual([
-      { id: "a b", comment: "seen" },
+      { id: "a b", comment: "seen", forMs: 7_200_000 },
       { kind: "silence", match: { alert: "a" }, forMs: 90_000 },
       { kind: "maintenance", match: {}, fromMs: 86_400_000, forMs: 60_000 },
+      { kind: "silence", match: {}, forMs: 3_600_000 },
       { id: "s1" },
     ]);
     expect([await jsonOf("alerts ack a"), await jsonOf("alerts unsilence s1")]).toEqual([

@@ -3,7 +3,7 @@
 import "../../support/page/window.ts";
 import { beforeEach, describe, expect, test } from "vitest";
 import { AlertCard } from "../../../host/ui/components/alert-card.tsx";
-import { Silences } from "../../../host/ui/components/silences.tsx";
+import { QuietList } from "../../../host/ui/components/quiet.tsx";
 import { Alerts } from "../../../host/ui/pages/alerts/alerts.tsx";
 import { UndeliveredList } from "../../../host/ui/pages/alerts/undelivered.tsx";
 import {
@@ -60,11 +60,11 @@ describe("an alert's card", () => {
     shows(`(warned) Alert a1. (warned) warning since 11:00 (60 min) barn<#/?place=barn> node attic<#/gateway>
       Freezer<#/device/a> b<#/device/b> c<#/device/c> and 1 more
       Suspect the door Likely cause It is open. Next step Run x. Effects thaw; loss
-      (primary)[Acknowledge] [Silence 1 h] [Details]`);
+      (primary)[Acknowledge] [Shelve 1 h] [Details]`);
     await click("Details");
     has("c<#/device/c> d<#/device/d> Suspect");
     has(
-      "(open)[Details] History TOO_WARM Logs around that time<#/logs?from=1772361000000> Comment (optional) {} Silence for {1 h}",
+      "(open)[Details] History TOO_WARM Logs around that time<#/logs?from=1772361000000> Comment (optional) {} Shelve for {1 h}",
     );
   });
 
@@ -75,7 +75,7 @@ describe("an alert's card", () => {
       notice: { title: "Door", picture: "p.jpg" },
     });
     has("(bad) Door (bad) critical since 11:00 (60 min) What Somebody rang.");
-    has("[Silence 1 h] Picture<p.jpg> [Details]");
+    has("[Shelve 1 h] Picture<p.jpg> [Details]");
   });
 
   test("of a resolved alert has no answers, and keeps its facts for the details", async () => {
@@ -140,15 +140,15 @@ describe("an alert's card", () => {
     expect(writes()).toEqual([["POST api/alerts/acknowledge", { id: "a1" }]]);
     has("(primary)(busy)[Acknowledge]");
     await answer(refusal("GONE", "The alert is over."));
-    has("(primary)[Acknowledge] [Silence 1 h] The alert is over.");
+    has("(primary)[Acknowledge] [Shelve 1 h] The alert is over.");
   });
 
   test("is silenced for the chosen time, with the comment", async () => {
     serve({ "POST api/silences": {} });
     await card();
     await click("Details");
-    await fill({ "Comment (optional)": " on it ", "Silence for": "15 min" });
-    await click("Silence 15 min");
+    await fill({ "Comment (optional)": " on it ", "Shelve for": "15 min" });
+    await click("Shelve 15 min");
     expect(writes()).toEqual([
       ["POST api/silences", { match: { alert: "a1" }, forMs: 900_000, comment: "on it" }],
     ]);
@@ -159,15 +159,15 @@ describe("an alert's card", () => {
   test("ends its own silence, but not a wider one", async () => {
     await given({ silences: [silence("wide", { tag: "x" }), silence("own", { alert: "a1" })] });
     await card({ state: "silenced", silence: "wide", history: [{ step: "raised" }] });
-    has("(good) silenced until 13:00 since 11:00 (60 min) [Acknowledge] [Details]");
+    has("(good) shelved until 13:00 since 11:00 (60 min) [Acknowledge] [Details]");
     await card({
       state: "silenced",
       silence: "own",
       history: [{ step: "raised" }, { step: "acknowledged" }],
     });
-    has("(disabled)[Acknowledged] [End silence]");
+    has("(disabled)[Acknowledged] [Unshelve]");
     await click("Acknowledged");
-    await click("End silence");
+    await click("Unshelve");
     expect(writes()).toEqual([["DELETE api/silences/own", undefined]]);
   });
 
@@ -176,7 +176,7 @@ describe("an alert's card", () => {
     has("(disabled)[Acknowledged]");
     await card({ history: [{ step: "acknowledged" }] });
     await logInAs("viewer");
-    has("(primary)(disabled)[Acknowledge] (disabled)[Silence 1 h]");
+    has("(primary)(disabled)[Acknowledge] (disabled)[Shelve 1 h]");
     expect(control("Acknowledge").getAttribute("title")).toMatch(/^Your role, viewer, is read-only/);
   });
 });
@@ -250,23 +250,35 @@ describe("the list of alerts", () => {
 });
 
 describe("silences", () => {
-  test("are listed with what they cover, and can be ended", async () => {
+  test("are listed with all else that is quiet, and can be ended", async () => {
     const planned = { kind: "maintenance", fromMs: NOW_MS + MINUTE, comment: "Paint" };
     const silences = [silence("1/1", { alert: "a", device: "d" }), silence("2", {}, planned)];
-    await given({ alerts: [alert("z"), alert("a")], silences });
-    await show(Silences);
+    const history = [{ step: "acknowledged", by: "ana" }];
+    const taken = alert("z", { state: "acknowledged", acknowledgedUntilMs: NOW_MS + MINUTE, history });
+    const ignored = {
+      way: "shelved",
+      what: "code X",
+      setting: "alerts.ignore",
+      until: "until the entry is removed",
+    };
+    serve({ "api/alerts/quiet": { quiet: [{ way: "shelved", what: "known already" }, ignored] } });
+    await given({ alerts: [taken, alert("a")], silences, devices: [device("e", { isOutOfService: true })] });
+    await show(QuietList);
     shows(
-      `silence Alert a., device d 12:00 to 13:00, by bob [End]
-      planned maintenance the whole site Paint 12:01 to 13:00, by bob [End]`,
+      `acknowledged Alert z. until 12:01, by ana
+      shelved Alert a., device d until 13:00, by bob [Unshelve]
+      planned the whole site Paint from 12:01 until 13:00, by bob [Unshelve]
+      out of service e until it is put into service
+      shelved code X until the entry is removed, set in alerts.ignore`,
       "li",
     );
-    await click("End silence of Alert a., device d");
+    await click("Unshelve Alert a., device d");
     expect(writes()).toEqual([["DELETE api/silences/1%2F1", undefined]]);
     await logInAs("viewer");
-    await show(Silences, { device: "d" });
-    shows("silence Alert a., device d 12:00 to 13:00, by bob (disabled)[End]", "li");
+    await show(QuietList, { device: "d" });
+    shows("shelved Alert a., device d until 13:00, by bob (disabled)[Unshelve]", "li");
     shows(
-      `Start (empty: now) {} Duration {1 h} Reason {} (disabled)[Start maintenance]
+      `Start (empty: now) {} Duration {1 h} Reason {} (disabled)[Shelve now]
       Your role, viewer, is read-only. Changing this needs the operator role.`,
       "form",
     );
@@ -275,23 +287,20 @@ describe("silences", () => {
   test("are planned for a device, a place or everything", async () => {
     serve({ "POST api/silences": {} });
     await given({ devices: [device("d", { place: "barn" }), device("e", { place: "yard" })] });
-    await show(Silences);
-    expect(offered("Work on")).toEqual(["device", "place", "the whole site"]);
-    await click("Start maintenance");
+    await show(QuietList);
+    expect(offered("Alerts of")).toEqual(["device", "place", "the whole site"]);
+    await click("Shelve now");
     has('No device has the id "": choose one');
     await fill({ Device: "D", "Start (empty: now)": "2026-03-01T13:00", Duration: "2 h", Reason: "Paint" });
-    await click("Plan maintenance");
-    shows(
-      "Work on {device} Device {} Start (empty: now) {} Duration {1 h} Reason {} [Start maintenance]",
-      "form",
-    );
-    await fill({ "Work on": "place" });
-    has("Work on {place} Which {barn} Start");
+    await click("Shelve then");
+    shows("Alerts of {device} Device {} Start (empty: now) {} Duration {1 h} Reason {} [Shelve now]", "form");
+    await fill({ "Alerts of": "place" });
+    has("Alerts of {place} Which {barn} Start");
     await fill({ Which: "yard" });
-    await click("Start maintenance");
+    await click("Shelve now");
     await inFleet(true);
-    await fill({ "Work on": "all sites" });
-    await click("Start maintenance");
+    await fill({ "Alerts of": "all sites" });
+    await click("Shelve now");
     expect(writes().map(([, body]) => body)).toEqual([
       {
         kind: "maintenance",

@@ -267,6 +267,7 @@ export function fakeService(): FakeService {
     unsilence: () => Promise.reject(new TardigradeError("NOT_FOUND", "No such silence.")),
     previewRule: async () => ({ devices: 0, checked: 0, fromMs: 0, count: 0, newest: [] }),
     undelivered: () => [],
+    quiet: () => [],
     watchedSeverity: () => "info",
     testReceivers: async () => [],
     events: (listener, options) => {

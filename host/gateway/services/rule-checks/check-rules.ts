@@ -6,6 +6,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
 import type { Path } from "../../../io/yaml/path.ts";
+import { hasSelector } from "../../../model/alerts/match.ts";
 import type { Rule } from "../../../model/alerts/settings.ts";
 import type { DeviceMatch } from "../../../model/service/alerts.ts";
 import type { Computed, WrittenAutomation } from "../../../model/service/automations.ts";
@@ -17,7 +18,7 @@ import { SITE_PREFIX, withSingleTriggers } from "../../control/automations/short
 import { templatesIn } from "../../control/automations/templates.ts";
 import { triggersOf } from "../../control/automations/triggers/settings.ts";
 import { bareNameAdviceOf, usesOf } from "../../control/automations/uses.ts";
-import { compile } from "../../control/expressions/expression.ts";
+import { compile, expressionProblem } from "../../control/expressions/expression.ts";
 import { byHandText, converterOf } from "../../control/expressions/quantities.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -107,6 +108,12 @@ function checkConditions(texts: Readonly<Record<string, string | undefined>>, at
 function checkAlertRule(rule: Rule, at: At): void {
   const { when, unless, metric, state, equals, notEquals, above, below } = rule;
   checkConditions({ when, unless }, at);
+  // Version 0.5.0 took any text as advice, so a template that is wrong is no reason to refuse the settings.
+  for (const text of templatesIn(rule.advice)) {
+    const problem = expressionProblem(text, "any", when === undefined || hasSelector(rule));
+    if (problem === undefined) checkExpression(compile(text, "any"), at(["advice"]));
+    else at(["advice"]).reportFor()(`{{${text}}} ${problem}`);
+  }
   if (when !== undefined) return;
   const { site, reportFor } = at([]);
   const rows = site.rowsOf(rule);

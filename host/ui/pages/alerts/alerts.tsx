@@ -3,7 +3,7 @@ import type { AlertView } from "../../../model/service/alerts.ts";
 import { AlertCard } from "../../components/alert-card.tsx";
 import { Choice, CsvButton, SearchField } from "../../components/fields.tsx";
 import { Empty } from "../../components/parts.tsx";
-import { Silences } from "../../components/silences.tsx";
+import { QuietList } from "../../components/quiet.tsx";
 import { setParams, useRoute } from "../../route.ts";
 import { store, useStore } from "../../store.ts";
 import { isUnanswered, keyOf, openAlerts, stateOf, titleOf } from "../../triage.ts";
@@ -59,7 +59,7 @@ export function Alerts({ sites = [] }: { readonly sites?: readonly string[] }) {
       )}
       {/* A fleet server would have to ask the site, which may be silent or of an older version. */}
       {(store.fleet?.isAllSites ?? true) && <UndeliveredList />}
-      <Silences sites={sites} />
+      <QuietList sites={sites} />
     </>
   );
 }

@@ -5,7 +5,7 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { nowMs } from "../../clock.ts";
 import { BoardHealth } from "../../components/health.tsx";
 import { Empty, Figure } from "../../components/parts.tsx";
-import { Silences } from "../../components/silences.tsx";
+import { QuietList } from "../../components/quiet.tsx";
 import { DevicePlace } from "../../components/site.tsx";
 import { PastCommands } from "../../controls/commands.tsx";
 import { Shadow } from "../../controls/shadow.tsx";
@@ -48,7 +48,7 @@ export function Device({ id }: { readonly id: string }) {
       <DeviceLog id={id} />
       <Naming device={device} />
       <Pins device={device} />
-      <Silences device={id} />
+      <QuietList device={id} />
     </>
   );
 }

@@ -1,5 +1,6 @@
 /** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
 import { expect, test } from "vitest";
+import { termsOf } from "../../../../host/model/alerts/quiet.ts";
 import type { AlertSettings } from "../../../../host/model/alerts/settings.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
@@ -190,4 +191,27 @@ test("a notification that its receiver refuses holds up the others for minutes, 
   for (const board of [pot, pump]) await pass(2 * MINUTE).then(board.die);
   await pass(12 * MINUTE);
   expect(phone.lines()[0]).toBe("firing pump is silent");
+});
+
+test("one list says what is quiet, in which of the three ways, and until when", async () => {
+  const { world, pot, pass } = await withBoards({
+    rules: [{ name: "warm", metric: "temperature", above: 9, unless: "hour() < 1" }],
+    ignore: [{ code: "BATTERY_LOW" }, { tag: "tank", unless: "hour() > 5" }],
+    maintenance: [{ name: "Cleaning", place: "dairy", from: "03:00", to: "04:00" }],
+  });
+  const { gateway } = world;
+  pot.die();
+  await pass(2 * MINUTE);
+  await world.settle(gateway.acknowledge("silent pot", { by: "ana", forMs: HOUR }));
+  await world.settle(gateway.note("pump", { isOutOfService: true }));
+  expect(
+    gateway.quiet().map((one) => `${one.way} ${one.what}: ${termsOf(one, Number.MAX_VALUE, () => "then")}`),
+  ).toEqual([
+    "acknowledged pot is silent: until then, by ana",
+    "shelved place dairy: until then, set in alerts.maintenance",
+    "out of service pump: until it is put into service",
+    "shelved code BATTERY_LOW: until the entry is removed, set in alerts.ignore",
+    "out of service tag tank: whenever hour() > 5 is false, set in alerts.ignore",
+    "shelved rule warm: whenever hour() < 1 is true, set in alerts.rules",
+  ]);
 });

@@ -1,27 +1,28 @@
-/** Silences and maintenance windows: those that hold or are planned, and a form for another. */
+/** Everything that keeps alerts from being sent, and a form that shelves more. */
 import { useState } from "preact/hooks";
-import type { AlertMatch, Silence } from "../../model/service/alerts.ts";
+import { listQuiet, termsOf } from "../../model/alerts/quiet.ts";
+import type { Quiet } from "../../model/service/alerts.ts";
 import { submitTo, useAction } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { talliesOf } from "../fleet-query.ts";
 import { timeText } from "../format.ts";
+import { usePolled } from "../polled.ts";
 import { useRefusal } from "../refusal.ts";
 import { boxesOf } from "../site-words.ts";
 import { store, useStore } from "../store.ts";
 import { durationMsOf, durationText } from "../time-range.ts";
-import { titleOf } from "../triage.ts";
 import { Choice, DeviceField, Failure, Input } from "./fields.tsx";
 
 export const DURATIONS = ["15m", "1h", "2h", "4h", "8h", "24h", "3d", "7d"].map(
   (one) => [one, durationText(one)] as const,
 );
 
-export function endSilence({ id }: Silence): Promise<void> {
+export function unshelve(id: string): Promise<void> {
   return store.changeAlerts(`api/silences/${encodeURIComponent(id)}`, { method: "DELETE" });
 }
 
-/** With `device`, only that device's. */
-export function Silences({
+/** With `device`, it lists only what names that device. */
+export function QuietList({
   device,
   sites = [],
 }: {
@@ -29,50 +30,68 @@ export function Silences({
   readonly sites?: readonly string[];
 }) {
   const { model } = useStore();
-  const refusal = useRefusal();
-  const { run, failure } = useAction();
-  const silences = model.silences.filter(({ match }) => device === undefined || match.device === device);
+  const { alerts, silences, devices } = model;
+  const quiet = listQuiet({ alerts, silences, devices: [...devices.values()], everything: everything() });
   return (
-    <section class="panel" aria-labelledby="silences">
-      <h2 id="silences">Silences and maintenance</h2>
-      <p class="quiet">During a silence or maintenance, alerts still appear here, but nobody is notified.</p>
+    <section class="panel" aria-labelledby="quiet">
+      <h2 id="quiet">What is quiet</h2>
+      <p class="quiet">Nobody is notified of what is acknowledged, shelved or out of service.</p>
       <ul class="silences">
-        {silences.map((one) => (
-          <li key={one.id}>
-            <span class="pill plain">{one.fromMs > nowMs() ? `planned ${one.kind}` : one.kind}</span>
-            <span class="grow">
-              <strong>{matchText(one.match)}</strong> {one.comment}{" "}
-              <small>
-                {timeText(one.fromMs, nowMs())} to {timeText(one.untilMs, nowMs())}, by {one.by}
-              </small>
-            </span>
-            <button
-              type="button"
-              aria-label={`End ${one.kind} of ${matchText(one.match)}`}
-              disabled={refusal !== undefined}
-              onClick={() => run(() => endSilence(one))}
-            >
-              End
-            </button>
-          </li>
-        ))}
+        {quiet
+          .filter(({ match }) => device === undefined || match.device === device)
+          .map((one) => (
+            <Entry key={one.silence ?? `${one.way} ${one.what} ${one.comment}`} quiet={one} />
+          ))}
+        {/* A fleet server would have to ask the site, which may be silent or of an older version. */}
+        {device === undefined && (store.fleet?.isAllSites ?? true) && <SettingEntries />}
       </ul>
-      <Failure text={failure} />
       <Plan sites={sites} device={device} />
     </section>
   );
 }
 
-const everything = (): string => (store.fleet?.isAllSites ? "all sites" : "the whole site");
-
-function matchText({ alert, ...others }: AlertMatch): string {
-  const known = store.model.alerts.find(({ id }) => id === alert);
-  const parts = [
-    known === undefined ? alert : titleOf(known),
-    ...Object.entries(others).map((one) => one.join(" ")),
-  ];
-  return parts.filter(Boolean).join(", ") || everything();
+/** Only the server knows the entries of the settings that have no times. */
+function SettingEntries() {
+  const [answer] = usePolled<{ quiet: readonly Quiet[] }>("api/alerts/quiet");
+  const entries = answer?.quiet.filter(
+    ({ setting, untilMs }) => setting !== undefined && untilMs === undefined,
+  );
+  return (
+    <>
+      {entries?.map((one) => (
+        <Entry key={`${one.what} ${one.until}`} quiet={one} />
+      ))}
+    </>
+  );
 }
+
+function Entry({ quiet }: { readonly quiet: Quiet }) {
+  const refusal = useRefusal();
+  const { run, failure } = useAction();
+  const { way, what, comment, fromMs = 0, silence } = quiet;
+  return (
+    <li>
+      <span class="pill plain">{fromMs > nowMs() ? "planned" : way}</span>
+      <span class="grow">
+        <strong>{what}</strong> {comment}{" "}
+        <small>{termsOf(quiet, nowMs(), (timeMs) => timeText(timeMs, nowMs()))}</small>
+      </span>
+      {silence !== undefined && (
+        <button
+          type="button"
+          aria-label={`Unshelve ${what}`}
+          disabled={refusal !== undefined}
+          onClick={() => run(() => unshelve(silence))}
+        >
+          Unshelve
+        </button>
+      )}
+      <Failure text={failure} />
+    </li>
+  );
+}
+
+const everything = (): string => (store.fleet?.isAllSites ? "all sites" : "the whole site");
 
 function scopesOf(site: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const { model } = store;
@@ -109,7 +128,7 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
     <form class="filters" onSubmit={submitTo(() => run(plan))}>
       {scopes !== undefined && (
         <Choice
-          label="Work on"
+          label="Alerts of"
           value={scope}
           options={["device", ...scopes.keys(), ["", everything()]]}
           onChange={(one) => set({ scope: one, name: scopes.get(one)?.[0] ?? "" })}
@@ -141,7 +160,7 @@ function Plan({ device, sites }: { readonly device: string | undefined; readonly
         onInput={(event) => set({ comment: event.currentTarget.value })}
       />
       <button type="submit" disabled={refusal !== undefined}>
-        {start === "" ? "Start" : "Plan"} maintenance
+        Shelve {start === "" ? "now" : "then"}
       </button>
       {refusal !== undefined && <p class="refusal">{refusal}</p>}
       <Failure text={failure} />
