@@ -148,7 +148,7 @@ test("after a long outage, a slow device gets its time for the next reading", as
   await send("h/1", 50);
   site.inject("power cut", { for: "2h" });
   await simulation.pass("135m");
-  expect(told()).toEqual([]);
+  expect(told()).toEqual(["firing GATEWAY_ABSENT "]);
 });
 
 test("a start in 1970 does not withdraw the alert of a rule with a window", async () => {

@@ -19,7 +19,7 @@ import type {
 import { type Query, storableJson } from "../database.ts";
 import { IS_ALLOWED, msOf, RANK, type Sites } from "../queries.ts";
 import { FLEET_CODES, type FleetAlert } from "../types.ts";
-import { BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
+import { acknowledgementOf, BOUNDED_ALERT, GROUP, understood } from "./conditions.ts";
 import { splitId } from "./notifications.ts";
 import { readRecords, writeRecords } from "./records.ts";
 
@@ -57,16 +57,16 @@ export async function listAlerts(query: Query, sites: Sites, endedMax = 0): Prom
       acknowledged === null ||
       history.some(({ step, timeMs }) => step === "acknowledged" && timeMs === acknowledged.timeMs);
     const isOurs = alert.clearedMs === undefined && alert.silence === undefined;
+    // A site that has gone silent never says that its acknowledgement has run out.
+    const answers = [acknowledged, acknowledgementOf(alert)].flatMap((one) => one ?? []);
+    const isAcknowledged = answers.some(({ timeMs }) => !hasRunOut(history, timeMs));
+    const { acknowledgedUntilMs: _, ...others } = alert;
     return {
-      ...alert,
+      ...others,
       site,
       history: isNoted ? history : [...history, { step: "acknowledged", ...acknowledged }],
-      ...(isOurs &&
-        acknowledged &&
-        !hasRunOut(history, acknowledged.timeMs) && {
-          state: "acknowledged",
-          ...(isNoted && acknowledgedUntilMs && { acknowledgedUntilMs }),
-        }),
+      ...(isOurs && answers.length > 0 && { state: isAcknowledged ? "acknowledged" : "raised" }),
+      ...(isOurs && isAcknowledged && isNoted && acknowledgedUntilMs && { acknowledgedUntilMs }),
       ...(isOurs && silence && state && { silence, state }),
     };
   });

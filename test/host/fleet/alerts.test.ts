@@ -85,6 +85,35 @@ test("alerts are routed by site and tag, silenced, acknowledged and escalated, a
   await poll(all).toEqual([[north, south, west, over], [north], [south, over], [south, over]]);
 });
 
+test("a short gap wakes nobody, and an acknowledgement runs out although its site says nothing more", async () => {
+  await using hook = await startHook();
+  const receivers = [hook.receiver("phone", { repeatMinutes: 30 })];
+  await using fleet = await startFleet(
+    { database: await postgres.create(), alerts: { receivers } },
+    { clock },
+  );
+  const updates = () => hook.received.map(({ alert, update = "first" }) => `${alert.id} ${update}`);
+  const stateOf = async (id: string) =>
+    (await fleet.ask("/api/alerts")).alerts.find((one: { id: string }) => one.id === id).state;
+  const blind = leak("probe", { code: "MODBUS_SILENT", blindRules: ["Low oxygen"] });
+  await fleet.deliver("north", [health(), blind, leak("a")]);
+  await poll(updates).toEqual(["a first"]);
+  await fleet.deliver("north", [{ ...blind, alert: { ...blind.alert, clearedMs: 60_000 } }]);
+  const history = [{ step: "acknowledged", by: "ana", timeMs: 5 }];
+  await fleet.deliver("north", [leak("a", { state: "acknowledged", history })]);
+  await poll(() => fleet.ask("/api/alerts/quiet")).toMatchObject({ quiet: [{ by: "the site" }] });
+  aheadMs += 61 * 60_000;
+  await poll(updates).toEqual(["a first", "a reminder"]);
+  expect(await stateOf("north/a")).toBe("raised");
+  await fleet.ask("POST /api/alerts/acknowledge", { id: "north/a", forMs: 600_000 });
+  await poll(() => fleet.ask("/api/alerts/quiet")).toMatchObject({
+    quiet: [{ untilMs: expect.any(Number) }],
+  });
+  aheadMs += 11 * 60_000;
+  await poll(updates).toEqual(["a first", "a reminder", "a reminder"]);
+  expect(await stateOf("north/a")).toBe("raised");
+});
+
 test("an instance that stops during a renewal leaves no lease behind", async () => {
   const database = await openPostgres(await postgres.create());
   onTestFinished(() => database.close());
@@ -216,7 +245,9 @@ test("an outage that silences 200 sites is one alert, and only a site that stays
   const report = (names: string[]) =>
     writeMessages(
       query,
-      names.map((site) => sortMessages(site, [health()])),
+      names.map((site) =>
+        sortMessages(site, [health({ watchedSeverity: site === "s0" ? "critical" : "info" })]),
+      ),
     );
   const pass = async (
     seconds: number,
@@ -243,6 +274,9 @@ test("an outage that silences 200 sites is one alert, and only a site that stays
   expect(await pass(400, [])).toEqual(["/fleet SITES_SILENT"]);
   expect(await pass(60, sites.slice(50))).toEqual([]);
   expect(await pass(160, sites.slice(1))).toEqual(["s0/fleet SITE_SILENT"]);
+  expect(await query("select alert->>'severity' as severity from fleet.alerts where site = 's0'")).toEqual([
+    { severity: "critical" },
+  ]);
   await retireSite(query, "s0");
   expect([await pass(20, []), (await report(["s0"])).accepted.size]).toEqual([[], 0]);
   expect(await query("select from fleet.alerts")).toHaveLength(4);

@@ -2,7 +2,6 @@
 
 import type { FirmwareView } from "../../../host/exports/gateway.ts";
 import type { SiteBoard, SiteDevice, SiteNode } from "../../../host/exports/testing.ts";
-import type { Fact } from "./ledger.ts";
 import type { Site } from "./site.ts";
 import { DAY, HOUR, MINUTE } from "./time.ts";
 
@@ -12,9 +11,19 @@ export type Events = Readonly<Record<string, (site: Site) => Promise<unknown>>>;
 export const CONSEQUENCES = ["AUTOMATION_FAILED", "VALUE_UNKNOWN"];
 const CLOCK_ALERTS = ["CLOCK_SET", "CLOCK_OFF", "CLOCK_DRIFT", "AUTOMATION_FAILED"];
 
-function outage(site: Site, what: string): Fact {
-  const duty = { codes: ["SITE_SILENT"], withinMs: 6 * MINUTE, to: site.everybody.slice(1) };
-  return { site: site.name, what, blinds: site.everybody, allows: CONSEQUENCES, duty };
+/** A site reports an absence of five minutes when it is back, and measures it to a minute. */
+async function outage(
+  site: Site,
+  what: string,
+  forMs: number,
+  set: (isSo: boolean) => unknown,
+): Promise<void> {
+  const { name, life, everybody } = site;
+  const duty = { codes: ["SITE_SILENT"], withinMs: 6 * MINUTE, to: everybody.slice(1) };
+  await life.during({ site: name, what, blinds: everybody, allows: CONSEQUENCES, duty }, forMs, set);
+  // It may have to learn the time first, and repeats the report for an hour.
+  if (forMs >= 3 * MINUTE)
+    life.ledger.begin({ site: name, what: "is back", allows: ["GATEWAY_ABSENT"], lagMs: 100 * MINUTE })();
 }
 
 /** Takes a device's power or network away. `repair` runs just before it returns. */
@@ -91,7 +100,7 @@ function loseNode(site: Site, what: string, forMs: number, fault: "power cut" | 
   const set = site.fault(fault, { at: node });
   return site.nodes.length > 1
     ? withoutNode(site, `${node.name} ${what}`, forMs, set)
-    : site.life.during(outage(site, what), forMs, set);
+    : outage(site, what, forMs, set);
 }
 
 /** The other nodes carry on, so only the two handovers excuse a delay. */
@@ -124,14 +133,13 @@ function wrongClock(site: Site, nodes: readonly SiteNode[], offMs: number, hides
 }
 
 export const DISTURBANCES: Events = {
-  "power cut": (site) =>
-    site.life.during(outage(site, "has no power"), site.life.minutes(1, 120), site.fault("power cut")),
+  "power cut": (site) => outage(site, "has no power", site.life.minutes(1, 120), site.fault("power cut")),
   "start with a wrong clock": async (site) => {
     const { life } = site;
     const forMs = life.minutes(2, 60);
     const cutPower = site.fault("power cut");
     let corrected: Promise<void> | undefined;
-    await life.during(outage(site, "has no power"), forMs, (isSo) => {
+    await outage(site, "has no power", forMs, (isSo) => {
       // A machine without a clock chip starts in 1970, or at the time that it last saved.
       if (!isSo) corrected = wrongClock(site, site.nodes, life.pick([MINUTE - life.nowMs, -forMs]), true);
       cutPower(isSo);

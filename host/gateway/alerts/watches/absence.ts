@@ -120,13 +120,16 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
   };
 
   const end = (nowMs: number): void => {
-    for (const [key, { code, group }] of findings.conditions.all()) {
+    for (const [key, { code, group, foundMs }] of findings.conditions.all()) {
       if (code !== CODE) continue;
       shownMs.set(key, shownMs.get(key) ?? nowMs);
       const isAnswered = [...records.all("alerts").values()].some(
         (alert) => alert.group === group && isOpen(alert) && alert.state === "acknowledged",
       );
-      if (!isAnswered && nowMs - (shownMs.get(key) ?? nowMs) < SHOWN_MS) continue;
+      // A restart or a failover does not begin the hour again, but leaves the time to send the alert.
+      const seenMs = nowMs - (shownMs.get(key) ?? nowMs);
+      const ageMs = Math.max(seenMs, seenMs < SHORT_MS ? 0 : clock.wallMs() - foundMs);
+      if (!isAnswered && ageMs < SHOWN_MS) continue;
       findings.clear(key);
       shownMs.delete(key);
     }

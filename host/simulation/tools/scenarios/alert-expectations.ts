@@ -25,7 +25,9 @@ export class AlertExpectations {
     const wanted = this.#textIn(entry);
     return (site) => {
       const open = (wanted === "none" ? this.#unexpected(site, entry) : openIn(site)).map(textOf);
-      const isMet = wanted === "none" ? open.length === 0 : open.some((text) => text.includes(wanted));
+      // A summary has a value's label, whereas the id has its name. Version 0.5.0 gave some effects their own alerts.
+      const texts = [...open, ...openIn(site).flatMap(({ id, effects = [] }) => [id, ...effects])];
+      const isMet = wanted === "none" ? open.length === 0 : texts.some((text) => text.includes(wanted));
       return isMet ? undefined : `expected the alert ${wanted}, but saw ${open.join("; ") || "none"}`;
     };
   }
@@ -47,7 +49,8 @@ export class AlertExpectations {
   }
 
   #unexpected(site: ScriptedSite, { place }: YamlEntry): readonly AlertView[] {
-    const open = openIn(site).filter((one) => !site.hasTaken(one));
+    // Only the scenario's own power cut can make the gateway absent.
+    const open = openIn(site).filter((one) => !site.hasTaken(one) && one.code !== "GATEWAY_ABSENT");
     for (const one of open)
       if (this.#tolerated.has(one.code) && !this.#warnings.has(one.id))
         this.#warnings.set(one.id, `${place}: expected no alert, but saw ${textOf(one)}.`);

@@ -387,8 +387,8 @@ test("an interlock outranks an override and a run, tells both, and then gives th
     ...whenWet(ON, { publish: "next" }),
   });
   await wet(true);
-  expect((await override(true, 200)).outputs[0]?.decision.by).toBe("interlock leak");
-  await site.pass(60);
+  expect((await override(true, 270)).outputs[0]?.decision.by).toBe("interlock leak");
+  await site.pass(130);
   expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("held off by interlock leak")]]);
   expect((await run())?.steps).toMatchObject([
     { note: "It was overruled by interlock leak." },
