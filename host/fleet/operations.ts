@@ -81,10 +81,10 @@ function report(
 const ACROSS_SITES: Handlers = {
   report,
   alerts: async (_input, { query, sites }) => (await listAlerts(query, sites, ENDED_MAX.fleet)).map(withSite),
-  "alert/acknowledge": async ({ id, ...given }, { query, sites, by, passOn }) => {
-    const alert = await acknowledge(query, sites, id, { ...given, by });
+  "alert/acknowledge": async ({ id, comment = "", forMs }, { query, sites, by, passOn }) => {
+    const alert = await acknowledge(query, sites, id, { by, comment, forMs });
     // This also ends the site's own escalation, if the site can be asked.
-    if (!isOurs(alert.id)) passOn(alert.site, { ...given, id: alert.id }).catch(() => undefined);
+    if (!isOurs(alert.id)) passOn(alert.site, { id: alert.id, comment, forMs }).catch(() => undefined);
     return withSite(alert);
   },
   "alerts/quiet": async (_input, { query, sites, silences, settings }) =>
@@ -127,10 +127,10 @@ const AT_SITE: Handlers = {
   history: (input, { history, site }) => readHistory(history, site, input),
   alerts: async (_input, { query, sites }) =>
     (await listAlerts(query, sites, ENDED_MAX.site)).filter(({ site }) => site !== ""),
-  "alert/acknowledge": ({ id, ...given }, { query, site, by, passOn }) =>
+  "alert/acknowledge": ({ id, comment = "", forMs }, { query, site, by, passOn }) =>
     isOurs(id)
-      ? acknowledge(query, [site], `${site}/${id}`, { ...given, by })
-      : passOn(site, { ...given, id }),
+      ? acknowledge(query, [site], `${site}/${id}`, { by, comment, forMs })
+      : passOn(site, { id, comment, forMs }),
   "silence/add": (input, { silences, site, by, passOn }) =>
     isOurs(input.match.alert)
       ? silences.add({

@@ -90,6 +90,7 @@ export function conditionsOf(
     rule,
     notice,
     blindRules,
+    effects,
     raisedMs,
     sinceMs = raisedMs,
     endedMs,
@@ -114,6 +115,7 @@ export function conditionsOf(
       ...(suspect && { suspect }),
       ...(rule && { rule }),
       ...(notice && { notice }),
+      ...(effects && { siteEffects: effects }),
       // As at the site, a short gap wakes nobody.
       ...(blindRules && { blindRules, ownSeverity: "warning" }),
       message,

@@ -18,6 +18,7 @@ import { type Sources, VIRTUAL_APP } from "../control/expressions/sources.ts";
 import { keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
+import { isInside } from "../data/state/places.ts";
 import { hazardOf } from "./rules/built-in-checks.ts";
 
 /** A condition names at most so many rules, the most severe first. */
@@ -55,7 +56,11 @@ export class Blindness {
     const condition = { ...marked, severity: ownSeverity ?? marked.severity };
     const blind = OF_RULE.test(condition.id)
       ? this.#rulesNamedBy(condition)
-      : this.#readersOf(this.#hiddenBy(condition));
+      : this.#readersOf(
+          condition.code === "GATEWAY_ABSENT"
+            ? this.#devices()
+            : this.#withComputed(this.#hiddenBy(condition)),
+        );
     if (blind.length === 0) return condition;
     const severity = worstOf([condition, ...blind]);
     const names = [...blind.filter((one) => one.severity === severity), ...blind].map(({ name }) => name);
@@ -69,7 +74,7 @@ export class Blindness {
 
   /** Returns how severe it is if nobody watches the site at all. */
   severityOfSite(): Severity {
-    return worstOf(this.#readersOf(this.#devices(() => true)));
+    return worstOf(this.#readersOf(this.#devices()));
   }
 
   /** Returns whether the condition is about a value that this reader, such as "interlock leak", reads. */
@@ -78,7 +83,7 @@ export class Blindness {
     if (breach === undefined || row === undefined) return blindRules?.includes(reader) ?? false;
     const key = keyOfName(id.slice(`${group} ${device} `.length));
     const about = { row, key: findSeries(row, key) && key };
-    return this.#readersOf([about]).some(({ name }) => name === reader);
+    return this.#readersOf(this.#withComputed([about])).some(({ name }) => name === reader);
   }
 
   #rulesNamedBy({ id, device = "" }: Condition): readonly Reader[] {
@@ -93,7 +98,6 @@ export class Blindness {
   #hiddenBy({ id, code, group, device = "", sinceMs, explains = [] }: Condition): readonly Hidden[] {
     const { host } = this.#sources;
     const isOurs = (row: DeviceRow): boolean => host.ownership.serves(row.id);
-    if (code === "GATEWAY_ABSENT") return this.#devices(() => true);
     // Where the nodes copy their logs, another one stores the readings.
     if (id === "disk-full") return host.copies ? [] : this.#devices(isOurs);
     if (id === "broker")
@@ -114,17 +118,16 @@ export class Blindness {
     return code === "VALUE_UNKNOWN" ? explains.map((cause) => ({ row, key: cause.split(" ")[2] })) : [];
   }
 
-  #devices(isMeant: (row: DeviceRow) => boolean): readonly Hidden[] {
+  #devices(isMeant = (_row: DeviceRow): boolean => true): readonly Hidden[] {
     const rows = [...this.#sources.host.projection.rows.values()];
     return rows
       .filter((row) => !row.isRemoved && !row.isOutOfService && isMeant(row))
       .map((row) => ({ row }));
   }
 
-  #readersOf(direct: readonly Hidden[]): readonly Reader[] {
-    if (direct.length === 0) return [];
+  #readersOf(hidden: readonly Hidden[]): readonly Reader[] {
+    if (hidden.length === 0) return [];
     const { rules, control = {} } = this.#settings();
-    const hidden = this.#withComputed(direct);
     const reads = (entry: DeviceMatch, ...texts: (string | undefined)[]): boolean =>
       texts.some(
         (text) => text && hidden.some((one) => this.#ownersOf(entry, compile(text, "truth"), one).length > 0),
@@ -149,7 +152,9 @@ export class Blindness {
     return [...Object.keys(row.reported.entries), ...declared].flatMap((name) => {
       const code = hazardOf(this.#sources.host.meanings.ofState(row, name));
       if (code === undefined || (key ?? keyOfName(name)) !== keyOfName(name)) return [];
-      const isOff = this.#settings().ignore.some((one) => matches(one, { ...subjectOf(row), code }));
+      const isOff = this.#settings().ignore.some(
+        (one) => !one.unless && matches(one, { ...subjectOf(row), code }),
+      );
       return isOff ? [] : [{ name: code.toLowerCase().replace("_", " "), severity: "critical" } as const];
     });
   }
@@ -185,10 +190,11 @@ export class Blindness {
       if (key === "" || !isMeant || !hides(hidden, key) || guardedIn(root, inputs).includes(input.text))
         return [];
       if (isOwn(input)) return row.id;
-      const isRelated = (own: string): boolean =>
-        tag === undefined ||
-        relation === undefined ||
-        this.#sources.membersOf(tag, relation, own).includes(row.id);
+      const isRelated = (id: string): boolean => {
+        const own = this.#sources.host.row(id);
+        if (relation === undefined || own === undefined) return relation === undefined;
+        return relation === "inside" ? isInside(row, own) : isInside(own, row);
+      };
       return this.#sources.devicesOf(entry).filter(isRelated);
     });
   }

@@ -120,6 +120,8 @@ export class Findings {
     this.#looks += 1;
     for (const [at, [key, known]] of all.entries()) {
       const { id, device } = known;
+      // Without log replication, a node that has taken a silent device over knows nothing about it.
+      if (device !== undefined && this.#host.row(device) === undefined) continue;
       const isOurs =
         key !== id ? key === this.own(id) : device ? ownership.serves(device) : ownership.isSpokesman;
       const marked = isOurs && (at + this.#looks) % turns === 0 ? this.#blindness?.mark(known) : undefined;

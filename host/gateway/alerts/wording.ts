@@ -31,6 +31,10 @@ export function describe({
   const place = commonPlace(members);
   const values = members.flatMap((one) => one.values?.slice(0, devices.length > 1 ? 1 : undefined) ?? []);
   const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
+  const listed = [
+    ...byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)),
+    ...(worst.siteEffects ?? []),
+  ];
   const blinding = [...present, ...effects].filter((one) => one.blindRules);
   const blindRules = [...new Set(blinding.flatMap((one) => one.blindRules ?? []))].slice(0, BLIND_RULES_MAX);
   const message = devices.length > 1 ? undefined : worst.message;
@@ -48,7 +52,7 @@ export function describe({
     ...(gateways.length > 0 && { gateways }),
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
     ...(blindRules.length > 0 && { blindRules }),
-    ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
+    ...(listed.length > 0 && { effects: listed }),
   };
 }
 

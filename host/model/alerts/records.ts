@@ -55,13 +55,15 @@ export interface Condition {
   readonly gateway?: string;
   /** At a fleet server: the site that has worded it, or "" if it concerns all sites. */
   readonly site?: string;
+  /** At a fleet server: the effects that its site has listed. */
+  readonly siteEffects?: readonly string[];
   readonly values?: readonly LastValue[];
   /** While a condition stands whose key or `explains` is among these, this one is only its effect. */
   readonly follows?: readonly string[];
   readonly explains?: readonly string[];
   /** What a rule has found. Late data may move its start, whereas `sinceMs` above stays. */
   readonly breach?: Breach;
-  /** The version of the check that found the breach. */
+  /** The version of the check that found it. A finding with another version replaces the condition at once. */
   readonly version?: string;
 }
 

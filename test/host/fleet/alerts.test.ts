@@ -96,8 +96,9 @@ test("a short gap wakes nobody, and an acknowledgement runs out although its sit
   const stateOf = async (id: string) =>
     (await fleet.ask("/api/alerts")).alerts.find((one: { id: string }) => one.id === id).state;
   const blind = leak("probe", { code: "MODBUS_SILENT", blindRules: ["Low oxygen"] });
-  await fleet.deliver("north", [health(), blind, leak("a")]);
+  await fleet.deliver("north", [health(), blind, leak("a", { effects: ["The pump is off"] })]);
   await poll(updates).toEqual(["a first"]);
+  expect(hook.received[0]?.alert.effects).toEqual(["The pump is off"]);
   await fleet.deliver("north", [{ ...blind, alert: { ...blind.alert, clearedMs: 60_000 } }]);
   const history = [{ step: "acknowledged", by: "ana", timeMs: 5 }];
   await fleet.deliver("north", [leak("a", { state: "acknowledged", history })]);

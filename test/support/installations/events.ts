@@ -11,6 +11,11 @@ export type Events = Readonly<Record<string, (site: Site) => Promise<unknown>>>;
 export const CONSEQUENCES = ["AUTOMATION_FAILED", "VALUE_UNKNOWN"];
 const CLOCK_ALERTS = ["CLOCK_SET", "CLOCK_OFF", "CLOCK_DRIFT", "AUTOMATION_FAILED"];
 
+function silence(site: Site, what: string): Fact {
+  const duty = { codes: ["SITE_SILENT"], withinMs: 6 * MINUTE, to: site.everybody.slice(1) };
+  return { site: site.name, what, blinds: site.everybody, allows: CONSEQUENCES, duty };
+}
+
 /** A site reports an absence of five minutes when it is back, and measures it to a minute. */
 async function outage(
   site: Site,
@@ -18,9 +23,8 @@ async function outage(
   forMs: number,
   set: (isSo: boolean) => unknown,
 ): Promise<void> {
-  const { name, life, everybody } = site;
-  const duty = { codes: ["SITE_SILENT"], withinMs: 6 * MINUTE, to: everybody.slice(1) };
-  await life.during({ site: name, what, blinds: everybody, allows: CONSEQUENCES, duty }, forMs, set);
+  const { name, life } = site;
+  await life.during(silence(site, what), forMs, set);
   // It may have to learn the time first, and repeats the report for an hour.
   if (forMs >= 3 * MINUTE)
     life.ledger.begin({ site: name, what: "is back", allows: ["GATEWAY_ABSENT"], lagMs: 100 * MINUTE })();
@@ -170,6 +174,10 @@ export const DISTURBANCES: Events = {
 };
 
 export function cutUplink(site: Site): Promise<void> {
-  const fact = { ...outage(site, "has no uplink"), blinds: ["office"], allows: ["FORWARD_BLOCKED"] } as const;
+  const fact = {
+    ...silence(site, "has no uplink"),
+    blinds: ["office"],
+    allows: ["FORWARD_BLOCKED"],
+  } as const;
   return site.life.during(fact, site.life.minutes(60, 300), site.fault("uplink outage"));
 }

@@ -8,7 +8,6 @@ import { reportError } from "../../../model/ports.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
 import { CATCH_UP_MS, reportLagOf } from "../../control/expressions/report-lag.ts";
 import { sampleOf } from "../../control/expressions/stored-samples.ts";
-import { isLogFull } from "../../control/reserve.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { LATE_PERIOD_MS } from "../../data/state/late-data.ts";
@@ -129,7 +128,7 @@ class RulesWatch implements Watch {
     this.#ages.save(alerting.leads);
     const nowMs = host.clock.monotonicMs();
     this.#followClock();
-    if (isLogFull(host)) this.#takeUnstored();
+    if (host.monitor.isRaised("disk-full")) this.#takeUnstored();
     const judged = new Set<Device>();
     for (const series of nowMs < this.#pausedUntilMs ? [] : this.#active) {
       const device = this.#devices.get(series.row.id);

@@ -77,8 +77,9 @@ function* problemsOf(
       summary: `${subject} should be ${word}`,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
-      // A thermostat whose relay is dead would otherwise raise an alert at each of its switches.
-      ...(winner.rank === "condition" && { follows: [`silent ${row.id}`] }),
+      // A thermostat whose relay is dead would otherwise raise an alert at each of its switches. Without the
+      // version, the condition would not be written again when an interlock takes the output over.
+      ...(winner.rank === "condition" && { follows: [`silent ${row.id}`], version: "followed" }),
       isDue:
         now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
     };
