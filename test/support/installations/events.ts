@@ -2,6 +2,7 @@
 
 import type { FirmwareView } from "../../../host/exports/gateway.ts";
 import type { SiteBoard, SiteDevice, SiteNode } from "../../../host/exports/testing.ts";
+import type { Fact } from "./ledger.ts";
 import type { Site } from "./site.ts";
 import { DAY, HOUR, MINUTE } from "./time.ts";
 
