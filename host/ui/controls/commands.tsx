@@ -1,6 +1,6 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { CommandView } from "../../model/service/commands.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../model/service/devices.ts";
 import { nowMs } from "../clock.ts";
@@ -9,7 +9,8 @@ import { agoText, numberText, parseArguments, wordsOf } from "../format.ts";
 import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
 import { useRefusal } from "../refusal.ts";
-import { ApiError, ask, useStore } from "../store.ts";
+import { ApiError, useStore } from "../store.ts";
+import { isStillOpen, type Job, jobFor, runToEnd, useEarlierCommands } from "./command-job.ts";
 
 const UNDECLARED: Schema = { properties: { pairs: { type: "string", title: "Arguments, as name=value" } } };
 
@@ -43,6 +44,10 @@ export function Commands({
   const refusal = useRefusal();
   const [name, setName] = useState<string>();
   const [status, setStatus] = useState("");
+  const [waitedFor, setWaitedFor] = useState<string>();
+  /** A command whose end this page has not heard. Running the same again continues it. */
+  const open = useRef<Job>();
+  useEarlierCommands(device.id, name !== undefined);
   const running = model.commands
     .get(device.id)
     ?.filter(({ state, percent }) => state === "sent" && percent !== undefined);
@@ -50,21 +55,26 @@ export function Commands({
   const run = async (values: Values): Promise<void> => {
     const parsed = takes.length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
     if ("wrong" in parsed) return setStatus(`"${parsed.wrong}" is not name=value, for example seconds=5.`);
+    const job = jobFor({ name, args: parsed.args }, open.current);
+    open.current = job;
     try {
+      setWaitedFor(name);
       setStatus(`${name}: waiting for the device …`);
-      const view = await ask<CommandView>(`api/devices/${device.id}/commands`, {
-        method: "POST",
-        body: { name, args: parsed.args },
-      });
-      setName(undefined);
+      const view = await runToEnd(device.id, job);
+      open.current = undefined;
+      setName((shown) => (shown === name ? undefined : shown));
       const result = view.result === undefined ? "" : ` with ${view.result}`;
       setStatus(
         `${name} was acknowledged${result} after ${Math.round((view.endedMs ?? view.sentMs) - view.sentMs)} ms.`,
       );
     } catch (error) {
+      if (!isStillOpen(error)) open.current = undefined;
       setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
     }
+    setWaitedFor(undefined);
   };
+  // Somebody else has started this command, or this page before it was loaded again.
+  const isRunning = waitedFor !== name && running?.some((command) => command.name === name);
   if (names.length === 0) return null;
   return (
     <fieldset class="commands" aria-label="Commands">
@@ -88,10 +98,11 @@ export function Commands({
             label={`Run ${name}`}
             schema={schemaOf(takes)}
             main={() => takes.map((one) => one.name)}
-            actions={{ Run: run }}
+            actions={{ [isRunning ? "Run a second time" : "Run"]: run }}
             onCancel={() => setName(undefined)}
             isDisabled={refusal !== undefined}
           />
+          {isRunning && <p class="refusal">This command is still running.</p>}
           {refusal !== undefined && <p class="refusal">{refusal}</p>}
         </div>
       )}
@@ -109,6 +120,7 @@ export function Commands({
 
 export function PastCommands({ id }: { readonly id: string }) {
   const past = useStore().model.commands.get(id) ?? [];
+  useEarlierCommands(id, true);
   if (past.length === 0) return null;
   return (
     <section class="panel" aria-labelledby="commands">

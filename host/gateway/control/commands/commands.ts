@@ -11,6 +11,8 @@
  *   asked ──► device away: waits ──► sent to boot 7, repeated ──► answered
  *                                         │        └── time is up: COMMAND_TIMEOUT
  *                                         └── boot 8 says hello: COMMAND_OUTCOME_UNKNOWN
+ *
+ * A command that has reported progress is a job. Its caller's timeout ends only the caller's wait.
  */
 import { errorCodeOf, type TardigradeError } from "../../../../protocols/error.ts";
 import type {
@@ -80,8 +82,9 @@ interface Outstanding {
   readonly sentMs: number;
   /** By the clock that is never set. */
   readonly endsMs: number;
-  readonly resolve: (view: CommandView) => void;
-  readonly reject: (error: TardigradeError) => void;
+  /** These belong to its latest caller. */
+  resolve: (view: CommandView) => void;
+  reject: (error: TardigradeError) => void;
   /** The boot that may have begun it. */
   sent: SentTo | undefined;
   /** When the first copy left, by the same clock; long ago for that of an earlier try. */
@@ -138,6 +141,12 @@ export class Commands {
     isRepeated = false,
   ): Promise<CommandView> {
     const waiting = this.#outstanding.get(device) ?? new Map<number, Outstanding>();
+    const timeoutMs = Math.min(Math.max(request.timeoutMs ?? TIMEOUT_MS, 1), TIMEOUT_MS_MAX);
+    const job = isRepeated ? waiting.get(asked.id) : undefined;
+    if (job !== undefined) {
+      this.#endWaitIn(job, timeoutMs);
+      return new Promise((resolve, reject) => Object.assign(job, { resolve, reject }));
+    }
     if (waiting.size >= OUTSTANDING_MAX) {
       throw problem(
         "QUEUE_FULL",
@@ -145,7 +154,6 @@ export class Commands {
         `${device} already has ${waiting.size} unanswered commands; wait for one to finish.`,
       );
     }
-    const timeoutMs = Math.min(Math.max(request.timeoutMs ?? TIMEOUT_MS, 1), TIMEOUT_MS_MAX);
     const { appender, clock } = this.#options;
     const { idempotencyKey: key } = request;
     // A repetition is answered from memory, so it decides nothing.
@@ -165,8 +173,9 @@ export class Commands {
         leftMs: sent === undefined ? undefined : Number.NEGATIVE_INFINITY,
         isCorrected: false,
         stopResend: () => {},
-        stopTimeout: clock.alarm(timeoutMs, () => this.#timedOut(device, command.id, timeoutMs)),
+        stopTimeout: () => {},
       };
+      this.#endWaitIn(outstanding, timeoutMs);
       waiting.set(command.id, outstanding);
       this.#outstanding.set(device, waiting);
       // The caller has stored the id of a ticket already.
@@ -346,11 +355,19 @@ export class Commands {
     this.#log(() => this.#keys.keep({ ...command, answer }));
   }
 
-  #timedOut(device: string, id: number, timeoutMs: number): void {
-    const outstanding = this.#take(device, id);
-    if (outstanding === undefined) return;
-    const message = timeoutText({ ...outstanding, wasSent: outstanding.sent !== undefined }, timeoutMs);
-    this.#noAnswer(outstanding, "COMMAND_TIMEOUT", message);
+  /** A job is followed for TIMEOUT_MS_MAX after its last caller has stopped waiting. */
+  #endWaitIn(outstanding: Outstanding, timeoutMs: number, hasCaller = true): void {
+    outstanding.stopTimeout();
+    outstanding.stopTimeout = this.#options.clock.alarm(timeoutMs, () => {
+      const { device, command, percent, sent } = outstanding;
+      const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
+      if (percent !== undefined && hasCaller) {
+        outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id }));
+        return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
+      }
+      this.#drop(outstanding);
+      this.#noAnswer(outstanding, "COMMAND_TIMEOUT", message);
+    });
   }
 
   #unknown(outstanding: Outstanding, what: string, reason?: string): void {
@@ -410,11 +427,6 @@ export class Commands {
       sentMs,
       ...(percent !== undefined && { percent }),
     };
-  }
-
-  #take(device: string, id: number): Outstanding | undefined {
-    const outstanding = this.#outstanding.get(device)?.get(id);
-    return outstanding === undefined ? undefined : this.#drop(outstanding);
   }
 
   #drop(outstanding: Outstanding): Outstanding | undefined {

@@ -38,12 +38,25 @@ test("a caller follows its own command, and can wait for it again after a timeou
   await say({ kind: "commandResult", id: otherId, code: 0 });
   expect(await other).toMatchObject({ state: "acked", percent: 100 });
   expect(await world.settle(first)).toMatch(/30 % of close.*with the key evening/);
+  await clock.advance(60_000);
+  expect(gateway.runningCommands("blind")).toMatchObject([{ id, percent: 30 }]);
+  expect(gateway.errors()).toEqual([]);
   const second = gateway.command("blind", CLOSE).catch((error: Error) => error.message);
   await say({ kind: "commandProgress", id, percent: 80 });
   await say({ kind: "commandResult", id, code: ERRORS.COMMAND_INTERRUPTED.number });
   stop();
   expect(await second).toBe("blind failed at 80 % of close: The app stopped before it finished the command.");
   expect([seen, gateway.runningCommands("blind")]).toEqual([[30, 80], []]);
+
+  // A job that never ends is given up ten minutes after its caller.
+  const endless = gateway.command("blind", { name: "close", timeoutMs: 5000 }).catch(() => undefined);
+  await clock.advance(100);
+  await say({ kind: "commandProgress", id: id + 1, percent: 0 });
+  await world.settle(endless);
+  await clock.advance(590_000);
+  expect(gateway.runningCommands("blind")).toHaveLength(1);
+  await clock.advance(10_000);
+  expect(gateway.runningCommands("blind")).toEqual([]);
 });
 
 test("a gateway that does not know the request is asked once", async () => {
