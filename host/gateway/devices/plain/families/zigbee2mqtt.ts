@@ -5,6 +5,8 @@
  * The bridge publishes its whole cache again when it starts, and 30 s after Home Assistant starts. It also
  * repeats a device's values after a rename. With the bridge's setting `last_seen`, each message says whether
  * it is new. Without it, a message at such a moment is a repeat if none of its values has changed.
+ *
+ * The list may be missing. The bridge does not publish it again for a broker that has lost its retained messages.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type {
@@ -33,6 +35,8 @@ const CACHE_AFTER_START = { fromMs: 0, toMs: 30_000 };
 const CACHE_AFTER_BIRTH = { fromMs: 28_000, toMs: 45_000 };
 const CACHE_AFTER_RENAME_MS = 5000;
 const ANSWER_MS = 5000;
+/** The properties of relays, such as `state` and `state_l2`, can be asked for. */
+const RELAY = /^state(?:_|$)/;
 
 interface Listed {
   readonly address: string | undefined;
@@ -142,13 +146,15 @@ class Bridge implements Decoder {
    * A sensor that sleeps cannot be asked. The bridge has its last message, but sends that again only after Home
    * Assistant has started (lib/extension/homeassistant.ts). So the gateway says what Home Assistant would say.
    */
-  questionsOf({ family, name, fields }: Asked): readonly Publish[] {
+  questionsOf({ family, name, fields, switchTopic }: Asked): readonly Publish[] {
     const { prefix, namePrefix, isOwn, statusTopics } = this.#options;
     const friendly = name.slice(namePrefix.length);
-    const listed = family === FAMILY && isOwn(name) ? this.#devices.get(friendly) : undefined;
-    if (listed === undefined) return [];
-    const asked = fields.filter((field) => listed.exposes?.get(field)?.isGettable);
-    if (asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
+    if (family !== FAMILY || !isOwn(name) || !this.#mayExist(friendly)) return [];
+    const listed = this.#devices.get(friendly);
+    const asked = fields.filter((field) =>
+      listed ? listed.exposes?.get(field)?.isGettable : switchTopic !== undefined && RELAY.test(field),
+    );
+    if (listed && asked.length > 0) listed.answerUntilMs = this.#nowMs() + ANSWER_MS;
     if (asked.length > 0)
       return [asJson(`${prefix}${friendly}/get`, Object.fromEntries(asked.map((field) => [field, ""])))];
     if (fields.length === 0 || this.#nowMs() < this.#cacheAwaitedMs) return [];
@@ -161,10 +167,14 @@ class Bridge implements Decoder {
   #event(payload: Json): DecodeResult {
     const { type, data } = fieldsOf(payload);
     const { friendly_name: name } = fieldsOf(data);
-    if (type !== "device_announce" || typeof name !== "string" || !this.#devices.has(name)) return [];
+    if (type !== "device_announce" || typeof name !== "string" || !this.#mayExist(name)) return [];
     const said = new Said(FAMILY, this.#options.namePrefix + name);
     said.uptime(0);
     return said.decoded();
+  }
+
+  #mayExist(name: string): boolean {
+    return this.#devices.size === 0 ? !/[+#]/.test(name) : this.#devices.has(name);
   }
 
   #nowMs(): number {
