@@ -26,6 +26,8 @@ export interface Claim {
   readonly isEnforced?: boolean;
   /** For a timed decision, the latest end that a device can have been told. */
   readonly timerMs?: number;
+  /** What would differ if the gateway had seen everything that happened at the device. */
+  readonly inTruth?: Partial<Claim> | undefined;
 }
 
 /** Creates an ordinary decision that is certain and has no end, unless `rest` says otherwise. */

@@ -1,11 +1,20 @@
-/** The devices whose outputs are judged: two boards, a Tasmota plug, a radio valve and a Modbus coil. */
+/** The devices whose outputs are judged: boards, plugs of three vendors, a radio valve and a Modbus coil. */
+
+import type { SiteRelay } from "../../../host/simulation/tools/site/device-types.ts";
+import { CommandCount } from "../../../host/simulation/tools/site/devices/command-count.ts";
 import type { Device } from "../../../host/simulation/tools/site/devices/device.ts";
+import type { Bridge } from "../../../host/simulation/tools/site/devices/zigbee-bridge.ts";
 import type { SimulatedSite } from "../../../host/simulation/tools/site/site.ts";
 import type { Level } from "./ledger.ts";
 import { type Plan, pick } from "./settings.ts";
 
 const APP = new URL("../../fixtures/judged-relay/app.ts", import.meta.url);
-const PLUGS = [{}, { reportsUptime: true, startsOn: false }, { reportsUptime: true, firmware: "14.4.1" }];
+const PLUGS = [
+  {},
+  { reportsUptime: true, startsOn: false },
+  { isRealistic: true, startsOn: false },
+  { isRealistic: true, firmware: "14.4.1" },
+];
 type Parts = Record<"relay" | "low" | "high", { isOn: boolean }> &
   Record<"button" | "knob", { isPressed: boolean }>;
 
@@ -16,24 +25,39 @@ export interface Hardware {
   readonly isForgetful?: boolean;
   /** While this is set, it obeys, but its reports are lost. */
   isMuted?: boolean;
+  /** The device whose network it uses, if that is not its own. */
+  readonly bridge?: Device;
+  readonly commands?: CommandCount;
   read(): Level;
   report?(): void;
   /** Changes the output by hand. A board takes another 20 ms to debounce its contact. */
   press(): Promise<void> | void;
 }
 
-export async function addDevices(site: SimulatedSite): Promise<Record<Plan["name"], Hardware>> {
+export async function addDevices(
+  site: SimulatedSite,
+  bridge: Bridge,
+  plans: readonly Plan[],
+): Promise<Hardware[]> {
+  const random = site.world.random.fork("plug");
   const pump = await addBoard(site, "pump");
-  const heater = await addBoard(site, "heater");
-  const plug = site.addTasmotaPlug("plug", pick(site.world.random.fork("plug"), PLUGS));
-  return {
-    pump: pump.relay,
-    dial: pump.dial,
-    heater: heater.relay,
-    plug: { unit: plug, read: () => plug.isOn, press: () => plug.switch(!plug.isOn) },
-    valve: addValve(site),
-    coil: addCoil(site),
+  const add: Record<Plan["name"], () => Hardware | Promise<Hardware>> = {
+    pump: () => pump.relay,
+    dial: () => pump.dial,
+    heater: async () => (await addBoard(site, "heater")).relay,
+    plug: () => relayOf(site.addTasmotaPlug("plug", pick(random, PLUGS))),
+    lamp: () => relayOf(site.addShellyRelay("lamp", { startsOn: false })),
+    freezer: () => ({ ...relayOf(bridge.addPlug("freezer", { startsOn: false })), bridge }),
+    valve: () => addValve(site),
+    coil: () => addCoil(site),
   };
+  const all: Hardware[] = [];
+  for (const { name } of plans) all.push(await add[name]());
+  return all;
+}
+
+function relayOf(unit: Device & SiteRelay & { readonly commands: CommandCount }): Hardware {
+  return { unit, commands: unit.commands, read: () => unit.isOn, press: () => unit.press() };
 }
 
 async function addBoard(site: SimulatedSite, id: string): Promise<Record<"relay" | "dial", Hardware>> {
@@ -56,6 +80,7 @@ async function addBoard(site: SimulatedSite, id: string): Promise<Record<"relay"
 }
 
 function addValve(site: SimulatedSite): Hardware {
+  const commands = new CommandCount();
   let open = false;
   const move = (to: boolean): void => {
     open = to;
@@ -64,12 +89,16 @@ function addValve(site: SimulatedSite): Hardware {
   const unit = site.addMqttDevice("z-valve", {
     availability: { topic: "z/valve/presence", online: "up", offline: "down" },
     subscribe: "z/valve/set",
-    onMessage: (_topic, payload) => move(String(payload) === "1"),
+    onMessage: (_topic, payload) => {
+      commands.add(String(payload) === "1", open);
+      move(String(payload) === "1");
+    },
     onConnect: () => move(open),
     onPower: () => move(false),
   });
   const valve: Hardware = {
     unit,
+    commands,
     isForgetful: true,
     read: () => open,
     press: () => move(!open),
@@ -80,14 +109,18 @@ function addValve(site: SimulatedSite): Hardware {
 }
 
 function addCoil(site: SimulatedSite): Hardware {
+  const commands = new CommandCount();
   let isOn = false;
   const move = (to: boolean): void => {
     isOn = to;
   };
   const unit = site.addModbusDevice("drive", {
     read: () => [Number(isOn)],
-    write: ({ values }) => move(values[0] === 1),
+    write: ({ values }) => {
+      commands.add(values[0] === 1, isOn);
+      move(values[0] === 1);
+    },
     onPower: () => move(false),
   });
-  return { unit, isForgetful: true, read: () => isOn, press: () => move(!isOn) };
+  return { unit, commands, isForgetful: true, read: () => isOn, press: () => move(!isOn) };
 }

@@ -3,6 +3,7 @@
 import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 import type { SimulatedNode } from "../../../host/simulation/tools/site/node.ts";
 import type { FaultName, FaultOptions } from "../../../host/simulation/tools/site/types.ts";
+import { Spans } from "./ledger.ts";
 import type { Rig } from "./rig.ts";
 import { pick, writeRules } from "./settings.ts";
 
@@ -27,7 +28,27 @@ export class Faults {
         await this.#last();
         hardware.isMuted = false;
         hardware.report();
-      } else await this.#inject(pick(this.#random, ["power cut", "network outage"]), { at: hardware.unit });
+        continue;
+      }
+      const name = pick(this.#random, ["power cut", "network outage"] as const);
+      // Nobody can know of a loss on the Zigbee radio, so the bridge loses its network instead.
+      await this.#inject(name, {
+        at: name === "power cut" ? hardware.unit : (hardware.bridge ?? hardware.unit),
+      });
+    }
+  }
+
+  /** Hits what lies between the gateway and its devices, and the sensors that have a network of their own. */
+  async hitLinks(endMs: number): Promise<void> {
+    const { site, bridge, inputs } = this.#rig;
+    const units = [bridge, bridge, ...inputs.map(({ unit }) => unit).filter((unit) => !unit.hasBattery)];
+    while (await this.#rest(1_200_000, endMs)) {
+      if (site.broker !== undefined && this.#random.chance(0.6))
+        await this.#inject(pick(this.#random, ["broker shutdown", "broker shutdown", "broker crash"]), {});
+      else
+        await this.#inject(pick(this.#random, ["power cut", "network outage"]), {
+          at: pick(this.#random, units),
+        });
     }
   }
 
@@ -57,13 +78,36 @@ export class Faults {
     return this.#rig.nowMs < endMs;
   }
 
+  /** Lets a fault last. A floor often changes meanwhile, because that is when its report gets lost. */
   async #last(): Promise<void> {
-    this.#rig.look();
-    await this.#rig.sleep(2000 + this.#random.below(pick(this.#random, [20_000, 150_000, 500_000])));
+    const rig = this.#rig;
+    const forMs = 2000 + this.#random.below(pick(this.#random, [20_000, 150_000, 500_000]));
+    rig.look();
+    await rig.sleep(forMs / 2);
+    rig.changeFloor(pick(this.#random, rig.outputs));
+    await rig.sleep(forMs / 2);
+  }
+
+  #begin(name: FaultName, options: FaultOptions): () => void {
+    const { site } = this.#rig;
+    const end = site.inject(name, options);
+    const isOfNodes = options.at === undefined || site.nodes.some((node) => node === options.at);
+    if (isOfNodes) this.#record(name, true);
+    return () => {
+      if (isOfNodes) this.#record(name, false);
+      end();
+    };
+  }
+
+  #record(name: FaultName | "damaged runs", isActive: boolean): void {
+    const { ledger, nowMs } = this.#rig;
+    const spans = ledger.faults.get(name) ?? new Spans();
+    ledger.faults.set(name, spans);
+    spans.set(isActive, nowMs);
   }
 
   async #inject(name: FaultName, options: FaultOptions): Promise<void> {
-    const end = this.#rig.site.inject(name, options);
+    const end = this.#begin(name, options);
     await this.#last();
     end();
   }
@@ -81,7 +125,7 @@ export class Faults {
     const fromMs = this.#rig.nowMs;
     const archive = await node.backUp();
     await this.#last();
-    const end = this.#rig.site.inject("power cut", this.#random.chance(0.5) ? { at: node } : {});
+    const end = this.#begin("power cut", this.#random.chance(0.5) ? { at: node } : {});
     await this.#last();
     await node.restore(archive);
     this.#rig.ledger.losses.push({ fromMs, toMs: this.#rig.nowMs });
@@ -92,7 +136,7 @@ export class Faults {
   async #damage(node: SimulatedNode): Promise<void> {
     const { site, ledger } = this.#rig;
     const { disk } = node.storage;
-    const end = site.inject("crash", { at: node });
+    const end = this.#begin("crash", { at: node });
     await this.#last();
     const names = this.#random.chance(0.5) ? await disk.list("automations") : [];
     for (const path of names.map((name) => `automations/${name}`)) {
@@ -111,8 +155,10 @@ export class Faults {
     const rig = this.#rig;
     const { disk } = node.storage;
     rig.isInMaintenance = true;
+    this.#record("damaged runs", true);
     await this.#last();
-    const end = rig.site.inject("crash", { at: node });
+    this.#record("damaged runs", false);
+    const end = this.#begin("crash", { at: node });
     rig.look();
     for (const name of await disk.list("automations")) await disk.remove(`automations/${name}`);
     await disk.syncFolder("automations");

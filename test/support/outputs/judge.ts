@@ -1,19 +1,23 @@
 /**
  * Judges an output at every change of its pin and once a second: it is as last decided, or one of a few named
- * allowances applies. The judge imports nothing from the product.
+ * allowances applies. physical.ts then asks whether the gateway has decided on wrong beliefs. The judge imports
+ * nothing from the product.
  */
 import { CLOSE_MS, type Claim, findWinners, mayHold, RANK } from "./claims.ts";
-import type { Level, OutputLedger, SiteLedger } from "./ledger.ts";
+import {
+  ALERT_MS,
+  AT_ONCE_MS,
+  type Level,
+  type OutputLedger,
+  SILENCE_MS,
+  type SiteLedger,
+  Spans,
+} from "./ledger.ts";
+import { type Objection, PhysicalRules } from "./physical.ts";
 import { RETURN_MS, readClaims } from "./reading.ts";
 
-/** The judge's measure of "at once". It includes the 3 s by which a device's timer ends later. */
-const AT_ONCE_MS = 6000;
-/** The guide's 90 s, and the time in which the gateway looks at its alerts. */
-const ALERT_MS = 105_000;
 /** A device that has returned is heard within this time. */
 const HEARD_MS = 15_000;
-/** Of a change at a device that is offline, only the alert about its silence can tell. */
-const SILENCE_MS = 240_000;
 
 /**
  * How a moment can pass. "strict" means that one value was right, and the pin had it. "either" means that
@@ -25,7 +29,7 @@ export type Ground = (typeof GROUNDS)[number];
 export interface Failure {
   readonly output: string;
   readonly atMs: number;
-  readonly rule: "wrong" | "untold" | "overrun" | "revived" | "early";
+  readonly rule: "wrong" | "untold" | "overrun" | "revived" | "early" | Objection["rule"] | "false alert";
   readonly text: string;
 }
 
@@ -33,11 +37,16 @@ export interface Verdict {
   /** The first failure, since later ones tend to follow from it. */
   readonly failure?: Failure;
   readonly spentMs: Map<Ground, number>;
+  readonly claims: readonly Claim[];
+  /** When the pin may not have been right. */
+  readonly wrong: Spans;
 }
 
 export function judge(site: SiteLedger, output: OutputLedger, endMs: number): Verdict {
   const claims = readClaims(site, output);
   const timers = new TimerRules(site, output, claims);
+  const physical = new PhysicalRules(site, output, claims);
+  const wrong = new Spans();
   const startMs = output.entries[0]?.atMs ?? endMs;
   const seconds = Array.from({ length: (endMs - startMs) / 1000 }, (_, index) => startMs + index * 1000);
   const moments = [...seconds, ...output.pin.map(({ atMs }) => atMs).filter((atMs) => atMs > startMs)].sort(
@@ -54,19 +63,23 @@ export function judge(site: SiteLedger, output: OutputLedger, endMs: number): Ve
     if (value === undefined) ground = "no power";
     if (value === undefined || agreeing > 0) rightMs = nextMs;
     else ground = findAllowance(site, output, winners, rightMs, atMs);
+    const objection = physical.check(value, atMs, nextMs);
+    const mistake = agreeing > 0 ? objection : undefined;
+    if (mistake !== undefined) ground = mistake.ground;
+    wrong.set(ground !== "strict", atMs);
     const broken =
       timers.check(value, winners, atMs) ?? (startsEarly(site, output, claims, atMs) ? "early" : undefined);
     if (broken !== undefined || ground === undefined) {
-      const rule = broken ?? (output.device.unreachable.find(atMs) ? "untold" : "wrong");
-      const decided = winners.map(
+      const rule = broken ?? mistake?.rule ?? (output.device.unreachable.find(atMs) ? "untold" : "wrong");
+      const decided = (mistake?.winners ?? winners).map(
         (claim) => `${claim.value} by ${claim.by} at ${formatTime(claim.mayFromMs)}`,
       );
-      const text = `${value} is wrong since ${formatTime(rightMs)}; decided: ${decided.join(", or ")}`;
-      return { spentMs, failure: { output: output.name, atMs, rule, text } };
+      const text = `${value} is wrong since ${formatTime(mistake?.sinceMs ?? rightMs)}; decided: ${decided.join(", or ")}`;
+      return { spentMs, claims, wrong, failure: { output: output.name, atMs, rule, text } };
     }
     spentMs.set(ground, (spentMs.get(ground) ?? 0) + nextMs - atMs);
   }
-  return { spentMs };
+  return { spentMs, claims, wrong };
 }
 
 export function formatTime(ms: number): string {
@@ -101,10 +114,10 @@ function findAllowance(
   for (const [alert, spans] of device.alerts) {
     const open = spans.find(atMs);
     if (open === undefined) continue;
-    // This alert comes at once, so it would hide an undelivered decision that has no alert of its own.
+    // These alerts come at once, so they would hide an undelivered decision that has no alert of its own.
     if (
-      alert.startsWith("MODBUS_SILENT") &&
-      !(outage && changes.some((change) => change.atMs > outage.fromMs - pollMs && change.atMs <= atMs))
+      /^(MODBUS_SILENT|BROKER_UNREACHABLE)/.test(alert) &&
+      !(outage && pin.some((change) => change.atMs > outage.fromMs - pollMs && change.atMs <= atMs))
     )
       continue;
     // A reachable device is excused only by a fault since the decision, and not by an older alert.

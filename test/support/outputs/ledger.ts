@@ -4,6 +4,12 @@ export type Level = boolean | number;
 export const NEVER = Number.POSITIVE_INFINITY;
 /** The default of `lateSeconds`. */
 export const LATE_MS = 300_000;
+/** The judge's measure of "at once". It includes the 3 s by which a device's timer ends later. */
+export const AT_ONCE_MS = 6000;
+/** The guide's 90 s, and the time in which the gateway looks at its alerts. */
+export const ALERT_MS = 105_000;
+/** Of a change at a device that is offline, only the alert about its silence can tell. */
+export const SILENCE_MS = 240_000;
 /** Heating begins below the first temperature, and ends above the second. */
 export const BAND = { cold: 19, warm: 21 } as const;
 
@@ -63,6 +69,30 @@ export class DeviceLedger {
   readonly alerts = new Map<string, Spans>();
 }
 
+/** A sensor that an interlock or a followed condition reads. */
+export class InputLedger {
+  /** The time between the reports of a measurement. It is 0 for a state, which holds until it changes. */
+  readonly everyMs: number;
+  readonly unreachable = new Spans();
+  /** A report may have been lost, and no later one is known to have arrived. */
+  readonly unheard = new Spans();
+  /** An alert says that the gateway cannot see this sensor. */
+  readonly named = new Spans();
+  readonly wet = new Spans();
+
+  constructor(everyMs = 0) {
+    this.everyMs = everyMs;
+  }
+}
+
+/** A notification that an alert has begun or grown. The device of an alert about the site is "". */
+export interface Notice {
+  readonly atMs: number;
+  readonly code: string;
+  readonly devices: readonly string[];
+  readonly summary: string;
+}
+
 /** The rules that write an output. */
 export interface Writers {
   readonly heating: "none" | "pair" | "followed";
@@ -79,6 +109,8 @@ export interface OutputLedger {
   readonly pollMs: number;
   readonly writers: Writers;
   readonly device: DeviceLedger;
+  readonly floor?: InputLedger | undefined;
+  readonly thermometer?: InputLedger | undefined;
   readonly entries: Entry[];
   /** The changes of the pin. It has no value while the device has no power. */
   readonly pin: Entry<{ readonly value: Level | undefined }>[];
@@ -93,6 +125,15 @@ export class SiteLedger {
   readonly deaf = new Spans();
   /** The site is deaf or a disk is full, so a run may not start. */
   readonly troubled = new Spans();
+  /** A node that runs has no connection to the external broker. */
+  readonly brokerless = new Spans();
+  /** The faults of the nodes, by their name. */
+  readonly faults = new Map<string, Spans>();
+  /** By the id of the sensor. */
+  readonly inputs = new Map<string, InputLedger>();
+  /** When each alert was open. The key is its code and one of its devices. */
+  readonly alerts = new Map<string, Spans>();
+  readonly notices: Notice[] = [];
   /** The site has forgotten at `toMs` some of what it had learnt since `fromMs`. */
   readonly losses: Span[] = [];
 }

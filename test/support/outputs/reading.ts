@@ -3,6 +3,7 @@ import { CLOSE_MS, type Claim, createClaim, findWinners, mayHold, mustHold, RANK
 import {
   BAND,
   type Entry,
+  type InputLedger,
   LATE_MS,
   type Level,
   NEVER,
@@ -44,8 +45,8 @@ class Reading {
   constructor(site: SiteLedger, output: OutputLedger) {
     this.#site = site;
     this.#output = output;
-    if (output.writers.hasInterlock) this.#readInterlock();
-    if (output.writers.heating === "followed") this.#readCondition();
+    if (output.floor) this.#readInterlock(output.floor);
+    if (output.thermometer) this.#readCondition(output.thermometer);
     if (output.writers.heating === "pair") for (const { toMs } of site.losses) this.#rearm(toMs);
     for (const entry of output.entries) {
       this.#settleEnds();
@@ -91,40 +92,62 @@ class Reading {
     return claim;
   }
 
-  #readInterlock(): void {
-    const { deaf, losses } = this.#site;
+  #readInterlock({ unheard, named }: InputLedger): void {
     const edges = this.#output.entries.filter((entry) => entry.kind === "leak");
+    const rank = RANK.interlock;
     for (const [index, { value, atMs }] of edges.entries()) {
       const dryMs = edges[index + 1]?.atMs ?? NEVER;
       if (value)
         this.#add("interlock", false, atMs, {
-          rank: RANK.interlock,
-          mustFromMs: deaf.clearAt(atMs),
+          rank,
+          mustFromMs: unheard.clearAt(atMs),
           mustUntilMs: dryMs,
-          mayUntilMs: deaf.clearAt(dryMs),
+          mayUntilMs: unheard.clearAt(dryMs),
         });
     }
-    for (const { toMs } of losses)
+    for (const { toMs } of this.#site.losses)
       this.#add("interlock on old data", false, toMs, {
-        rank: RANK.interlock,
+        rank,
         mustFromMs: NEVER,
-        mayUntilMs: deaf.clearAt(toMs),
+        mayUntilMs: unheard.clearAt(toMs),
+      });
+    for (const { fromMs, toMs } of named.all)
+      this.#add("interlock on an unknown floor", false, fromMs, {
+        rank,
+        mustFromMs: NEVER,
+        mayUntilMs: toMs,
       });
   }
 
-  #readCondition(): void {
-    const { entries } = this.#output;
-    const readings = entries.filter((entry) => entry.kind === "temperature");
-    this.#add("condition", false, 0, { rank: RANK.condition });
+  #readCondition({ unheard }: InputLedger): void {
+    const readings = this.#output.entries.filter((entry) => entry.kind === "temperature");
+    const rank = RANK.condition;
+    this.#add("condition", false, 0, { rank });
     for (const [index, { value, atMs }] of readings.entries()) {
       if (value >= BAND.cold && value <= BAND.warm) continue;
-      const switchedMs = this.#site.deaf.clearAt(atMs);
-      const hasLasted = (readings[index + 1]?.atMs ?? NEVER) > switchedMs + CLOSE_MS;
-      this.#add("condition", value < BAND.cold, atMs, {
-        rank: RANK.condition,
-        mustFromMs: hasLasted ? switchedMs : NEVER,
-      });
+      const nextMs = readings[index + 1]?.atMs ?? NEVER;
+      // The first report after each gap states the value again.
+      const repeats = unheard.all.map(({ toMs }) => toMs).filter((toMs) => atMs < toMs && toMs < nextMs);
+      for (const madeMs of [atMs, ...repeats]) {
+        const isHeard = unheard.clearAt(madeMs) === madeMs && nextMs > madeMs + CLOSE_MS;
+        this.#add("condition", value < BAND.cold, madeMs, { rank, mustFromMs: isHeard ? madeMs : NEVER });
+      }
     }
+    // The last reading can grow too old in a gap, and a backup can bring an older one back.
+    for (const { fromMs } of unheard.all)
+      this.#add("condition on an unknown room", false, fromMs, { rank, mustFromMs: NEVER });
+    for (const { fromMs, toMs } of this.#site.losses)
+      if (
+        findWinners(
+          this.claims.filter((claim) => claim.rank === rank),
+          fromMs,
+        ).some(({ value }) => value)
+      )
+        this.#add("condition from a backup", true, toMs, {
+          rank,
+          mustFromMs: NEVER,
+          inTruth: { mayUntilMs: 0 },
+        });
   }
 
   #readThermostat(temperature: number, atMs: number): void {
@@ -268,7 +291,12 @@ class Reading {
       return;
     }
     const holds = this.claims.filter(({ rank }) => rank === RANK.interlock);
-    if (kind === "command" && !isDone && holds.some((hold) => mustHold(hold, atMs - CLOSE_MS, latestMs)))
+    if (
+      kind === "command" &&
+      value &&
+      !isDone &&
+      holds.some((hold) => mustHold(hold, atMs - CLOSE_MS, latestMs))
+    )
       return;
     this.#endOverrides(atMs, made.mustFromMs);
     if (kind === "override") {
@@ -334,15 +362,17 @@ class Reading {
     // A write before the change was heard looks like its cause.
     const isOverwritten =
       !isBoard && this.#output.entries.some((entry) => entry.atMs > atMs && entry.atMs < during[1]);
-    const isCertain =
-      !isOverwritten &&
+    const isFree =
       kind === "press" &&
-      (isBoard || heardMs === atMs) &&
-      !isHidden &&
       !device.unpowered.find(...during) &&
       !before.some((claim) => this.#mayBeEnforced(claim)) &&
       !this.#isEnforcedByBackup(before, atMs) &&
       !holds.some((hold) => mayHold(hold, ...during));
+    const isCertain = isFree && !isOverwritten && (isBoard || heardMs === atMs) && !isHidden;
+    const isDuring = (ms: number): boolean => ms > during[0] && ms < during[1];
+    const isAlone =
+      this.#output.entries.filter((entry) => isDuring(entry.atMs)).length === 1 &&
+      !this.claims.some((claim) => isDuring(claim.mayFromMs) || isDuring(claim.latestMs));
     this.#endOverrides(atMs, isCertain ? heardMs : NEVER, earliestMs);
     // The gateway has noticed a long power cut, so it must undo the default if somebody has decided otherwise.
     const isUndone =
@@ -356,7 +386,18 @@ class Reading {
       latestMs,
       mustFromMs: isCertain ? atMs : NEVER,
       mayUntilMs: isUndone ? heardMs : NEVER,
+      inTruth:
+        isFree && isAlone && !isCertain
+          ? { earliestMs: atMs, mustFromMs: atMs }
+          : this.#findTruth(kind, atMs),
     });
+  }
+
+  /** Nobody has decided a default. But a power cut between two polls cannot be told from a press. */
+  #findTruth(kind: string, atMs: number): Claim["inTruth"] {
+    const { device, pollMs } = this.#output;
+    const wasVisible = pollMs === 0 || device.unpowered.find(atMs - pollMs - 3000, atMs - pollMs - 3000);
+    return kind === "default" && wasVisible ? { mayUntilMs: 0 } : undefined;
   }
 
   #mayBeEnforced({ isEnforced, isAutomatic, timerMs, value, earliestMs, latestMs }: Claim): boolean {

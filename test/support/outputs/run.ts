@@ -1,6 +1,6 @@
 /**
- * `node test/support/outputs/run.ts FIRST [LAST] [--stories]` judges a range of seeds, and prints a line for
- * each failure. For a single seed, or with --stories, it also prints the story of each failing output.
+ * `node test/support/outputs/run.ts FIRST [LAST] [--stories] [--minutes N]` judges a range of seeds, and prints a
+ * line for each failure and each false alert. For a single seed, or with --stories, it also prints their stories.
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
@@ -8,24 +8,27 @@ import { parseArgs } from "node:util";
 import { GROUNDS, type Verdict } from "./judge.ts";
 
 enableCompileCache(join(import.meta.dirname, "../../../build/compile-cache"));
-const { describeFailure, measureShare, playSeed } = await import("./seed.ts");
+const { describeFailure, FALSE_SHARE_MAX, measureShare, playSeed } = await import("./seed.ts");
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { stories: { type: "boolean" } },
+  options: { stories: { type: "boolean" }, minutes: { type: "string", default: "Infinity" } },
 });
 const first = Number(positionals[0]);
 const last = Number(positionals[1] ?? first);
 if (!(first <= last)) throw new Error("Give a seed, or the first and the last seed of a range.");
 const isTold = values.stories ?? first === last;
 const verdicts: Verdict[] = [];
+const counts = { notices: 0, falseNotices: 0, commands: 0, needlessCommands: 0 };
 const failed = new Set<number>();
 for (let seed = first; seed <= last; seed += 1) {
   try {
-    const played = await playSeed(seed, { isTold });
+    const played = await playSeed(seed, { isTold, minutes: Number(values.minutes) });
     verdicts.push(...played.verdicts);
-    for (const failure of played.failures) {
-      failed.add(seed);
+    for (const key of ["notices", "commands", "needlessCommands"] as const) counts[key] += played[key];
+    counts.falseNotices += played.falseNotices.length;
+    if (played.failures.length > 0) failed.add(seed);
+    for (const failure of [...played.failures, ...played.falseNotices]) {
       console.log([...(isTold ? played.tell(failure) : []), describeFailure(seed, failure)].join("\n"));
     }
   } catch (error) {
@@ -41,4 +44,9 @@ console.log(
 console.log(
   GROUNDS.map((ground) => `${ground} ${(100 * measureShare(verdicts, ground)).toFixed(1)} %`).join(", "),
 );
-process.exitCode = failed.size > 0 ? 1 : 0;
+console.log(
+  `${counts.falseNotices} of ${counts.notices} notifications were false. ` +
+    `${counts.needlessCommands} of ${counts.commands} commands to other vendors' relays changed nothing.`,
+);
+const isCrying = count > 1 && counts.falseNotices >= FALSE_SHARE_MAX * Math.max(counts.notices, 1);
+process.exitCode = failed.size > 0 || isCrying ? 1 : 0;

@@ -3,17 +3,22 @@ import type { SeededRandom } from "../../../host/simulation/machine/random.ts";
 import { BAND, type Writers } from "./ledger.ts";
 
 export const POLL_MS = 10_000;
+export const THERMOMETER_MS = 300_000;
 const OUTPUTS = [
   { name: "pump", id: "pump", state: "running" },
   { name: "dial", id: "pump", state: "target" },
   { name: "heater", id: "heater", state: "running" },
   { name: "plug", id: "tasmota-plug", state: "power" },
+  { name: "lamp", id: "shellyplus1-lamp", state: "switch-0" },
+  { name: "freezer", id: "zigbee2mqtt-freezer", state: "state" },
   { name: "valve", id: "z-valve", state: "open" },
   { name: "coil", id: "drive", state: "run" },
 ] as const;
 
 export type Plan = (typeof OUTPUTS)[number] & {
   readonly writers: Writers;
+  /** The family of the sensor that its interlock reads. */
+  readonly floorFamily: "zigbee2mqtt" | "tasmota";
   /** `role` stays when the automation is renamed. Only the timed ones use `waitSeconds`. */
   readonly automations: readonly {
     readonly role: string;
@@ -25,7 +30,7 @@ export type Plan = (typeof OUTPUTS)[number] & {
 
 export const DEVICE_SETTINGS = {
   plain: {
-    families: ["tasmota"],
+    families: ["tasmota", "shelly", "zigbee2mqtt"],
     rules: [
       {
         family: "s",
@@ -62,14 +67,18 @@ export function pick<T>(random: SeededRandom, choices: readonly T[]): T {
   return choices[random.below(choices.length)] as T;
 }
 
+/** Each seed leaves two outputs out. */
 export function drawPlans(random: SeededRandom): Plan[] {
-  return OUTPUTS.map((output) => {
+  const leftOut = [pick(random, ["heater", "lamp"]), pick(random, ["heater", "valve", "coil"])];
+  if (leftOut[0] === leftOut[1]) leftOut.push("plug");
+  return OUTPUTS.filter(({ name }) => !leftOut.includes(name)).map((output) => {
     const isSwitch = output.name !== "dial";
     const heating = isSwitch ? pick(random, ["none", "none", "pair", "pair", "followed"] as const) : "none";
     const hasRuns = isSwitch && random.chance(heating === "followed" ? 0.2 : 0.8);
     const roles = [...(heating === "pair" ? ["heat", "rest"] : []), ...(hasRuns ? ["run-a", "run-b"] : [])];
     return {
       ...output,
+      floorFamily: pick(random, ["zigbee2mqtt", "zigbee2mqtt", "tasmota"] as const),
       writers: {
         heating,
         hasRuns,
@@ -95,17 +104,18 @@ export function writeRules(plans: readonly Plan[]) {
         name: `${name}-heating`,
         device: id,
         state,
-        while: `device("s-${name}").temperature < ${BAND.cold}`,
-        until: `device("s-${name}").temperature > ${BAND.warm}`,
+        while: `device("zigbee2mqtt-${name}-room").temperature < ${BAND.cold}`,
+        until: `device("zigbee2mqtt-${name}-room").temperature > ${BAND.warm}`,
+        maxAgeSeconds: (3 * THERMOMETER_MS) / 1000,
         ...(minimumMs > 0 && { minOnSeconds: minimumMs / 1000, minOffSeconds: minimumMs / 1000 }),
       })),
     interlocks: plans
       .filter(({ writers }) => writers.hasInterlock)
-      .map(({ name, id, state }) => ({
+      .map(({ name, id, state, floorFamily }) => ({
         name: `${name}-leak`,
         device: id,
         state,
-        while: `device("s-${name}").wet`,
+        while: `device("${floorFamily}-${name}-floor").${floorFamily === "tasmota" ? "power" : "water_leak"}`,
       })),
   };
 }

@@ -16,14 +16,17 @@ export class Story {
 
   /** Takes a line of the simulator's timeline, unless the ledger has it too. */
   note(atMs: number, line: string): void {
-    if (!/ goes o|An operator asks/.test(line)) this.#lines.push({ atMs, text: line.slice(20) });
+    if (!/ goes o|An operator asks|tells phone/.test(line)) this.#lines.push({ atMs, text: line.slice(20) });
   }
 
   /** Notes what the owner of each device believes. It sends no request, which would change the run. */
   followBeliefs(rig: Rig): void {
-    for (const { name, id, state } of rig.outputs) {
+    for (const { name, id, state, entries, pin } of rig.outputs) {
       let before = "";
       rig.site.world.every("1s", () => {
+        // Asking is dear, so it is done each second only while something happens.
+        const quietMs = rig.nowMs - Math.max(entries.at(-1)?.atMs ?? 0, pin.at(-1)?.atMs ?? 0);
+        if (quietMs > 3000 && rig.nowMs % 10_000 >= 1000) return;
         const node = rig.site.ownerOf(id);
         if (node?.gateway.device(id) === undefined) return;
         const view = node.gateway.outputs(id).find((one) => one.state === state);
@@ -39,9 +42,13 @@ export class Story {
 
   tell(rig: Rig, failure: Failure): string[] {
     const output = rig.outputs.find(({ name }) => name === failure.output);
-    if (output === undefined) return [];
+    const objection = { atMs: failure.atMs, text: "THE JUDGE OBJECTS." };
+    if (output === undefined)
+      return format([...this.#lines.filter((line) => !line.output), objection], failure);
     const isAboutOther = (text: string): boolean =>
-      rig.outputs.some(({ id }) => text.includes(id)) && !text.includes(output.id);
+      rig.outputs.some(({ id, name }) => text.includes(id) || text.includes(`-${name}`)) &&
+      !text.includes(output.id) &&
+      !text.includes(`-${output.name}`);
     const lines = [
       { atMs: 0, text: JSON.stringify(output.writers) },
       ...this.#lines.filter((line) => (line.output ? line.output === output.name : !isAboutOther(line.text))),
@@ -54,14 +61,24 @@ export class Story {
       })),
       ...output.pin.map(({ atMs, value }) => ({ atMs, text: `  pin: ${value ?? "no power"}` })),
       ...tellSpans("unreachable", output.device.unreachable),
+      ...[output.floor ?? [], output.thermometer ?? []]
+        .flat()
+        .flatMap(({ unit, unheard, named }) => [
+          ...tellSpans(`unheard ${unit.id}`, unheard),
+          ...tellSpans(`named ${unit.id}`, named),
+        ]),
       ...[...output.device.alerts].flatMap(([alert, spans]) => tellSpans(alert, spans)),
-      { atMs: failure.atMs, text: "THE JUDGE OBJECTS." },
+      objection,
     ];
-    return lines
-      .filter(({ atMs }) => atMs <= failure.atMs + AFTERMATH_MS)
-      .sort((a, b) => a.atMs - b.atMs)
-      .map(({ atMs, text }) => `  ${formatTime(atMs)} ${text}`);
+    return format(lines, failure);
   }
+}
+
+function format(lines: readonly Line[], failure: Failure): string[] {
+  return lines
+    .filter(({ atMs }) => atMs <= failure.atMs + AFTERMATH_MS)
+    .sort((a, b) => a.atMs - b.atMs)
+    .map(({ atMs, text }) => `  ${formatTime(atMs)} ${text}`);
 }
 
 function tellSpans(text: string, { all }: Spans): Line[] {

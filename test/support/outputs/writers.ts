@@ -12,19 +12,15 @@ export async function compete(rig: Rig, output: Output, random: SeededRandom, en
   const drawValue = (): Level => (output.name === "dial" ? random.below(4) : random.chance(0.5));
   const request = (kind: Request["kind"]) => () =>
     ask(rig, output, kind, drawValue(), 20 + random.below(400));
-  const changeTemperature = (): void => {
-    sensed.temperature = pick(
-      random,
-      [18, 18, 20, 22, 22].filter((value) => value !== sensed.temperature),
+  const changeTemperature = (): void =>
+    rig.changeRoom(
+      output,
+      pick(
+        random,
+        [18, 18, 20, 22, 22].filter((value) => value !== sensed.temperature),
+      ),
     );
-    rig.record(output, { kind: "temperature", value: sensed.temperature });
-    rig.sense(output);
-  };
-  const changeLeak = (): void => {
-    sensed.wet = !sensed.wet;
-    rig.record(output, { kind: "leak", value: sensed.wet });
-    rig.sense(output);
-  };
+  const changeLeak = (): void => rig.changeFloor(output);
   const run = (): void => startRun(rig, output, pick(random, ["run-a", "run-b"]));
   const byHand = (): Promise<void> => press(rig, output);
   const requests = [
