@@ -69,6 +69,7 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
     untilMs && answer?.step === "acknowledged" ? ` until ${localTime(untilMs, { timeZone })}` : "";
   const more = deviceCount > devices.length ? ` and ${deviceCount - devices.length} more` : "";
   const facts = {
+    "Blind rules": alert.blindRules?.join(", "),
     Where: [alert.place, ...gateways.map((name) => `node ${name}`)].filter(Boolean).join(", "),
     Since: localTime(sinceMs, { timeZone }),
     Ended:
@@ -84,7 +85,6 @@ export function factsOf(alert: AlertView, timeZone?: string): readonly (readonly
           `${deviceCount > 1 ? `${device} ` : ""}${label} ${quantity(value, unit)}${worst === value ? "" : ` (worst ${quantity(worst, unit)})`}`,
       )
       .join(", "),
-    "Blind rules": alert.blindRules?.join(", "),
     Also: alert.effects?.join("; "),
     Answered:
       answer && `${answer.step} by ${answer.by}${until}${answer.comment ? `: ${answer.comment}` : ""}`,

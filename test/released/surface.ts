@@ -53,9 +53,9 @@ function commandsOf(command: Command, path = ""): Surface["commands"] {
   const below = command.commands.flatMap((one) => Object.entries(commandsOf(one, name)));
   if (below.length > 0) return Object.fromEntries(below);
   const words = command.registeredArguments.map((one) => (one.required ? "<>" : "[]"));
-  return {
-    [[name, ...words].join(" ")]: command.options.map(({ flags }) => flags.replace(/<[^>]*>/, "<>")).sort(),
-  };
+  const options = command.options.map(({ flags }) => flags.replace(/<[^>]*>/, "<>")).sort();
+  const names = [name, ...command.aliases().map((alias) => `${path} ${alias}`)];
+  return Object.fromEntries(names.map((one) => [[one, ...words].join(" "), options]));
 }
 
 interface Schema {

@@ -39,10 +39,10 @@ export function AlertCard({ alert }: Props) {
   const isOver = stateOf(alert) === "resolved";
   const facts = Object.entries({
     What: isSummaryDetail(alert) ? alert.summary : undefined,
+    "Blind rules": alert.blindRules?.join(", "),
     Suspect: alert.suspect,
     "Likely cause": alert.cause,
     "Next step": alert.advice,
-    "Blind rules": alert.blindRules?.join(", "),
     Effects: alert.effects?.join("; "),
   }).filter(([, text]) => text);
   return (

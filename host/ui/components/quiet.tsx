@@ -35,7 +35,10 @@ export function QuietList({
   return (
     <section class="panel" aria-labelledby="quiet">
       <h2 id="quiet">What is quiet</h2>
-      <p class="quiet">Nobody is notified of what is acknowledged, shelved or out of service.</p>
+      <p class="quiet">
+        These alerts are not sent. A device that is out of service still reports leaks, smoke, gas and its
+        outputs.
+      </p>
       <ul class="silences">
         {quiet
           .filter(({ match }) => device === undefined || match.device === device)

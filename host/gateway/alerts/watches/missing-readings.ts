@@ -85,6 +85,8 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
     severity: hasFailed || isMute ? "error" : "warning",
     summary: newest === undefined ? "has never been reported" : "is no longer being reported",
     sinceMs: Math.round(lastMs),
+    // If no other device has the value either, its rules have said so already.
+    ...(neverCame && !hasFailed && { follows: rules.map(({ name }) => `idle ${name}`) }),
     ...(hasFailed && {
       cause: `The device is online, but its driver has reported ${error.name} (${error.text?.split(":")[0]}).`,
     }),

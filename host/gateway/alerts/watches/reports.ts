@@ -59,10 +59,11 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs)
       return findings.clear(findings.own(id));
     const row = device === undefined ? undefined : host.row(device);
-    const named = row && whole.startsWith(`${device}: `) ? nameOf(row) + whole.slice(row.id.length) : whole;
-    const message = named.slice(0, MESSAGE_CHARS_MAX);
-    const [summary = ""] = message.split(/\.(?: |$)/);
-    const more = message.slice(summary.length + 1).trim();
+    const message = whole.slice(0, MESSAGE_CHARS_MAX);
+    const [first = ""] = message.split(/\.(?: |$)/);
+    const more = message.slice(first.length + 1).trim();
+    const detail = first.replace(`${device}: `, "");
+    const summary = row && first.startsWith(`${device}: `) ? `${nameOf(row)}: ${detail}` : first;
     const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
     const causedBy = monitor.causeOf(id);
     const link = device && OF_LINK.exec(id)?.[1];
@@ -74,6 +75,13 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       // A board on Wi-Fi has a serial link too, whose port is its connection.
       ...(row && /^SERIAL_(SILENT|LOST)$/.test(code) && weakSignalOf(row)),
       ...(link && { group: `link ${link}`, ofMany: "cannot be reached", slackMs: MINUTE_MS }),
+      // The advice of a Modbus error is for whoever sets the device up, and this one has worked before.
+      ...(link === "modbus" &&
+        row?.counts.readings && {
+          summary: `${nameOf(row)} cannot be reached`,
+          cause: `${detail}.`,
+          advice: "Check its power supply and its cable.",
+        }),
       // The report of a node that was cut off reaches the leader only when the partition is over.
       ...(code === "ONE_COPY" && site && { follows: [`box ${site.gateway}`] }),
       ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),

@@ -140,6 +140,7 @@ function raise({ host, findings }: WatchParts, row: DeviceRow, metric: string, f
         `app ${row.id}`,
         findings.own(`modbus-read ${row.id}`),
         ...outagesOf(row, findings),
+        ...(finding.follows ?? []),
       ],
     }),
   });

@@ -45,6 +45,7 @@ test("a dead probe is critical once, a restart of it wakes nobody, and the sever
   site.cutPower(10);
   await site.pass(200);
   expect(linesOf(site)).toEqual(["firing critical MODBUS_SILENT Low oxygen"]);
+  expect(site.notifications[0]?.alert.summary).toBe("tank cannot be reached");
   expect(site.gateway.alerts()[0]?.effects).toContain("oxygen of tank is older than 2 min (Low oxygen)");
   await site.configure({ "alerts.rules": [] });
   await site.pass(20);
@@ -92,6 +93,21 @@ test("a misspelt rule is as severe as it was meant to be", async () => {
   const { site } = await openFarm({ "alerts.rules": [{ ...RULE, metric: "oxigen" }] });
   await site.pass(720);
   expect(linesOf(site)).toEqual(["firing critical RULE_IDLE Low oxygen"]);
+});
+
+test("a value that has never come from one device of a tag is missed after an hour", async () => {
+  const { device: _, ...rule } = RULE;
+  const site = await new AutomatedSite({ "alerts.rules": [{ ...rule, tag: "tank" }] }).open();
+  const metrics = ["level", "oxygen"].map((name) => ({ name, unit: "" }));
+  for (const [id, values] of Object.entries({ "tank-1": [1, 7], "tank-2": [1] })) {
+    const board = site.board(id, { metrics });
+    site.world.every(120_000, () => board.telemetry(values, { areMetrics: true }));
+    await site.pass(2);
+    await site.settle(site.gateway.note(id, { tags: ["tank"] }));
+  }
+  await site.pass(3720);
+  expect(site.phoneLines()).toEqual(["firing oxygen of tank-2 has never been reported"]);
+  expect(linesOf(site)).toEqual(["firing critical READING_STALE Low oxygen"]);
 });
 
 async function openCellar() {
