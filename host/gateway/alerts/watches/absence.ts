@@ -96,6 +96,8 @@ export function absenceWatch({ host, findings, alerting, site, lastAliveMs }: Wa
 
   const report = (): void => {
     const nodes = site === undefined ? [""] : (host.ownership.state()?.gateways ?? [site.gateway]);
+    // A node that has just started knows no members yet.
+    if (nodes.length === 0) return;
     const all = nodes.map((name) => gaps.get(`node ${name}`) ?? { fromMs: 0, toMs: 0 });
     const fromMs = Math.max(...all.map((gap) => gap.fromMs));
     const toMs = Math.min(...all.map((gap) => gap.toMs));
