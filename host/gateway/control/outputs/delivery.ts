@@ -410,7 +410,9 @@ export class Delivery {
       { ...seen, answers: deliveryName(won), timer: output.seen?.timer },
       wallMs,
     );
-    return isUncertain && winner?.source !== "device" ? withDoubt(answered, "unwatched", wallMs) : answered;
+    // An "on" that somebody has pressed may have been lost in a power cut too.
+    const wasMeant = winner?.source !== "device" || (winner.atMs > 0 && winner.value === true);
+    return isUncertain && wasMeant ? withDoubt(answered, "unwatched", wallMs) : answered;
   }
 
   /**

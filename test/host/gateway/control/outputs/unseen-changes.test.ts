@@ -299,6 +299,17 @@ test("a press just before a short power cut is not taken for the plug's default"
   expect(plug.isOn).toBe(false);
 });
 
+test("an alert names a pressed on that is gone after a gap", async () => {
+  const { site, plug, set, alerts } = await rig();
+  await set(false);
+  plug.press();
+  await site.pass(120);
+  site.inject("crash", { at: site.node, for: "8s" });
+  plug.press();
+  await site.pass(90);
+  expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("OUTPUT_UNCERTAIN")]]);
+});
+
 test("an owner that was cut off reaches a plug that has moved to another node meanwhile", async () => {
   const site = await new AutomatedSite({}, 3).open();
   const plugs = [..."abcdef"].map((name) => site.addTasmotaPlug(name, { reportsEvery: "1h" }));
