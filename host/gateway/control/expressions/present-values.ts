@@ -133,7 +133,7 @@ export class PresentValues {
     const messages = new Map<string, { readonly timeMs: number; readonly names: Set<string> }>();
     const begin = (device: string, name: string, timeMs: number): void => {
       const last = messages.get(device);
-      const isSame = last?.timeMs === timeMs && !last.names.has(name);
+      const isSame = last !== undefined && last.timeMs === timeMs && !last.names.has(name);
       if (last !== undefined && !isSame) readers.watchers.look();
       messages.set(device, { timeMs, names: isSame ? last.names.add(name) : new Set([name]) });
       readers.arrived(device);

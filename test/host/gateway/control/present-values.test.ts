@@ -122,3 +122,13 @@ test("the reserve exists before an interlock's first decision", async () => {
   const { site } = await rig({ interlocks: [LEAK] });
   expect(await site.settle(site.node.storage.disk.list("."))).toContain("control-reserve");
 });
+
+test("if while and until are both true, an interlock engages and a followed output goes off", async () => {
+  const both = { ...PUMP, name: "both", while: 'device("room").wet', until: 'device("room").wet' };
+  for (const settings of [{ interlocks: [both] }, { outputs: [both] }]) {
+    const { plug, set, wet } = await rig(settings);
+    await set(true);
+    await wet(true);
+    expect(plug.isOn).toBe(false);
+  }
+});

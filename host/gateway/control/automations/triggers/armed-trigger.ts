@@ -76,6 +76,10 @@ export class ArmedTrigger implements TriggerParts, Trigger {
     this.formulas = this.#trigger.formulas;
   }
 
+  get isOutageUnknown(): boolean {
+    return this.#moments?.mark.isUnknown ?? false;
+  }
+
   get memory(): Memory {
     return (this.#runner.slots[this.#at] as Slot).memory;
   }

@@ -56,6 +56,8 @@ export interface TriggerParts {
   /** The data that was stored since this time may not have been looked at. */
   readonly fromMs: number;
   readonly memory: Memory;
+  /** The memory is from before an outage of unknown length, so its times say nothing about the history. */
+  readonly isOutageUnknown?: boolean;
   /** Changes the memory. A firing is stored in the same write. */
   remember(change: Partial<Memory>, firing?: Firing): void;
   /** Returns the present length of `forSeconds`. An unknown one counts as a day, and raises an alert. */

@@ -19,8 +19,8 @@ export class Triggers {
   readonly #armed = new Map<Triggered, readonly ArmedTrigger[]>();
   /** The triggers that watch the events or the presence of each device. */
   readonly #ofDevices = new Map<string, Set<ArmedTrigger>>();
-  /** Some were armed without a date, and so could not find the data that nobody had looked at. */
-  #isUndated = false;
+  /** With this edition of the time, some triggers could not find the data that nobody had looked at. */
+  #blindEdition: number | undefined;
   #rest: { readonly since: Moment; readonly stop: Dispose } | undefined;
 
   constructor(sources: Sources, runners: () => Iterable<Triggered>) {
@@ -47,7 +47,9 @@ export class Triggers {
     if (slots.length !== before.length || slots.some((one, at) => one !== before[at])) runner.tell(slots);
     const all = slots.map((_slot, at) => new ArmedTrigger(runner, automation, at, fromMs, this.#sources));
     this.#armed.set(runner, all);
-    this.#isUndated ||= !this.#sources.time.hasDate;
+    const { time } = this.#sources;
+    if (!time.hasDate) this.#blindEdition = -1;
+    else if (all.some(({ isOutageUnknown }) => isOutageUnknown)) this.#blindEdition ??= time.edition;
     for (const armed of all) {
       const { device } = armed.options;
       armed.isResting = this.isResting;
@@ -69,7 +71,7 @@ export class Triggers {
   tick(): void {
     const { watchers, time, host } = this.#sources;
     watchers.lookInSlices([...this.#armed.values()].flat());
-    if (this.#isUndated && time.hasDate && !this.isResting)
+    if ((this.#blindEdition ?? time.edition) !== time.edition && time.hasDate && !this.isResting)
       this.#armAgain(host.clock.wallMs() - LOOK_BACK_MS_MAX);
   }
 
@@ -90,7 +92,7 @@ export class Triggers {
 
   #armAgain(fromMs: number): void {
     this.#rest = undefined;
-    this.#isUndated = false;
+    this.#blindEdition = undefined;
     for (const runner of this.#runners()) this.arm(runner, { fromMs, armedMs: fromMs });
     this.tick();
   }

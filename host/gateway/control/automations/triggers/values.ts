@@ -120,8 +120,10 @@ export class ConditionTrigger extends ValueTrigger {
     if (value === false && memory.latch) this.parts.remember({ latch: undefined, markMs });
     if (leftMs > 0) return leftMs;
     const dueMs = Math.max(nowMs + leftMs, this.#sampled.wallMs());
-    const isMissed = nowMs - dueMs > lateMs;
-    if (dueMs < memory.armedMs || memory.latch === "fired" || (isMissed && memory.latch)) return NEVER;
+    const isEarlier = dueMs < memory.armedMs;
+    const isMissed = isEarlier || nowMs - dueMs > lateMs;
+    if ((isEarlier && !this.parts.isOutageUnknown) || memory.latch === "fired" || (isMissed && memory.latch))
+      return NEVER;
     const firing = { dueMs, isMissed, values: this.#formula.liveInputs() };
     this.parts.remember({ latch: isMissed ? "missed" : "fired", markMs }, firing);
     return NEVER;

@@ -122,6 +122,15 @@ test("a machine that restarts in 1970 keeps a timed off for the rest of its time
   expect(pump.reported.on).toBe(true);
 });
 
+test("a condition that may have begun in an outage of unknown length raises the alert", async () => {
+  const { site, seen, wet, problems } = await rig({ forSeconds: 60 });
+  await wet(true);
+  site.cutPower(1);
+  site.stepClocks(-3_600_000);
+  await site.pass(120);
+  expect([seen.doses, problems()]).toEqual([0, expect.stringContaining("a run was skipped")]);
+});
+
 test.each([1, 3])("each of several pulses in one burst starts a run on %i nodes", async (nodes) => {
   const { site, sensor, seen } = await rig({ when: "wet || level > 5", whileRunning: "queue" }, nodes);
   for (const level of [1, 9, 1, 9, 1]) sensor.telemetry([level]);
