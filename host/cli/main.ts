@@ -27,7 +27,7 @@ import { addLogin } from "./login/login-options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
-import { addSimulate } from "./simulate/simulate-options.ts";
+import { addSimulate, addWhatIf } from "./simulate/simulate-options.ts";
 import { addTest } from "./simulate/test-options.ts";
 import { addWorld } from "./simulate/world-options.ts";
 import { addSite } from "./site-options.ts";
@@ -422,6 +422,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addFleetServer(program);
   addWorld(program);
   addSimulate(program);
+  addWhatIf(program);
   layOutHelp(program);
   hintUsage(program);
   return program;

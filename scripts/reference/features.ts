@@ -84,6 +84,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/simulation/tools/public-api.test.ts", "packages/simulation.test.ts"],
     },
     {
+      name: "`tardi what-if`, which simulates each single failure of a site",
+      limits: "Sensors that send wrong values, and two failures at once, are not tried.",
+      ran: "simulated",
+      tests: ["installations/what-if.test.ts", "installations/what-if-processes.test.ts"],
+    },
+    {
       name: "Shadows, commands with progress, and device groups",
       limits: "A board can keep four long commands open at a time.",
       ran: "emulated",

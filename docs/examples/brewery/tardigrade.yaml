@@ -99,6 +99,9 @@ alerts:
       forSeconds: 20m
       advice: Take a sample. Rouse the yeast, or raise the temperature.
 
+# A watchdog such as healthchecks.io tells you when these calls stop, as in a power cut.
+heartbeat: { urlEnv: HEARTBEAT_URL }
+
 devices:
   - { id: fv-1, label: FV 1, tags: [tank] }
   - { id: fv-2, label: FV 2, tags: [tank] }

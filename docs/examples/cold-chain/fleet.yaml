@@ -2,4 +2,4 @@
 retention: { rawDays: 62 }
 alerts:
   receivers:
-    - { name: duty, type: webhook, urlEnv: DUTY_HOOK, severity: error }
+    - { name: duty, type: webhook, urlEnv: DUTY_HOOK, severity: error, repeatMinutes: 30 }

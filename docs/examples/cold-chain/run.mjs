@@ -15,6 +15,7 @@ const env = {
   ...process.env,
   PATH: resolve("node_modules/.bin") + delimiter + process.env.PATH,
   STAFF_HOOK: `${PAGER}/staff`,
+  HEARTBEAT_URL: `${PAGER}/heartbeat`,
   DUTY_HOOK: `${PAGER}/duty`,
 };
 const children = new Set();
@@ -87,6 +88,7 @@ async function openShop(site, at) {
 
 /** Takes the place of the pagers, and lets you cause trouble. */
 async function answer(request) {
+  if (request.url === "/heartbeat") return "ok";
   if (request.method === "GET") return pages.join("\n");
   if (request.url === "/staff" || request.url === "/duty") {
     const { site, status, alert } = await json(request);

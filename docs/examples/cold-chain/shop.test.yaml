@@ -8,7 +8,7 @@ devices:
     metrics: { temperature: -20, defrosting: 0 }
     states: { doorOpen: false }
   zigbee2mqtt-store-room: { tags: [climate], metrics: { temperature: 20, humidity: 50 } }
-  zigbee2mqtt-floor: { states: { water-leak: false } }
+  zigbee2mqtt-floor: { metrics: { battery: 90 }, states: { water-leak: false } }
   tasmota-ice-maker: { states: { power: true } }
 steps:
   - delay: 6m

@@ -25,8 +25,9 @@ export default async function shop(simulation: Simulation) {
     read: ({ start }) => [0, 1500, totalWh >>> 16, totalWh & 0xffff].slice(start),
   });
   const floor = { water_leak: false };
-  const floorSensor = site.addZigbeeSensor("floor", () => floor);
-  site.addZigbeeSensor("store-room", () => ({
+  const zigbee = site.addZigbeeBridge();
+  const floorSensor = zigbee.addSensor("floor", () => floor);
+  zigbee.addSensor("store-room", () => ({
     temperature: 18 + simulation.random.below(30) / 10,
     humidity: 45 + simulation.random.below(20),
   }));

@@ -40,10 +40,10 @@ computed:
     formula: round(dewPoint(temperature, humidity), 1)
     unit: Cel
 
-# Leaks, low batteries, dead probes and silent devices need no rule.
+# Leaks, low batteries, dead probes and silent boards need no rule.
 alerts:
   receivers:
-    - { name: staff, type: webhook, urlEnv: STAFF_HOOK }
+    - { name: staff, type: webhook, urlEnv: STAFF_HOOK, repeatMinutes: 30 }
   rules:
     - name: too warm
       tag: freezer
@@ -54,6 +54,11 @@ alerts:
       severity: critical
       advice: Check the door and the compressor, and move the goods if it stays warm.
     - { name: door open, tag: freezer, state: doorOpen, equals: true, forSeconds: 300 }
+    # A Zigbee sensor sleeps, so its bridge would miss it only after a day. It reports its battery about every hour.
+    - { name: no word from the floor, device: zigbee2mqtt-floor, metric: battery, staleSeconds: 3h, severity: critical }
+
+# A watchdog such as healthchecks.io tells you when these calls stop, as in a power cut.
+heartbeat: { urlEnv: HEARTBEAT_URL }
 
 automations:
   - name: defrost

@@ -44,10 +44,14 @@ computed:
 
 alerts:
   receivers:
-    - { name: caretaker, type: webhook, urlEnv: CARETAKER_HOOK }
+    - { name: caretaker, type: webhook, urlEnv: CARETAKER_HOOK, repeatMinutes: 30 }
   rules:
     - { name: inverter fault, device: inverter, state: status, equals: fault, forSeconds: 600 }
     - { name: overload, tag: tenant, metric: power, above: 9000, forSeconds: 1200 }
+    - { name: no solar reading, device: inverter, metric: power, staleSeconds: 30m }
+
+# A watchdog such as healthchecks.io tells you when these calls stop, as in a power cut.
+heartbeat: { urlEnv: HEARTBEAT_URL }
 
 automations:
   - name: solar-boiler

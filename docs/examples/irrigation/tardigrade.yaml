@@ -9,7 +9,7 @@ meanings:
 
 alerts:
   receivers:
-    - { name: gardener, type: webhook, urlEnv: GARDENER_HOOK }
+    - { name: gardener, type: webhook, urlEnv: GARDENER_HOOK, repeatMinutes: 30 }
   rules:
     - { name: no moisture reading, tag: soil, metric: moisture, staleSeconds: 4500 }
     - name: dry run
@@ -24,6 +24,9 @@ alerts:
       forSeconds: 2100
       severity: critical
       advice: Close the main tap, and look for a burst pipe.
+
+# A watchdog such as healthchecks.io tells you when these calls stop, as in a power cut.
+heartbeat: { urlEnv: HEARTBEAT_URL }
 
 # Each bed has its own hour, because both share the pump. If two runs overlap, it stops at the later end.
 automations:

@@ -20,6 +20,9 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   build: [APP],
   test: ["scenario files, or folders that contain them; with --soak, apps or their folders"],
   simulate: ["the program that builds the simulation, or its folder (default: simulation.mts)"],
+  "what-if": [
+    "what to try: a kind such as sensor, a device, a receiver, or a row's id (default: everything)",
+  ],
   inspect: ["an app.ts, an app.wasm or a release file", "a newer version to compare it with"],
   flash: ["an app.ts, the name of a bundled app, or an image file"],
   "wifi set": ["id under which the board connects to the gateway"],

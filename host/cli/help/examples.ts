@@ -15,6 +15,13 @@ export const NOTES: Readonly<Record<string, string>> = {
   devices   number of devices that it owns
   forwards  whether it forwards the site's data to the upstream broker
 The exit code is 1 if the site has no majority.`,
+  "what-if": `The kinds are sensor, device, bridge, bus, receiver, broker, disk, node and mains.
+
+The devices come from simulation.mts beside the configuration, if there is one.
+Stand-ins play the other devices in the gateway's data folder, which is only
+read. The gateway may be running. Nothing is sent to any device or receiver.
+
+The exit code is 1 if a failure is unattended, or could not be simulated.`,
   "config history": `The version in use has the state "active". A version is "rolled back" if a gateway
 did not run properly with it; --json calls that state "taken back".`,
 };
@@ -122,5 +129,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "token add": ["tardi token add prometheus --role viewer --days 365"],
   audit: ["tardi audit --failed", "tardi audit search water --device greenhouse-01 --on 2026-03-03"],
   simulate: ["tardi simulate", "tardi simulate --skip 2d --speed 600 --faults 6h"],
+  "what-if": [
+    "tardi what-if",
+    "tardi what-if mains freezer-1        # only the mains, and one device with its sensors",
+    "tardi what-if --within 15m --except device:garden-light",
+  ],
   "world run": ["tardi world run --seed 7 --for 10m --nodes 5", "tardi world run --gateways 3 --copies"],
 };

@@ -58,6 +58,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "Find problems:": {
     health: "show health checks and resource use",
     alerts: "list, acknowledge and silence alerts",
+    "what-if": "simulate each single failure, and show who is told",
     why: "show the likely causes of an alert",
     trace: "show message latency for each hop",
     topology: "show dependencies and recent changes",

@@ -1,6 +1,6 @@
-/** The arguments of `tardi simulate`. */
+/** The arguments of `tardi simulate` and `tardi what-if`. */
 import type { Command } from "commander";
-import { duration, integer } from "../arguments.ts";
+import { commaList, duration, integer } from "../arguments.ts";
 
 export function addSimulate(program: Command): void {
   program
@@ -16,4 +16,27 @@ export function addSimulate(program: Command): void {
     .action(async (file, options) =>
       (await import("../../develop/simulate.ts")).simulateCommand(file, options),
     );
+}
+
+export function addWhatIf(program: Command): void {
+  program
+    .command("what-if [failures...]")
+    .description(
+      "simulate each single failure of your site, and show which rules go blind, what the outputs do, and who is told how soon",
+    )
+    .option("--config <file>", "configuration file (default: ./tardigrade.yaml)")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--simulation <file>", "the program that builds your simulation (default: simulation.mts)")
+    .option("--no-simulation", "use only stand-ins, which need no build of the apps")
+    .option(
+      "--within <time>",
+      "how soon somebody must be told, such as 15m (default: 1h, or longer for a device that reports seldom)",
+      duration,
+    )
+    .option("--except <failures>", "leave these out, separated by commas", commaList)
+    .option("--each", "also try the devices that are just like one that was tried")
+    .option("--json", "print the report as JSON")
+    .action(async (failures, options) => {
+      process.exitCode = await (await import("./what-if-command.ts")).whatIfCommand(failures, options);
+    });
 }

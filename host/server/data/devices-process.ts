@@ -1,16 +1,72 @@
-/** The process that stored-devices.ts starts. It sends the devices' rows to its parent. */
-import { existsSync } from "node:fs";
+/** The process that stored-devices.ts starts. It sends the devices to its parent. */
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { openLmdbState } from "../../store/lmdb-state.ts";
+import type { DeviceRow } from "../../gateway/data/state/device-row.ts";
+import type { Patience } from "../../model/alerts/records.ts";
+import { History } from "../../store/history/history.ts";
 import { memoryState } from "../../store/memory-state.ts";
 import { DATABASE } from "./checked-lmdb.ts";
+import { openReadOnlyState, readBesideGateway } from "./read-only-state.ts";
+import type { StoredDevice } from "./stored-devices.ts";
 import { readUnsavedHistory } from "./unsaved-history.ts";
+import { withUnsaved } from "./with-unsaved.ts";
 
-const [data = ""] = process.argv.slice(2);
+const READINGS = 17;
+/** The pauses are read from the shortest of these spans that has enough readings. */
+const SPANS_MS = [1, 24, 32 * 24].map((hours) => hours * 3_600_000);
+/** Readings that are closer than this belong to one report. */
+const ONE_REPORT_MS = 500;
+
+const [data = "", depth] = process.argv.slice(2);
 const path = join(data, "state");
-const state = existsSync(join(path, DATABASE))
-  ? await openLmdbState({ path, readOnly: true })
-  : memoryState();
-const { rows } = await readUnsavedHistory(data, state);
+const state = existsSync(join(path, DATABASE)) ? await openReadOnlyState(path) : memoryState();
+const { rows, ...unsaved } = await readUnsavedHistory(data, state);
+const devices: StoredDevice[] = [];
+const reader = depth === "habits" ? withUnsaved(state, unsaved) : undefined;
+const patience = readPatience();
+for (const row of rows.values())
+  devices.push({
+    row,
+    patience: patience.get(row.id),
+    pausesMs: await readBesideGateway(() => pausesMsOf(row)),
+  });
 await state.close();
-process.send?.(new Map(rows), () => process.disconnect());
+process.send?.(devices, () => process.disconnect());
+
+function pausesMsOf({ id, values, formulas = [] }: DeviceRow): readonly number[] {
+  const own = Object.entries(values).filter(([name]) => !formulas.some(({ metric }) => metric === name));
+  const meanOf = (all: readonly number[]): number => all.reduce((sum, ms) => sum + ms, 0) / all.length;
+  const all = own
+    .map(([metric, { timeMs }]) => readPauses(id, metric, timeMs))
+    .filter(({ length }) => length > 0);
+  return all.sort((a, b) => meanOf(a) - meanOf(b))[0] ?? [];
+}
+
+function readPauses(device: string, metric: string, newestMs: number): readonly number[] {
+  let timesMs: readonly number[] = [];
+  for (const spanMs of SPANS_MS) {
+    if (reader === undefined || timesMs.length >= READINGS) break;
+    const span = { fromMs: Math.max(newestMs - spanMs, 0), toMs: newestMs + 1 };
+    const { points } = new History().newest(reader(), {
+      device,
+      metric,
+      ...span,
+      resolution: "raw",
+      limit: READINGS,
+    });
+    timesMs = points.map(({ timeMs }) => timeMs);
+  }
+  const pausesMs = timesMs.slice(1).map((timeMs, at) => timeMs - Number(timesMs[at]));
+  const long = pausesMs.filter((ms) => ms >= ONE_REPORT_MS);
+  return long.length > 0 ? long : pausesMs;
+}
+
+/** The gateway's own reader would move a damaged file aside, and nothing may change here. */
+function readPatience(): ReadonlyMap<string, Patience> {
+  try {
+    const { tables } = JSON.parse(readFileSync(join(data, "alerts.json"), "utf8"));
+    return new Map(new Map<string, [string, Patience][]>(tables).get("patience"));
+  } catch {
+    return new Map();
+  }
+}

@@ -91,7 +91,9 @@ function adapt(given: Config, node: NodeSettings): Config {
 
 /** A real gateway usually runs in the folder of its tardigrade.yaml, but a test may run anywhere. */
 function withFilesBeside(given: Config, source: string): Config {
-  const config = structuredClone(given);
+  // The other sections stay the same objects, by which their lines in the file are found.
+  const { plain, modbus } = given;
+  const config = { ...given, ...structuredClone({ plain, ...(modbus && { modbus }) }) };
   const find = (file: string): string => [resolve(dirname(source), file)].find(existsSync) ?? file;
   const { serial = [], tcp = [], maps = [] } = config.modbus ?? {};
   for (const plugin of config.plain.plugins) plugin.file = find(plugin.file);

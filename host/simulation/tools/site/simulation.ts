@@ -4,7 +4,7 @@ import { checkOptions } from "../../../../protocols/options.ts";
 import { readConfigText } from "../../../config/config-file.ts";
 import { pathOf } from "../firmware/path-of.ts";
 import type { Duration } from "../firmware/test-clock.ts";
-import { SimulatedSite } from "./site.ts";
+import { SimulatedSite, type SimulatedSiteOptions } from "./site.ts";
 import type { FleetServer, Simulation, SiteOptions } from "./types.ts";
 import { World } from "./world.ts";
 
@@ -45,7 +45,7 @@ export class SiteSimulation extends World implements Simulation {
     const { nodes = 1, set = {} } = options;
     if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX)
       throw new TardigradeError("ARGUMENT", `A simulated site has 1 to ${NODES_MAX} nodes, not ${nodes}.`);
-    const site = new SimulatedSite(this, { file: readConfigText(pathOf(file)), set, nodes });
+    const site = this.newSite({ file: readConfigText(pathOf(file)), set, nodes });
     if (this.sites.some(({ name }) => name === site.name))
       throw new TardigradeError(
         "ARGUMENT",
@@ -53,6 +53,10 @@ export class SiteSimulation extends World implements Simulation {
       );
     this.sites.push(site);
     return site.open();
+  }
+
+  protected newSite(options: SimulatedSiteOptions): SimulatedSite {
+    return new SimulatedSite(this, options);
   }
 
   addFleetServer(file: string | URL, options: { readonly database: string }): Promise<FleetServer> {

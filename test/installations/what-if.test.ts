@@ -1,0 +1,178 @@
+// @module-tag slow
+/** `tardi what-if` finds flaws that are planted in the examples, and its fixes remove them. */
+import { createHash } from "node:crypto";
+import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { type Document, parseDocument } from "yaml";
+import { pathOfKey } from "../../host/config/overrides.ts";
+import { EXAMPLE_NAMES } from "../../host/develop/example-names.ts";
+import { SiteSimulation } from "../../host/simulation/tools/site/simulation.ts";
+import type { Report, Row } from "../../host/simulation/tools/what-if/report.ts";
+import { scratchFolder, tardi } from "../support/command-line.ts";
+import { ROOT } from "../support/processes.ts";
+import { drawVariants, IS_HUNT } from "../support/tier.ts";
+
+const root = scratchFolder();
+const LONG = { timeout: 600_000 };
+/** The shop of the cold chain without its freezers, whose app would have to be built. */
+const SHOP = `export default async (simulation) => {
+  const site = await simulation.addSite(new URL("tardigrade.yaml", import.meta.url));
+  site.addModbusDevice("mains", { read: ({ start }) => [0, 1500, 1, 0].slice(start) });
+  const zigbee = site.addZigbeeBridge();
+  zigbee.addSensor("floor", () => ({ water_leak: false }));
+  zigbee.addSensor("store-room", () => ({ temperature: 18, humidity: 50 }));
+  site.addTasmotaPlug("ice-maker", { watts: 300 }).switch(true);
+  simulation.always("this check is left out", () => false);
+  return site;
+};`;
+const OVERLOAD = {
+  name: "overload",
+  device: "tasmota-ice-maker",
+  state: "power",
+  while: 'device("mains").power > 9000',
+  maxAgeSeconds: 1200,
+};
+
+const LEAK = {
+  ...OVERLOAD,
+  name: "leak",
+  while: 'device("zigbee2mqtt-floor").water_leak',
+  maxAgeSeconds: 2400,
+};
+
+function shop(name: string, edit: (settings: Document) => void) {
+  const file = join(root, name, "tardigrade.yaml");
+  const settings = parseDocument(
+    readFileSync(join(ROOT, "docs/examples/cold-chain/tardigrade.yaml"), "utf8"),
+  );
+  const save = (): void => writeFileSync(file, String(settings));
+  mkdirSync(join(root, name));
+  writeFileSync(join(root, name, "simulation.mjs"), SHOP);
+  edit(settings);
+  save();
+  const whatIf = async (words: string): Promise<Report & { readonly isOk: boolean }> => {
+    const text = await tardi(`what-if ${words} --json --config ${file}`);
+    return { ...JSON.parse(text.replace(/exit 1$/, "")), isOk: !text.endsWith("exit 1") };
+  };
+  const applyFixes = (rows: readonly Row[]): void => {
+    for (const fix of new Map(
+      rows.flatMap(({ fixes }) => fixes).map((one) => [JSON.stringify(one), one]),
+    ).values())
+      if (fix.action === "add") settings.addIn(pathOfKey(fix.key), fix.value);
+      else if (fix.action === "set") settings.setIn(pathOfKey(fix.key), fix.value);
+      else if (fix.action === "remove") settings.deleteIn(pathOfKey(fix.key));
+    save();
+  };
+  return { file, whatIf, applyFixes };
+}
+
+const keysOf = ({ rows }: Report) =>
+  Object.fromEntries(rows.map(({ id, fixes }) => [id, fixes.map((fix) => "key" in fix && fix.key)]));
+
+test("six planted flaws are found, and the lines that it suggests remove them", LONG, async () => {
+  const { file, whatIf, applyFixes } = shop("planted", (settings) => {
+    settings.delete("heartbeat");
+    settings.set("interlocks", settings.createNode([{ ...OVERLOAD, ifUnknown: "hold" }, LEAK]));
+    settings.setIn(["alerts", "ignore"], settings.createNode([{ device: "zigbee2mqtt-store-room" }]));
+    settings.deleteIn(["alerts", "rules", 2]);
+  });
+  const words =
+    "sensor:mains/power device:zigbee2mqtt-floor device:zigbee2mqtt-store-room receiver:staff node";
+  const flawed = await whatIf(words);
+  expect(keysOf(flawed)).toEqual({
+    "sensor:mains/power": ["interlocks[0].ifUnknown"],
+    "device:zigbee2mqtt-floor": ["alerts.rules", "interlocks[1].while"],
+    "device:zigbee2mqtt-store-room": ["alerts.ignore[0]"],
+    "receiver:staff": ["alerts.receivers"],
+    node: ["heartbeat"],
+  });
+  const [hold] = flawed.rows;
+  const line =
+    readFileSync(file, "utf8")
+      .split("\n")
+      .findIndex((text) => text.includes("ifUnknown")) + 1;
+  expect(flawed.isOk).toBe(false);
+  expect(flawed.rows[1]?.fixes[0]).toMatchObject({ value: { metric: "battery", severity: "critical" } });
+  expect(hold).toMatchObject({
+    blind: [{ kind: "interlock", name: "overload" }],
+    outputs: ["The output power of tasmota-ice-maker stays on."],
+    fixes: [{ place: `${file}:${line}` }],
+  });
+
+  applyFixes(flawed.rows);
+  const fixed = await whatIf(words);
+  expect(fixed.rows.map(({ verdict }) => verdict)).toEqual(Array(5).fill("attended"));
+  expect(fixed.isOk).toBe(true);
+  expect(fixed.rows[0]?.outputs.join()).toMatch(/ice-maker goes off within \d+ min/);
+  expect(fixed.rows[1]?.told).toMatchObject([{ receiver: "staff" }]);
+  expect(fixed.rows[4]?.told).toMatchObject([{ receiver: "heartbeat" }]);
+});
+
+test("a site without a receiver is told what to add, after what could not be simulated", LONG, async () => {
+  const { file } = shop("deaf", (settings) => settings.deleteIn(["alerts", "receivers"]));
+  const text = await tardi(`what-if freezer-1 bridge --config ${file}`);
+  expect(text).toMatch(/Unattended\n\nbridge:zigbee2mqtt .*no receiver.*Not simulated\n\ndevice:freezer-1 /s);
+  expect(text).toContain("- { name: phone, type: ntfy, urlEnv: PHONE_NTFY }");
+  expect(text).toMatch(/2 failures: 1 unattended, 1 not simulated\.\nexit 1$/);
+  expect(await tardi(`what-if brige --config ${file}`)).toContain('no failure "brige". Did you mean bridge?');
+});
+
+test(
+  "stand-ins from a data folder fail as their devices do, and the folder stays as it is",
+  LONG,
+  async () => {
+    const { whatIf } = shop("stored", (settings) => {
+      settings.set("mqtt", { mode: "external", url: "mqtt://127.0.0.1:1" });
+      settings.set("interlocks", [LEAK]);
+    });
+    const data = join(root, "stored/data");
+    const simulation = new SiteSimulation();
+    onTestFinished(() => simulation.close());
+    const { default: build } = await import(join(root, "stored/simulation.mjs"));
+    simulation.always = () => () => undefined;
+    await build(simulation);
+    await simulation.pass("100m");
+    await simulation.sites[0]?.node.storage.saveTo(data);
+    // Each reader of the database registers in its lock file.
+    const contents = () =>
+      globSync("**/*", { cwd: data, exclude: ["**/lock.mdb"] }).map((path) => {
+        const full = join(data, path);
+        return statSync(full).isFile()
+          ? path + createHash("sha256").update(readFileSync(full)).digest("hex")
+          : path;
+      });
+    const before = contents();
+
+    const words = "tasmota-ice-maker bridge bus broker";
+    const modelled = await whatIf(words);
+    const played = await whatIf(`${words} --no-simulation`);
+    const essenceOf = ({ rows }: Report) =>
+      rows.map(({ told, outputs, ...row }) => ({
+        ...row,
+        outputs: outputs.map((text) => text.replace(/ within .*/, "")),
+        told: told.map(({ code, severity }) => [code, severity]),
+      }));
+    expect(essenceOf(played)).toEqual(essenceOf(modelled));
+    expect(played.rows.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual([
+      "device:tasmota-ice-maker attended",
+      "bridge:zigbee2mqtt attended",
+      "bus:127.0.0.1:5021 attended",
+      "broker attended",
+    ]);
+    expect(played.rows[1]?.outputs.join()).toContain("power of tasmota-ice-maker goes off");
+    expect(played.limits[0]).toContain("Stand-ins");
+
+    expect(contents()).toEqual(before);
+  },
+);
+
+test.runIf(IS_HUNT).each(drawVariants(EXAMPLE_NAMES, 2))(
+  "nothing is unattended in %s",
+  LONG,
+  async (name) => {
+    const text = await tardi(`what-if --config ${join(ROOT, "docs/examples", name, "tardigrade.yaml")}`);
+    expect(text).toMatch(/\n(\d+) failures: \1 attended\.\n$/);
+    expect(text).not.toContain("were open before");
+  },
+);
