@@ -12,15 +12,17 @@ program
   .addArgument(new Argument("<name>", "the example").choices(Object.keys(INSTALLATIONS)))
   .option("--days <number>", "simulated days", whole(1, 1500), 7)
   .option("--seed <number>", "the same seed and days repeat a run", whole(0, 2 ** 32 - 1), 1)
+  .option("--calm", "let nothing go wrong, and fail if anybody is notified")
   .option("--story", "print each event and each notification")
   .option("--exact", "send every heartbeat, which is much slower")
   .parse();
 
-const [[name], { days, seed, story, exact }] = [program.processedArgs, program.opts()];
+const [[name], { days, seed, calm, story, exact }] = [program.processedArgs, program.opts()];
 const { failures, events, incidents, notifications, figures, summary } = await runInstallation({
   name,
   days,
   seed,
+  isCalm: calm,
   isExact: exact,
   log: story && console.log,
 });

@@ -10,25 +10,29 @@ import { V8_FLAGS } from "../support/v8-flags.ts";
 
 const NAMES = ["cold-chain", "irrigation", "energy"];
 const FOLDERS = NAMES.map((name) => join(ROOT, "docs/examples", name));
-/** The hunt gives an example as many days as take about five CPU minutes. */
-const LONG = [
-  { name: "brewery", days: 8 },
-  { name: "cold-chain", days: 8 },
-  { name: "irrigation", days: 5 },
-  { name: "energy", days: 35 },
-];
+/** Each example lives for a fortnight with faults, and for one without. The cheapest gets more days. */
+const LONG = ["brewery", ...NAMES].flatMap((name) => [
+  { name, days: name === "energy" ? 35 : 14, isCalm: false },
+  { name, days: 14, isCalm: true },
+]);
 // Odd and even seeds start in different seasons, so each example is listed for both.
 const RUNS = drawVariants(LONG.flatMap((one) => [one, one])).map((one) => ({ ...one, seed: seedOr(1) }));
 
 // Each run has a process of its own, because it measures the heap.
 test.runIf(IS_HUNT).each(RUNS)(
-  "$name runs for $days days with seed $seed",
+  "$name runs for $days days with seed $seed (calm: $isCalm)",
   { timeout: 3_600_000 },
-  async ({ name, days, seed }) => {
+  async ({ name, days, seed, isCalm }) => {
     const args = [join(ROOT, "scripts/installation.ts"), name, `--days=${days}`, `--seed=${seed}`];
-    const { code, stdout, stderr } = await run(process.execPath, [...V8_FLAGS, ...args]);
+    const { code, stdout, stderr } = await run(process.execPath, [
+      ...V8_FLAGS,
+      ...args,
+      ...(isCalm ? ["--calm"] : []),
+    ]);
     expect(code, stdout + stderr).toBe(0);
-    expect(stdout).toMatch(/ 0 failures\. [1-9]\d* deadlines were met/);
+    expect(stdout).toMatch(
+      isCalm ? / 0 failures\..* 0 notifications and [1-9]/ : / 0 failures\. [1-9]\d* deadlines were met/,
+    );
     console.info(stdout.trim().split("\n").at(-1));
   },
 );

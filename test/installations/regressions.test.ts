@@ -2,6 +2,7 @@
 /** Faults that the simulated years have found, and that no single module shows. */
 
 import { expect, test } from "vitest";
+import type { SiteDevice } from "../../host/exports/testing.ts";
 import type { SimulatedNode } from "../../host/simulation/tools/site/node.ts";
 import { replaceBoard, updateFirmware } from "../support/installations/events.ts";
 import { DAY, HOUR, MINUTE } from "../support/installations/time.ts";
@@ -185,13 +186,34 @@ test("a change of one setting does not bring back a desired value that a lost no
   expect(await reported()).toEqual({ running: false, limitMinutes: 25 });
 });
 
-test("a plug whose last will came just before a restart of the gateway is missed within minutes", async () => {
-  const { site, pass, restart, told } = await rig("cold-chain", "freezer");
+test("a calm shop wakes nobody, and a plug lost just before a restart and a leak each wake it once", async () => {
+  const { life, site, board, pass, restart, told } = await rig("cold-chain", "freezer-1");
+  board.parts.probe.celsius = -20;
+  const floor = { water_leak: false };
+  const sensor = site.addZigbeeSensor("floor", () => floor);
+  site.addZigbeeSensor("store-room", () => ({ temperature: 18, humidity: 50 }));
+  site.addTasmotaPlug("ice-maker");
   const plug = site.addTasmotaPlug("boiler", { watts: 100, reportsEvery: "15m" });
+  const begin = ({ id }: SiteDevice, code: string) =>
+    life.ledger.begin({
+      site: "home",
+      device: id,
+      what: code,
+      duty: { codes: [code], withinMs: 6 * MINUTE, to: ["site"] },
+    });
   await pass(HOUR);
+  expect(site.notifications).toEqual([]);
+  begin(plug, "DEVICE_SILENT");
   site.inject("power cut", { at: plug });
   await pass(30_000);
   await restart();
   await pass(5 * MINUTE);
   expect(told("DEVICE_SILENT")).toHaveLength(1);
+  begin(sensor, "WATER_LEAK");
+  floor.water_leak = true;
+  sensor.report();
+  await pass(35 * MINUTE);
+  life.ledger.judge();
+  expect([life.ledger.failures, life.ledger.counts.incidents]).toEqual([[], 2]);
+  expect(site.notifications.map(({ update }) => update)).toEqual([undefined, undefined, "reminder"]);
 });

@@ -5,7 +5,7 @@ import { Amounts } from "./amounts.ts";
 import type { Site } from "./site.ts";
 import { MINUTE } from "./time.ts";
 
-const UNCONFIRMED = { what: "may have missed a decision", allows: ["OUTPUT_DIFFERS"] };
+const UNCONFIRMED = { what: "may have missed a decision", allows: ["OUTPUT_DIFFERS"], isEffect: true };
 
 /**
  * The id begins with the name of the app. The readings since the time that `onLoss` gets may be lost, as the

@@ -10,25 +10,37 @@ export type Events = Readonly<Record<string, (site: Site) => Promise<unknown>>>;
 
 /** These follow truthfully from a device or a gateway that is away. */
 export const CONSEQUENCES = ["AUTOMATION_FAILED", "VALUE_UNKNOWN"];
+/** The manual says that an absence of five minutes is reported. */
+const TOLD_ABSENCE_MS = 6 * MINUTE;
+const WRONG_CLOCK_MINUTES_MAX = 40;
 const CLOCK_ALERTS = ["CLOCK_SET", "CLOCK_OFF", "CLOCK_DRIFT", "AUTOMATION_FAILED"];
 
-function silence(site: Site, what: string): Fact {
+function outage(site: Site, what: string): Fact {
   const duty = { codes: ["SITE_SILENT"], withinMs: 6 * MINUTE, to: site.everybody.slice(1) };
-  return { site: site.name, what, blinds: site.everybody, allows: CONSEQUENCES, duty };
+  return { site: site.name, what, blinds: site.everybody, allows: [...CONSEQUENCES, "GATEWAY_ABSENT"], duty };
 }
 
-/** A site reports an absence of five minutes when it is back, and measures it to a minute. */
-async function outage(
+/** Stops the whole site. People must hear of that afterwards, at the latest `lagMs` after its clock could tell. */
+function stopSite(
   site: Site,
   what: string,
   forMs: number,
-  set: (isSo: boolean) => unknown,
+  set: (isSo: boolean) => void,
+  lagMs = 0,
 ): Promise<void> {
-  const { name, life } = site;
-  await life.during(silence(site, what), forMs, set);
-  // It may have to learn the time first, and repeats the report for an hour.
-  if (forMs >= 3 * MINUTE)
-    life.ledger.begin({ site: name, what: "is back", allows: ["GATEWAY_ABSENT"], lagMs: 100 * MINUTE })();
+  const duty = {
+    codes: ["GATEWAY_ABSENT"],
+    // A machine that starts where its clock has stopped cannot tell a blackout from a later step of that clock.
+    ...(lagMs > 0 && { hiddenBy: "CLOCK_SET" }),
+    withinMs: lagMs + 3 * MINUTE,
+    to: ["site"],
+    isRecorded: true,
+  } as const;
+  const hasEnded = { site: site.name, what: "was not watched", duty, isEffect: true };
+  return site.life.during({ ...outage(site, what), lagMs }, forMs, (isSo) => {
+    if (!isSo && forMs > TOLD_ABSENCE_MS) site.life.ledger.begin(hasEnded)();
+    set(isSo);
+  });
 }
 
 /** Takes a device's power or network away. `repair` runs just before it returns. */
@@ -105,7 +117,7 @@ function loseNode(site: Site, what: string, forMs: number, fault: "power cut" | 
   const set = site.fault(fault, { at: node });
   return site.nodes.length > 1
     ? withoutNode(site, `${node.name} ${what}`, forMs, set)
-    : outage(site, what, forMs, set);
+    : stopSite(site, what, forMs, set);
 }
 
 /** The other nodes carry on, so only the two handovers excuse a delay. */
@@ -132,23 +144,27 @@ function wrongClock(site: Site, nodes: readonly SiteNode[], offMs: number, hides
     allows: offMs < -DAY ? [...CLOCK_ALERTS, "FORWARD_BLOCKED"] : CLOCK_ALERTS,
   };
   const faults = nodes.map((at) => site.fault("wrong clock", { at, by: offMs }));
-  return site.life.during(fact, site.life.minutes(3, 40), (isSo) => {
+  return site.life.during(fact, site.life.minutes(3, WRONG_CLOCK_MINUTES_MAX), (isSo) => {
+    // A running gateway sees two steps of its clock, and each moves readings.
+    if (!isSo && !hidesPast)
+      site.life.ledger.begin({ site: site.name, what: "has its clock set", allows: ["CLOCK_SET"] })();
     for (const set of faults) set(isSo);
   });
 }
 
 export const DISTURBANCES: Events = {
-  "power cut": (site) => outage(site, "has no power", site.life.minutes(1, 120), site.fault("power cut")),
+  "power cut": (site) => stopSite(site, "has no power", site.life.minutes(1, 120), site.fault("power cut")),
   "start with a wrong clock": async (site) => {
     const { life } = site;
     const forMs = life.minutes(2, 60);
     const cutPower = site.fault("power cut");
     let corrected: Promise<void> | undefined;
-    await outage(site, "has no power", forMs, (isSo) => {
+    const set = (isSo: boolean): void => {
       // A machine without a clock chip starts in 1970, or at the time that it last saved.
       if (!isSo) corrected = wrongClock(site, site.nodes, life.pick([MINUTE - life.nowMs, -forMs]), true);
       cutPower(isSo);
-    });
+    };
+    await stopSite(site, "has no power", forMs, set, WRONG_CLOCK_MINUTES_MAX * MINUTE);
     await corrected;
   },
   "clock step": (site) =>
@@ -175,10 +191,6 @@ export const DISTURBANCES: Events = {
 };
 
 export function cutUplink(site: Site): Promise<void> {
-  const fact = {
-    ...silence(site, "has no uplink"),
-    blinds: ["office"],
-    allows: ["FORWARD_BLOCKED"],
-  } as const;
+  const fact = { ...outage(site, "has no uplink"), blinds: ["office"], allows: ["FORWARD_BLOCKED"] } as const;
   return site.life.during(fact, site.life.minutes(60, 300), site.fault("uplink outage"));
 }

@@ -53,7 +53,8 @@ export class Fermenter {
       this.progress = new BatchProgress();
       while (!this.progress.isDone) {
         await life.pass(10 * MINUTE);
-        if (number % 3 === 0 && beer.gravity < STUCK_GRAVITY) beer.finalGravity = beer.gravity;
+        if (number % 3 === 0 && !life.isCalm && beer.gravity < STUCK_GRAVITY)
+          beer.finalGravity = beer.gravity;
       }
       await this.#awaitCalm();
       this.progress = undefined;

@@ -44,6 +44,7 @@ class Bed {
       what: "has delivered nothing for 74 minutes",
       // A run is really skipped when its condition has no recent moisture.
       allows: ["READING_STALE", "AUTOMATION_FAILED"],
+      isEffect: true,
     });
     site.life.every(MINUTE, () => isStale(site.life.nowMs - deliveredMs >= 74 * MINUTE));
     this.samples = new Samples(site, `soil-${number}`, "moisture");

@@ -1,11 +1,14 @@
 /** What really happened, and what people were told. It judges each by the other, and asks no gateway. */
 import type { Notification } from "../../../host/exports/gateway.ts";
 import { MINUTE, timeText } from "./time.ts";
+import { REMINDER_MS, textOf, Wakings } from "./wakings.ts";
 
 /** A notification may be this much behind the truth. */
 const STALE_MS = 3 * MINUTE;
 /** After an outage, connections and retries get this long. */
 const RECOVERY_MS = 4 * MINUTE;
+/** An alert gets no reminder in the five minutes between the end of its breach and its own end. */
+const REMINDER_SLACK_MS = 7 * MINUTE;
 
 export type Audience = "site" | "office";
 
@@ -39,6 +42,8 @@ export interface Fact {
    */
   readonly hidesPast?: boolean;
   readonly duty?: Duty;
+  /** It follows from another fact about its device or its site, so it is no cause of its own beside that. */
+  readonly isEffect?: boolean;
 }
 
 interface Span {
@@ -50,7 +55,9 @@ interface Told extends Span {
   readonly to: Audience;
   readonly site: string;
   readonly key: string;
+  readonly id: string;
   readonly code: string;
+  readonly isCritical: boolean;
   readonly devices: readonly string[];
 }
 
@@ -62,8 +69,12 @@ export class Ledger {
   readonly #facts: (Fact & Span)[] = [];
   readonly #told: Told[] = [];
   readonly #duties = new Set<{ readonly fact: Fact & Span; readonly duty: Duty; readonly to: Audience }>();
+  readonly #wakings = { site: new Wakings(), office: new Wakings() };
+  readonly #isCalm: boolean;
 
-  constructor(nowMs: () => number, log: (line: string) => void) {
+  /** In a calm life nothing goes wrong, so every notification is a failure. */
+  constructor(nowMs: () => number, log: (line: string) => void, isCalm = false) {
+    this.#isCalm = isCalm;
     this.#nowMs = nowMs;
     this.#log = log;
   }
@@ -100,18 +111,26 @@ export class Ledger {
       );
   }
 
-  notified(to: Audience, { site, status, alert }: Notification): void {
+  notified(to: Audience, notification: Notification): void {
+    const { id, site, status, alert, update } = notification;
     const { code, devices = [], summary } = alert;
     const [nowMs, key] = [this.#nowMs(), `${to} ${site} ${alert.id} ${alert.raisedMs}`];
     const before = this.#told.filter((one) => one.key === key);
     this.counts.notifications += 1;
+    if (this.#isCalm) return this.fail(`Woken for nothing: ${site} told the ${to} ${textOf(notification)}.`);
+    const last = before.at(-1);
+    // A gateway that dies while it sends cannot know that its message has arrived.
+    if (last?.id === id && this.wasDisturbed(site, [""], last.fromMs)) return;
+    if (last !== undefined) this.#judgeReminder(last, notification);
     for (const one of before) one.toMs = Math.min(one.toMs, nowMs);
     if (status === "resolved" && before.length > 0) return;
     const told = {
       to,
       site,
       key,
+      id,
       code,
+      isCritical: alert.severity === "critical",
       devices,
       fromMs: nowMs,
       toMs: status === "firing" ? Number.POSITIVE_INFINITY : nowMs,
@@ -122,10 +141,55 @@ export class Ledger {
     // What became of a run stays true, and the updates of an alert are up to 15 minutes apart.
     if (code === "AUTOMATION_FAILED" && before.length > 0 && !summary?.endsWith(" yet"))
       staleMs += 15 * MINUTE;
+    // The alert about an absence is raised when that is over, and stands for an hour.
+    if (code === "GATEWAY_ABSENT" && update === "reminder") staleMs += 60 * MINUTE;
     const named = devices.filter((device) => !before.some((one) => one.devices.includes(device)));
     for (const device of devices.length > 0 ? named : [undefined])
       if (!this.#isTrue(told, device, staleMs))
         this.fail(`False notification: ${site} told the ${to} ${code} "${summary}".`);
+    // A failed run is a cause of its own, because somebody must make up for it, whatever has made it fail.
+    if (update !== "reminder" && code !== "AUTOMATION_FAILED")
+      this.#judgeCause(told, named, staleMs, textOf(notification));
+  }
+
+  #judgeReminder(last: Told, notification: Notification): void {
+    const { site, to, fromMs, isCritical } = last;
+    const about = `${site} told the ${to} ${textOf(notification)}, and last at ${timeText(fromMs)}`;
+    const dueMs = after(fromMs, REMINDER_MS + REMINDER_SLACK_MS, this.#outages(site, undefined, to));
+    // A message that an outage has held up is closer to the next one.
+    const isEarly = this.#nowMs() < fromMs + REMINDER_MS - MINUTE && !this.#wasHeldUp(last);
+    if (notification.update === "reminder" && (isEarly || !isCritical))
+      this.fail(`Needless reminder: ${about}.`);
+    if (isCritical && last.toMs > this.#nowMs() && this.#nowMs() > dueMs)
+      this.fail(`Missed reminder: ${about}.`);
+  }
+
+  #wasHeldUp({ site, to, fromMs }: Told): boolean {
+    return this.#outages(site, undefined, to).some(
+      (outage) => outage.fromMs <= fromMs && fromMs <= outage.toMs,
+    );
+  }
+
+  #judgeCause(told: Told, named: readonly string[], staleMs: number, text: string): void {
+    const devices = named.length > 0 ? named : told.devices.length > 0 ? told.devices : [undefined];
+    const causes = devices
+      .flatMap((device) => this.#reasonsFor(told, device, staleMs))
+      .flatMap((fact) => {
+        const isCause = (one: Fact & Span): boolean =>
+          !one.isEffect &&
+          one.duty !== undefined &&
+          one.site === fact.site &&
+          (one.device ?? fact.device) === fact.device &&
+          one.fromMs <= fact.fromMs &&
+          fact.fromMs <= one.toMs;
+        const roots = fact.isEffect ? this.#facts.filter(isCause) : [];
+        return roots.length > 0 ? roots : fact;
+      });
+    const earlier = causes.length > 0 && this.#wakings[told.to].add({ causes, text });
+    if (earlier)
+      this.fail(
+        `Second message: ${nameOf(causes[0] as Fact)}, and the ${told.to} got ${text} after ${earlier}.`,
+      );
   }
 
   /** Judges the deadlines that have passed, and the alerts that people still believe. */
@@ -169,10 +233,15 @@ export class Ledger {
     }
   }
 
-  #isTrue({ site, code, to }: Told, device: string | undefined, staleMs: number): boolean {
+  #isTrue(told: Told, device: string | undefined, staleMs: number): boolean {
+    return this.#reasonsFor(told, device, staleMs).length > 0;
+  }
+
+  /** Returns the facts that make a notification true, the newest first. */
+  #reasonsFor({ site, code, to }: Told, device: string | undefined, staleMs: number): (Fact & Span)[] {
     return this.#facts
       .toReversed()
-      .some(
+      .filter(
         (fact) =>
           fact.site === site &&
           (device === undefined || (fact.device ?? device) === device) &&

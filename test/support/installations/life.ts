@@ -9,6 +9,8 @@ export interface LifeOptions {
   readonly name: string;
   readonly seed: number;
   readonly days: number;
+  /** Nothing goes wrong, so nobody may be woken. */
+  readonly isCalm?: boolean | undefined;
   /** Every heartbeat is sent. */
   readonly isExact?: boolean | undefined;
   readonly log?: ((line: string) => void) | undefined;
@@ -20,16 +22,18 @@ export class Life {
   readonly ledger: Ledger;
   readonly folder: string;
   readonly startMs: number;
+  readonly isCalm: boolean;
   readonly log: (line: string) => void;
 
-  constructor({ name, seed, isExact = false, log }: LifeOptions) {
+  constructor({ name, seed, isCalm = false, isExact = false, log }: LifeOptions) {
     // Even a short run has a change of daylight saving time.
     this.startMs = seed % 2 === 1 ? Date.UTC(2027, 2, 26, 13) : Date.UTC(2027, 9, 29, 13);
     const heartbeats = isExact ? "all" : "sparse";
     this.simulation = createSimulation({ seed, at: new Date(this.startMs), heartbeats, log });
     this.random = this.simulation.random.fork(name);
     this.log = (line) => this.simulation.note(line);
-    this.ledger = new Ledger(() => this.nowMs, this.log);
+    this.ledger = new Ledger(() => this.nowMs, this.log, isCalm);
+    this.isCalm = isCalm;
     this.folder = join(import.meta.dirname, "../../../docs/examples", name);
   }
 

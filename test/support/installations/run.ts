@@ -91,6 +91,10 @@ class Story {
     const [life, { sites, incidents, disturbances, busyHours }] = [this.#life, this.#installation];
     const endMs = life.startMs + day * DAY;
     const gapMinutes = Math.max((this.#days * DAY) / EPISODES - 6 * HOUR, 0) / MINUTE;
+    while (life.isCalm && life.nowMs < endMs) {
+      await life.pass(Math.min(DAY, endMs - life.nowMs));
+      await this.#audit();
+    }
     for (;;) {
       await life.pass(Math.min(life.minutes(0, 2 * gapMinutes), endMs - life.nowMs));
       if (life.nowMs >= endMs) return;

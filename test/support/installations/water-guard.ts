@@ -35,6 +35,7 @@ export class WaterGuard {
       device: this.#id,
       what: "was cut short by a power cut",
       allows: ["OUTPUT_UNCERTAIN"],
+      isEffect: true,
     });
     const switched = (isOn: boolean): void => {
       onChange(isOn);

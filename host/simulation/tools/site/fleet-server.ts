@@ -62,6 +62,8 @@ class SimulatedFleetServer implements FleetServer {
   readonly #ingest: Ingest;
   readonly #unwritten = new Map<string, { readonly messages: unknown[]; lastMs: number }>();
   readonly #queries = new Set<Promise<unknown>>();
+  /** The critical alerts that have been sent and have not ended. Their reminders need no news from a site. */
+  readonly #critical = new Set<string>();
   #notifications: Notifications;
   #epoch: string | undefined;
   #watchesUntilMs = 0;
@@ -86,6 +88,7 @@ class SimulatedFleetServer implements FleetServer {
     for (const site of sites) this.#listenTo(site);
     this.#tidy();
     world.every("1d", () => this.#tidy());
+    world.every("2m", () => this.#critical.size > 0 && this.#watch());
   }
 
   /** Another instance continues from the database. */
@@ -217,6 +220,9 @@ class SimulatedFleetServer implements FleetServer {
         publish: (_topic, payload) => {
           const notification = JSON.parse(payload);
           const { site, status, alert } = notification;
+          const key = `${site} ${alert.id}`;
+          if (status === "firing" && alert.severity === "critical") this.#critical.add(key);
+          else this.#critical.delete(key);
           this.#world.note(`The fleet server tells of ${site}: ${status} ${alert.code}: ${alert.summary}`);
           this.#world.after(0, () => this.onNotification(notification));
         },
