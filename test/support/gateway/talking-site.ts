@@ -58,14 +58,16 @@ export class TalkingSite extends SiteRig {
   }
 
   /** Counts from now on what the box is sent. */
-  watch(name: string): { bytes: number; statePages: number; stateBytes: number } {
+  watch(name: string): { bytes: number; statePages: number; stateBytes: number; questions: number } {
     const { number } = this.box(name);
-    const seen = { bytes: 0, statePages: 0, stateBytes: 0 };
+    const seen = { bytes: 0, statePages: 0, stateBytes: 0, questions: 0 };
     this.network.observer = {
       sent: (_, to, message) => {
         if (to !== number) return;
         seen.bytes += message.length;
-        if (decodeFrame(message)?.kind !== "state") return;
+        const kind = decodeFrame(message)?.kind;
+        if (kind === "pullDigests") seen.questions += 1;
+        if (kind !== "state") return;
         seen.statePages += 1;
         seen.stateBytes += message.length;
       },

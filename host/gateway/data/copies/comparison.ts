@@ -406,14 +406,14 @@ export class Comparison {
     const { clock, projection } = this.#parts;
     const { peer } = round;
     const endMs = clock.monotonicMs() + ANSWER_MS;
-    const wait = async (): Promise<void> => {
-      await this.#sleep(POLL_MS);
+    const wait = async (ms = POLL_MS): Promise<void> => {
+      await this.#sleep(ms);
       const isCatchingUp = peer.hasHoles || projection.holes.progress !== undefined;
       // A clock that was set has moved readings since the first ranges were compared.
       const hasMoved = projection.interpreter.moves.count !== round.moveCount;
       if (this.#isClosed || isCatchingUp || hasMoved || clock.monotonicMs() > endMs) throw new Interrupted();
     };
-    for (;;) {
+    for (let pauseMs = POLL_MS; ; pauseMs *= 2) {
       this.#lastId += 1;
       this.#asked = { peer, id: this.#lastId };
       const asked = this.#asked;
@@ -423,6 +423,8 @@ export class Comparison {
       while (!covers(this.#places(), places)) await wait();
       if (projection.interpreter.moves.count !== round.moveCount) throw new Interrupted();
       if (covers(places, round.places)) return asked.answer as Wanted;
+      // The other node is behind. Each answer costs it a page of readings, so it is asked ever more rarely.
+      await wait(pauseMs);
     }
   }
 

@@ -81,8 +81,12 @@ afterEach(async () => {
 
 test("a returning node does not switch a board back", async () => {
   await handToCellar();
+  const sent = site.watch("cellar");
   await catchUp();
   expect(switched).toEqual([]);
+  // The others compare their histories with it meanwhile, and must not ask again and again while it is behind.
+  expect(sent.questions).toBeGreaterThan(0);
+  expect(sent.questions).toBeLessThan(80);
 });
 
 test.runIf(IS_HUNT)("a node with a new disk does not switch a board back", async () => {
