@@ -34,6 +34,7 @@ export const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 const SEGMENT_MAGIC = 0x4745_5354;
 const BATCH_MAGIC = 0x5442_5354;
 const NAME = /^(\d{16})\.segment$/;
+const ZEROS = Buffer.alloc(4096);
 
 export interface SegmentHeader {
   readonly logId: number;
@@ -151,10 +152,10 @@ export function padded(bytes: number): number {
 
 /** Position of the last byte that is not zero, or -1. */
 export function lastNonZero(bytes: Uint8Array): number {
-  let at = bytes.length - 1;
-  // Each start passes over megabytes of reserved zeros.
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  while (at >= 7 && (view.getInt32(at - 3, true) | view.getInt32(at - 7, true)) === 0) at -= 8;
+  let end = bytes.length;
+  // Each start passes over megabytes of reserved zeros, which a native comparison does much faster than a loop.
+  while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
+  let at = end - 1;
   while (at >= 0 && bytes[at] === 0) at -= 1;
   return at;
 }
