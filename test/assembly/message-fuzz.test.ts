@@ -29,7 +29,7 @@ describe("any bytes", () => {
   };
 
   test("are a message or a status when they are damaged", () => {
-    const numRuns = byTier({ short: 10_000, hunt: 400_000 });
+    const numRuns = byTier({ short: 3000, hunt: 400_000 });
     let accepted = 0;
     const damaged = fc.tuple(messageArbitrary, mutationsArbitrary);
     fc.assert(

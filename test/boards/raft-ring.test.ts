@@ -11,8 +11,8 @@ import { storm } from "../support/raft-ring/storm.ts";
 import { byTier, seedOr, seedsByTier } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 
-const STORMS = seedsByTier({ short: 3, hunt: 100 });
-const CUT_EVERY = byTier({ short: 41, hunt: 7 });
+const STORMS = seedsByTier({ short: 1, hunt: 100 });
+const CUT_EVERY = byTier({ short: 83, hunt: 7 });
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 

@@ -59,7 +59,11 @@ describe("a thread parked for ever before any of its accesses: the others end, a
 });
 
 describe("planted bugs", () => {
-  test.each(PLANTED.map((bug) => [`${bug.structure}: ${bug.name}`, bug] as const))("%s", async (_, bug) => {
+  // Each bug needs a build of its own, so the short run has the first one of each structure.
+  const bugs = PLANTED.filter(
+    (bug) => IS_HUNT || PLANTED.find(({ structure }) => structure === bug.structure) === bug,
+  );
+  test.each(bugs.map((bug) => [`${bug.structure}: ${bug.name}`, bug] as const))("%s", async (_, bug) => {
     const { violation } = await hunt(bug);
     expect(violation).toBeDefined();
     expect(violation?.trace.length).toBeGreaterThan(2);

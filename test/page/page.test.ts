@@ -23,16 +23,16 @@ import { pressOn } from "../support/page/keyboard.ts";
 import { expectUsable } from "../support/page/usable.ts";
 import { MAIN, ROOT, run, running } from "../support/processes.ts";
 import { siteBoxes } from "../support/site/some-boxes.ts";
-import { byTier } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { SLOWDOWN } from "../support/timeout.ts";
 import { until } from "../support/until.ts";
 
 const WEATHER = createRequire(import.meta.url).resolve("@observablehq/sample-datasets/weather.csv");
 const DEVICES = 2000;
-/** And three greenhouses, a shed, a radiator and an Uno. */
-const FLEET = DEVICES + 6;
+/** And three greenhouses and a radiator. The hunt adds a shed and an Uno. */
+const FLEET = DEVICES + (IS_HUNT ? 6 : 4);
 /** A browser opens at most six connections to one host, so more tabs work only if they share a stream. */
-const TABS = byTier({ short: 8, hunt: 20 });
+const TABS = byTier({ short: 7, hunt: 20 });
 const WAIT = { timeout: 30_000 * SLOWDOWN };
 
 let folder = "";
@@ -235,8 +235,35 @@ test("a switch whose value the app decides itself does not stay pending", async 
   await context.close();
 });
 
-/** The emulated Uno takes a third of a core for as long as it runs. */
-describe("an operator with an Uno", () => {
+test("the page goes on after a restart of the gateway, logged in anew and without a reload", async () => {
+  const { page, context } = await open(tokens.operator, "/device/greenhouse-03");
+  await page.evaluate(() => {
+    (globalThis as unknown as { kept: boolean }).kept = true;
+  });
+  await ended(gateway, "SIGKILL");
+  await page.locator(".banner").waitFor(WAIT);
+  gateway = await startGateway();
+  // Log-ins live in the gateway's memory.
+  await page.getByLabel("Password or token").fill(tokens.operator, WAIT);
+  await page.getByRole("button", { name: "Log in" }).click();
+  await page.getByText("live", { exact: true }).waitFor(WAIT);
+  await page
+    .locator('[data-metric="temperature"] .age')
+    .filter({ hasText: /now|^[0-9] s ago/ })
+    .waitFor(WAIT);
+  expect(await page.evaluate(() => (globalThis as unknown as { kept: boolean }).kept)).toBe(true);
+  await context.close();
+});
+
+test("the gateway's view shows latencies", async () => {
+  const { page, context } = await open(tokens.viewer, "/gateway");
+  const sync = page.locator("tr", { hasText: "Writing the log to disk" });
+  await sync.locator("td").first().filter({ hasText: /ms$/ }).waitFor(WAIT);
+  await context.close();
+});
+
+/** The emulated Uno takes a third of a core for as long as it runs. host/cli/start.test.ts always has one. */
+describe.runIf(IS_HUNT)("an operator with an Uno", () => {
   let shed: ChildProcess | undefined;
   beforeAll(async () => {
     shed = await startBoards("shed", 1, ["--uno-hex", STANDARD_FIRMATA, "--uno-port", `${unoPort}`]);
@@ -272,30 +299,8 @@ describe("an operator with an Uno", () => {
     await context.close();
   });
 
-  test("goes on after a restart of the gateway, logged in anew and without a reload", async () => {
-    const { page, context } = await open(tokens.operator, "/device/greenhouse-03");
-    await page.evaluate(() => {
-      (globalThis as unknown as { kept: boolean }).kept = true;
-    });
-    await ended(gateway, "SIGKILL");
-    await page.locator(".banner").waitFor(WAIT);
-    gateway = await startGateway();
-    // Log-ins live in the gateway's memory.
-    await page.getByLabel("Password or token").fill(tokens.operator, WAIT);
-    await page.getByRole("button", { name: "Log in" }).click();
-    await page.getByText("live", { exact: true }).waitFor(WAIT);
-    await page
-      .locator('[data-metric="temperature"] .age')
-      .filter({ hasText: /now|^[0-9] s ago/ })
-      .waitFor(WAIT);
-    expect(await page.evaluate(() => (globalThis as unknown as { kept: boolean }).kept)).toBe(true);
-    await context.close();
-  });
-
-  test("the gateway's view shows latencies and links", async () => {
+  test("the gateway's view shows the Uno's link", async () => {
     const { page, context } = await open(tokens.viewer, "/gateway");
-    const sync = page.locator("tr", { hasText: "Writing the log to disk" });
-    await sync.locator("td").first().filter({ hasText: /ms$/ }).waitFor(WAIT);
     await page.locator('[data-link="uno-01"]').filter({ hasText: "online" }).waitFor(WAIT);
     await context.close();
   });

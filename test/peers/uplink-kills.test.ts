@@ -46,11 +46,9 @@ listener ${tlsPort} 127.0.0.1\ncafile ${tls.ca}\ncertfile ${server.cert}\nkeyfil
 /** Both brokers acknowledge a message before they have saved it. */
 const HELD = { qos: 1, batch: { waitMs: 100, holdSeconds: 2 } };
 type Case = readonly [broker: keyof typeof BROKERS, victims: "both" | "the gateway", settings: object];
-const CASES: readonly Case[] = [
-  ["mosquitto", "both", HELD],
-  ["nats", "both", HELD],
-];
+const CASES: readonly Case[] = [["mosquitto", "both", HELD]];
 const LONG_CASES: readonly Case[] = [
+  ["nats", "both", HELD],
   ["mosquitto", "the gateway", {}],
   ["mosquitto", "the gateway", { batch: { waitMs: 100 } }],
   ["nats", "the gateway", {}],

@@ -1,11 +1,16 @@
 /** A command of ours that goes on, and what it has said on either output. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished } from "vitest";
 import { MAIN, ROOT } from "./processes.ts";
+import { V8_FLAGS } from "./v8-flags.ts";
 
-export function watchedCommand(args: readonly string[], cwd = ROOT) {
-  const child = spawn(process.execPath, [MAIN, ...args], { cwd, env: { ...process.env, NO_COLOR: "1" } });
+export function watchedCommand(args: readonly string[], cwd = ROOT, flags: readonly string[] = V8_FLAGS) {
+  const child = spawn(process.execPath, [...flags, MAIN, ...args], {
+    cwd,
+    env: { ...process.env, NO_COLOR: "1" },
+  });
   const closed = once(child, "close");
   onTestFinished(() => void child.kill("SIGKILL"));
   let said = "";

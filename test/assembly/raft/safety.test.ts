@@ -10,7 +10,7 @@ import { seedsByTier } from "../../support/tier.ts";
 
 const core = openTestCore();
 
-for (const seed of seedsByTier({ short: 40, hunt: 500 })) {
+for (const seed of seedsByTier({ short: 15, hunt: 500 })) {
   test(`seed ${seed}: ten seconds of faults, then all agree`, () => {
     const [first, ...others] = runStorm(core, seed);
     expect(first?.length).toBeGreaterThan(10);

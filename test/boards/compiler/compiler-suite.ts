@@ -8,7 +8,7 @@ import { tunedWithRareArms } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
 import { byTier, seedOr } from "../../support/tier.ts";
 
-const MODULES = byTier({ short: 8, hunt: 150 });
+const MODULES = byTier({ short: 4, hunt: 150 });
 const FIRST_SEED = seedOr(0);
 const ARENA_BYTES = 1000;
 

@@ -7,7 +7,7 @@ import { MISALIGNED_RESULT, MISALIGNED_WASM } from "../../support/compiler/misal
 import { qemuProcessor } from "../../support/compiler/qemu-processor.ts";
 import { shortened } from "../../support/compiler/tuned.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
-import { byTier, drawVariants } from "../../support/tier.ts";
+import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 import { compilerSuite } from "./compiler-suite.ts";
 import { shortCodeSuite } from "./short-code-suite.ts";
 import { wasmCoreSuite } from "./wasm-core-suite.ts";
@@ -24,10 +24,10 @@ describe.each(byTier({ short: ["cortex-m0", "rv32imc"], hunt: drawVariants(PROCE
     const loadModule: LoadModule = (wasm, arenaBytes) => qemu.load(wasm, arenaBytes);
 
     const frameWords = processor === "cortex-m0" ? 270 : 400;
-    compilerSuite(loadModule, frameWords);
     wasmCoreSuite(loadModule);
-    describe("with shortened code", () => {
-      shortCodeSuite(loadModule, frameWords);
+    describe.runIf(IS_HUNT || processor === "rv32imc")("with random modules", () => {
+      compilerSuite(loadModule, frameWords);
+      describe("and shortened code", () => shortCodeSuite(loadModule, frameWords));
     });
 
     // QEMU completes the misaligned accesses of the other processors.

@@ -1,11 +1,9 @@
 // @needs arm-gcc gcc
 /** What `tardi build --sdk` writes into the user's folder, and what it leaves alone. */
 
-import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
@@ -14,7 +12,7 @@ import { SDKS } from "../../../boards/toolchain/component/sdks.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { word12 } from "../../support/boards/target.ts";
-import { dialogue } from "../../support/command-line.ts";
+import { dialogue, tardi } from "../../support/command-line.ts";
 import { STRICT } from "../../support/component/programs.ts";
 
 function scratch(): string {
@@ -22,21 +20,23 @@ function scratch(): string {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;
 }
-const build = (...args: string[]) =>
-  promisify(execFile)(process.execPath, ["host/cli/main.ts", "build", ...args]);
 const APP = "test/fixtures/apps/conform/app.ts";
 
 test("the command writes a component, and names what is wrong with its options", async () => {
   const out = scratch();
-  const { stdout } = await build(APP, "--sdk", "cmake", "--out", out, "--json");
-  expect(JSON.parse(stdout)).toMatchObject({ sdk: "cmake", name: "conform", version: "1.2.3" });
+  expect(JSON.parse(await tardi(`build ${APP} --sdk cmake --out ${out} --json`))).toMatchObject({
+    sdk: "cmake",
+    name: "conform",
+    version: "1.2.3",
+  });
   expect(readFileSync(join(out, "include/tardigrade.h"), "utf8")).toContain(
     '#define TARDI_APP_NAME "conform"',
   );
-  await expect(build(APP, "--mqtt")).rejects.toThrow("--mqtt needs --sdk");
-  await expect(build(APP, "--sdk", "cmake")).rejects.toThrow("--sdk needs a folder");
-  await expect(build(APP, "--sdk", "arduino", "--out", out)).rejects.toThrow("The SDKs are: cmake");
-  await expect(build("core", "--out", out)).rejects.toThrow("The library for C needs an SDK");
+  const { fails: refuses } = dialogue();
+  await refuses(`build ${APP} --mqtt`, "--mqtt needs --sdk");
+  await refuses(`build ${APP} --sdk cmake`, "--sdk needs a folder");
+  await refuses(`build ${APP} --sdk arduino --out ${out}`, "The SDKs are: cmake");
+  await refuses(`build core --out ${out}`, "The library for C needs an SDK");
   const { prints, fails } = dialogue(`--sdk cmake --out ${scratch()}`);
   await prints(`build ${APP}`, /conform 1.2.3 for cmake\nwritten to .*tardigrade.h says how/);
   await fails("build core --mqtt", "The core has no link");

@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
-import { seedsByTier } from "../../support/tier.ts";
+import { byTier, seedsByTier } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 
 /** docs/guides/wifi-boards.md states these two. */
@@ -113,14 +113,14 @@ describe.each(PORTS)("the port of the board %s", (port) => {
   }
 
   test.each(CASES)("reaches a broker although $title", async ({ faults, backBy, remedy }) => {
-    for (const seed of [1, 2, 3, 4, 5, 6]) {
+    for (const seed of byTier({ short: [1, 2], hunt: [1, 2, 3, 4, 5, 6] })) {
       const events = await expectRecovery(faults, backBy, seed);
       expect(events("warning").map(({ value }) => value)).toEqual(remedy ? [ERRORS[remedy].number] : []);
     }
   });
 
   test("is back in time after random faults", async () => {
-    for (const seed of seedsByTier({ short: 8, hunt: 250 })) {
+    for (const seed of seedsByTier({ short: 3, hunt: 250 })) {
       const random = seededRandom(seed);
       const faults = Array.from({ length: 1 + random.below(12) }, (): Fault => {
         const from = random.below(600);

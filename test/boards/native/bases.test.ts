@@ -101,7 +101,7 @@ function modelled(steps: Parameters<typeof evaluate>[0], at: number, seed: numbe
 
 test("random functions over structs compute and trap as the slow model does, wherever the struct lies", async () => {
   const random = seededRandom(seedOr(20));
-  const programs = structPrograms(random, byTier({ short: 30, hunt: 400 }));
+  const programs = structPrograms(random, byTier({ short: 12, hunt: 400 }));
   const addresses = [
     ...Array.from({ length: ARENA_BYTES + 12 }, (_, at) => at),
     0x7fff_fffc,

@@ -95,7 +95,7 @@ test.each(Object.entries(UNSOUND))("%s makes the build distrust declared types",
 });
 
 // The front end's verdict decides the outcome, so only the hunt builds and runs every case.
-test.each(byTier({ short: CASES.filter((_, at) => at % 7 === 0), hunt: CASES }))(
+test.each(byTier({ short: CASES.filter((_, at) => at % 14 === 0), hunt: CASES }))(
   "%s shows what Node shows",
   SLOW,
   async (_, code) => {

@@ -60,9 +60,9 @@ test.runIf(IS_HUNT)(
 );
 
 test.each(seedsByTier({ short: 1, hunt: 8 }).map((seed) => 10 * seed))(
-  "10 programs from seed %i show the same as a draft",
+  "programs from seed %i show the same as a draft",
   LONG,
-  (seed) => compareDraft(randomModule(seed, 10)),
+  (seed) => compareDraft(randomModule(seed, byTier({ short: 5, hunt: 10 }))),
 );
 
 test(`long-running programs from seed ${SEED} show the same after many turns`, LONG, () =>

@@ -160,7 +160,7 @@ test("a retained message that holds no reading is acknowledged only when the log
   }
 });
 
-test.each(seedsByTier({ short: 2, hunt: 100 }))(
+test.each(seedsByTier({ short: 1, hunt: 100 }))(
   "seed %i: crashes take no acknowledged message, while the log is trimmed and the journal is compacted",
   async (seed) => {
     const site = new Site(seed, { syncMs: 20 });

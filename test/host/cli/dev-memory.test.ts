@@ -20,7 +20,8 @@ test("the heap of `tardi dev` does not grow from save to save", { timeout: 240_0
   const path = write([source(0)], { language: "typescript" });
   vi.stubEnv("NODE_OPTIONS", `--expose-gc --import=data:text/javascript,${encodeURIComponent(PRELOAD)}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const dev = watchedCommand(["dev", path]);
+  // Its memory is measured with the settings of V8 that users have.
+  const dev = watchedCommand(["dev", path], undefined, []);
   await dev.says("save 0.");
   const heapAfter = async (first: number, last: number) => {
     for (let save = first; save <= last; save++) {

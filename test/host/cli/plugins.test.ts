@@ -3,6 +3,7 @@
  * What authors and operators of plugins see: the commands, the example in JavaScript, the guide's example,
  * and how a wrong file ends a start.
  */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,6 +17,7 @@ import { openTestCore } from "../../support/core.ts";
 import { component, LORA } from "../../support/gateway/plugins.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
+import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 let folder = "";
 let lora = "";
@@ -27,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const tardi = (...args: readonly string[]) =>
-  run(process.execPath, [MAIN, "plugin", ...args], { cwd: folder });
+  run(process.execPath, [...V8_FLAGS, MAIN, "plugin", ...args], { cwd: folder });
 const slow = ["--time", "5000"];
 
 function file(name: string, text: string): string {

@@ -12,10 +12,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { dialogue } from "../../support/command-line.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { IS_HUNT } from "../../support/tier.ts";
 import { SLOWDOWN, timeoutFor } from "../../support/timeout.ts";
+import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 let folder = "";
 
@@ -25,7 +27,10 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const tardi = (args: readonly string[], whenOut?: (text: string, stop: () => void) => void): Promise<Ran> =>
-  run(process.execPath, [MAIN, ...args], { cwd: folder, ...(whenOut ? { whenOut } : {}) });
+  run(process.execPath, [...(/^(build|start)$/.test(`${args[0]}`) ? V8_FLAGS : []), MAIN, ...args], {
+    cwd: folder,
+    ...(whenOut ? { whenOut } : {}),
+  });
 
 const ports = async () => ["--port", `${await freePort()}`, "--http-port", `${await freePort()}`];
 
@@ -154,23 +159,16 @@ describe("a gateway from the command line", () => {
       });
       try {
         expect(JSON.parse((await tardi(["devices", "--json", ...at])).stdout)).toHaveLength(2);
-        expect((await tardi(["devices", ...at])).stdout).toMatch(
-          /board-01 +online +virtual +greenhouse 1\.0\.0/,
-        );
-        expect((await tardi(["command", "board-01", "water", "seconds=2", ...at])).stdout).toContain(
-          "board-01 answered water: 2",
-        );
-        expect((await tardi(["command", "board-01", "fly", ...at])).stderr).toMatch(
-          /COMMAND_REJECTED.*no command of that name/,
-        );
-        expect((await tardi(["command", "nobody", "water", ...at])).stderr).toContain("DEVICE_UNKNOWN");
-        const set = await tardi(["shadow", "set", "board-02", "fanOnC=31.5", "--json", ...at]);
-        expect(JSON.parse(set.stdout).desired).toEqual({ fanOnC: 31.5 });
-        expect((await tardi(["shadow", "get", "board-02", ...at])).stdout).toMatch(/fanOnC +31\.5/);
+        const { prints, fails } = dialogue(at.join(" "));
+        await prints("devices", /board-01 +online +virtual +greenhouse 1\.0\.0/);
+        await prints("command board-01 water seconds=2", "board-01 answered water: 2");
+        await fails("command board-01 fly", /COMMAND_REJECTED.*no command of that name/);
+        await fails("command nobody water", "DEVICE_UNKNOWN");
+        const set = await prints("shadow set board-02 fanOnC=31.5 --json", /^(.*)$/s);
+        expect(JSON.parse(set).desired).toEqual({ fanOnC: 31.5 });
+        await prints("shadow get board-02", /fanOnC +31\.5/);
         expect((await tardi(["monitor", ...at])).stdout).toContain("2 of 2 devices online");
-        expect((await tardi(["devices", "--site", "elsewhere", ...at])).stderr).toMatch(
-          /FORBIDDEN .* in site "elsewhere" .* A wrong --site/,
-        );
+        await fails("devices --site elsewhere", /FORBIDDEN .* in site "elsewhere" .* A wrong --site/);
       } finally {
         boards.stdin.write("stop\n");
         await new Promise((resolve) => boards.once("close", resolve));
@@ -202,8 +200,9 @@ describe("says what to do", () => {
   });
   test("an unknown command, a wrong number, a pair that is none", async () => {
     expect((await tardi(["strat"])).stderr).toContain("Did you mean start");
-    expect((await tardi(["start", "--virtual", "0"])).stderr).toContain("must be 1 to 5000");
-    expect((await tardi(["command", "a", "b", "c"])).stderr).toContain("name=value");
+    const { fails } = dialogue();
+    await fails("start --virtual 0", "must be 1 to 5000");
+    await fails("command a b c", "name=value");
     expect((await tardi(["--help"])).stdout).toContain("monitor");
   });
   test("doctor finds a serial port that is not there", async () => {

@@ -68,7 +68,7 @@ test("what is forgotten gives its place back", async () => {
     return core.raw.memory.buffer.byteLength;
   };
   const settled = await memoryAfter(2);
-  expect(await memoryAfter(byTier({ short: 4, hunt: 60 }))).toBe(settled);
+  expect(await memoryAfter(byTier({ short: 2, hunt: 60 }))).toBe(settled);
 });
 
 test("a retry holds nothing in the core, even where the event loop never turns", async () => {

@@ -3,6 +3,7 @@
  * The thread of a plugin: what is refused when it is opened, and what ends it. Time is simulated, the threads
  * are real.
  */
+
 import { componentEmbed, componentNew } from "@bytecodealliance/jco-transpile/wasm-tools";
 import { afterEach, describe, expect, test } from "vitest";
 import type { PluginRunner } from "../../../host/io/seams.ts";
@@ -17,6 +18,7 @@ import {
   rawComponent,
   WORLD,
 } from "../../support/gateway/plugins.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const clock = new SimulatedClock();
@@ -144,22 +146,26 @@ describe("a call", () => {
   });
 
   // Areas as assembly/plugin/abi.ts draws them; the text of a component is at its bytes 1024 and after.
-  test.each<[string, readonly number[]]>([
+  const GARBAGE: readonly [string, readonly number[]][] = [
     ["no case of a result", [7]],
-    ["no case of an option", [0, 9]],
     ["a text outside of its memory", [0, 1, 0xfffffff0, 4]],
+    ["no case of an option", [0, 9]],
     ["a text longer than its memory", [0, 1, 1024, 0x7fffffff]],
     ["a list longer than its memory", [0, 1, 1024, 1, 0, 0, 0, 1024, 0x7fffffff]],
     ["a list at no address of its items", [0, 1, 1024, 1, 0, 0, 0, 1025, 1]],
-  ])("that answers with %s is garbage, or a value to be checked", async (_, area) => {
-    const runner = await open(await rawComponent({ area }));
-    const answer = await say(runner, "x").catch((error: { readonly code: string }) => error.code);
-    if (typeof answer === "string") expect(answer).toBe("PLUGIN_OUTPUT");
-    else expect(answer).toMatchObject({ device: expect.any(String) });
-    await expect(say(runner, "x").catch((error: { readonly code: string }) => error.code)).resolves.toEqual(
-      answer,
-    );
-  });
+  ];
+  test.each(IS_HUNT ? GARBAGE : GARBAGE.slice(0, 2))(
+    "that answers with %s is garbage, or a value to be checked",
+    async (_, area) => {
+      const runner = await open(await rawComponent({ area }));
+      const answer = await say(runner, "x").catch((error: { readonly code: string }) => error.code);
+      if (typeof answer === "string") expect(answer).toBe("PLUGIN_OUTPUT");
+      else expect(answer).toMatchObject({ device: expect.any(String) });
+      await expect(say(runner, "x").catch((error: { readonly code: string }) => error.code)).resolves.toEqual(
+        answer,
+      );
+    },
+  );
 
   test("the library for AssemblyScript carries every type of the world over", async () => {
     const runner = await open(await component(EVERYTHING));

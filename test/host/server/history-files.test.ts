@@ -151,7 +151,7 @@ test("a database moves into files on a disk that is 80 % full, and that can be i
   expect(await start()).toEqual(rightAnswers(days("a").flat()));
   expect(copies.filter((copy) => existsSync(join(copy, "state/shrinking.mdb"))).length).toBeGreaterThan(5);
   for (const copy of drawVariants(
-    copies.filter((_, at) => IS_HUNT || at % 3 === 0),
+    copies.filter((_, at) => IS_HUNT || at % 6 === 0),
     60,
   )) {
     expect(await digest(copy), copy).toEqual(right);

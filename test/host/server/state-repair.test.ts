@@ -213,7 +213,7 @@ test.each(DAMAGE_KINDS)(
   "%s at any place loses nothing that the log has, and invents nothing",
   { timeout: 900_000 },
   async (kind) => {
-    for (const seed of seedsByTier({ short: 2, hunt: 50 })) {
+    for (const seed of seedsByTier({ short: 1, hunt: 50 })) {
       reset();
       const hasWholeLog = seed % 2 === 0;
       if (!hasWholeLog) trimLog();

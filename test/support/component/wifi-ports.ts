@@ -15,7 +15,14 @@ import { keyOf } from "./programs.ts";
 const FIXTURES = join(import.meta.dirname, "../../fixtures/wifi-ports");
 /** pico-sdk.test.ts runs the Pico's files for the buses, the flash and the clock, on the real SDK. */
 export const COMPILED = /^(src\/|port\/.*esp-idf).*\.c$|^port\/.*-(console|improv|interrupts|wifi)\.c$/;
-const FLAGS = ["-O1", "-Wall", "-Werror", "-ffunction-sections", "-Wl,--gc-sections"];
+/** The optimizer takes most of the time of a build, and gains it back only over many seeds. */
+const FLAGS = [
+  byTier({ short: "-O0", hunt: "-O1" }),
+  "-Wall",
+  "-Werror",
+  "-ffunction-sections",
+  "-Wl,--gc-sections",
+];
 
 export type Port = "esp32-c3" | "pico-w";
 /** Each port needs programs of its own, and gcc takes about ten seconds for each. */

@@ -108,7 +108,7 @@ test("changes outlive raw readings, and a state that never changes outlives the 
   });
 });
 
-test.each(seedsByTier({ short: 3, hunt: 100 }))(
+test.each(seedsByTier({ short: 1, hunt: 100 }))(
   "every node has the device's changes after partitions, handovers and restarts (seed %i)",
   async (seed) => {
     const site = new TalkingSite({ seed, logBytesMax: 1e9, everyMs: 2_000 });

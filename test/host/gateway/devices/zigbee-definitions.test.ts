@@ -1,15 +1,14 @@
-// @module-tag slow
+// @module-tag hunt
 /**
  * For the devices that Zigbee2MQTT supports, a payload is made from each one's description and sent to a
- * gateway. Every property must be stored, with its value, its polarity and its unit. The hunt tries all of
- * them, and `npm test` every fortieth and the largest.
+ * gateway. Every property must be stored, with its value, its polarity and its unit. Installing and reading the
+ * descriptions takes most of the time, so there is no short form.
  */
 import { beforeAll, expect, test } from "vitest";
 import { STANDARD_UNITS } from "../../../../host/gateway/devices/plain/families/zigbee2mqtt-exposes.ts";
 import type { Accepted } from "../../../../host/model/device-model.ts";
 import { openedPlain } from "../../../support/gateway/plain-world.ts";
 import { type Definition, type Expose, zigbeeDefinitions } from "../../../support/mqtt/zigbee-definitions.ts";
-import { IS_HUNT } from "../../../support/tier.ts";
 
 const PUBLISHED = 1;
 const AT_ONCE = 100;
@@ -143,17 +142,15 @@ async function tried(definitions: readonly Definition[], order: "list first" | "
 test.each(["list first", "list last"] as const)(
   "every published property is kept: %s",
   async (order) => {
-    const chosen = all.filter((one, at) => IS_HUNT || at % 40 === 0 || [...leaves(one.exposes)].length > 200);
     const total = { count: 0, wrong: [] as string[] };
-    for (let at = 0; at < chosen.length; at += AT_ONCE) {
-      const { count, wrong } = await tried(chosen.slice(at, at + AT_ONCE), order);
+    for (let at = 0; at < all.length; at += AT_ONCE) {
+      const { count, wrong } = await tried(all.slice(at, at + AT_ONCE), order);
       total.count += count;
       total.wrong.push(...wrong);
     }
-    if (IS_HUNT)
-      console.log(`${chosen.length} definitions, ${total.count} checks, ${total.wrong.length} wrong`);
+    console.log(`${all.length} definitions, ${total.count} checks, ${total.wrong.length} wrong`);
     expect(total.wrong).toEqual([]);
-    expect(total.count).toBeGreaterThan(chosen.length * 10);
+    expect(total.count).toBeGreaterThan(all.length * 10);
   },
   600_000,
 );

@@ -27,7 +27,7 @@ const WRAPS_AT = 65_536;
 /** The most that a meter counts in an hour. */
 const PEAK = 12;
 /** With the last two seeds, wrong readings last until midnight or until a reset. */
-const SEEDS = [...seedsByTier({ short: 4, hunt: 120 }), 10_373, 10_403];
+const SEEDS = [...seedsByTier({ short: 1, hunt: 120 }), 10_373, 10_403];
 
 type Style = (typeof STYLES)[number];
 type Shown = (value: number) => number | undefined;

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-import { byTier } from "../../../support/tier.ts";
+import { byTier, IS_HUNT } from "../../../support/tier.ts";
 
 const RULES = [
   {
@@ -51,7 +51,10 @@ describe.each([
     expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
   });
 
-  test("a state is stored although no node owns anything yet after a power cut", async () => {
+  // The short run tries the way of 0.4.0 only above.
+  const isRun = IS_HUNT || version === undefined;
+
+  test.runIf(isRun)("a state is stored although no node owns anything yet after a power cut", async () => {
     const { site, client, sendAll, statesOf } = await rig(version);
     site.inject("power cut", { for: "30s" });
     await site.pass(30);
@@ -60,24 +63,27 @@ describe.each([
     expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
   });
 
-  test("a node that takes a device over does not bring back the states that it knew earlier", async () => {
-    const { site, other, sendAll, statesOf } = await rig(version);
-    // A node that has just started keeps its lease through a stall, in which another node stands in for it.
-    site.cutPower(10, other);
-    await site.pass(30);
-    site.inject("freeze", { at: other, for: "5s" });
-    await site.pass(4);
-    await sendAll({ state: { open: true } });
-    // A new owner reports the version of the desired values together with the states.
-    for (const name of SENSORS)
-      await site.settle(site.request("shadow/set", { device: `s-${name}`, desired: { note: 1 } }));
-    await sendAll({ state: { open: false, wet: true } });
-    site.cutPower(600, other);
-    await site.pass(20);
-    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
-    await sendAll({ state: { open: true } });
-    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
-  });
+  test.runIf(isRun)(
+    "a node that takes a device over does not bring back the states that it knew earlier",
+    async () => {
+      const { site, other, sendAll, statesOf } = await rig(version);
+      // A node that has just started keeps its lease through a stall, in which another node stands in for it.
+      site.cutPower(10, other);
+      await site.pass(30);
+      site.inject("freeze", { at: other, for: "5s" });
+      await site.pass(4);
+      await sendAll({ state: { open: true } });
+      // A new owner reports the version of the desired values together with the states.
+      for (const name of SENSORS)
+        await site.settle(site.request("shadow/set", { device: `s-${name}`, desired: { note: 1 } }));
+      await sendAll({ state: { open: false, wet: true } });
+      site.cutPower(600, other);
+      await site.pass(20);
+      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
+      await sendAll({ state: { open: true } });
+      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
+    },
+  );
 });
 
 test("the owner stores the states that a node with a stuck log cannot", async () => {

@@ -13,7 +13,7 @@ const LONG = { timeout: 3_600_000 };
 testTranscripts(import.meta.dirname, 6, openReplicationStage);
 
 test("worlds with all faults hold each mode's invariants", LONG, async () => {
-  const seeds = seedsByTier({ short: 20, hunt: 1000 });
+  const seeds = seedsByTier({ short: 8, hunt: 1000 });
   let all = 0;
   for (const seed of seeds) {
     const { violation, done } = await run(seed);

@@ -15,7 +15,7 @@ import { findDifferences } from "../../../../host/server/settings/file-findings.
 import { SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
 import { initGateway } from "../../../../host/server/setup/gateway-init.ts";
 import { runScenarioFiles } from "../../../../host/simulation/tools/scenarios/scenario-files.ts";
-import { seedsByTier } from "../../../support/tier.ts";
+import { byTier, seedsByTier } from "../../../support/tier.ts";
 import { until } from "../../../support/until.ts";
 
 const TIMES = { settledMs: 10, decidedMs: 60_000, startedMs: 60_000 };
@@ -157,7 +157,7 @@ test.each(seedsByTier({ short: 1, hunt: 8 }))(
     await restart();
     await connect("a", "b");
     const steps: string[] = [];
-    for (let round = 0; round < 14; round += 1) {
+    for (let round = 0; round < byTier({ short: 6, hunt: 14 }); round += 1) {
       for (let turn = 0; turn < 5; turn += 1) {
         const row = ledger[below(ledger.length)] as Row;
         const side = below(2) === 0 ? "file" : "gateway";

@@ -18,7 +18,7 @@ import { PLANTED_RAFT } from "./planted-raft.ts";
 const core = openTestCore();
 const REPEAT_MS = byTier({ short: 8000, hunt: 20_000 });
 
-test.each(seedsByTier({ short: 3, hunt: 150 }))(
+test.each(seedsByTier({ short: 1, hunt: 150 }))(
   "three or five nodes and ten clients survive all faults for 30 s, with seed %i",
   async (seed) => {
     const { violation, faults, commits } = await runWorld(core, { seed, forMs: 30_000 });

@@ -1,5 +1,6 @@
 // @module-tag long
 /** Simulated sites with the shipped firmware keep every reading under all faults. */
+
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { BoardImage } from "../../../../boards/simulators/virtual/board.ts";
@@ -9,8 +10,10 @@ import { runSiteWorld } from "../../../../host/simulation/workloads/delivery/sit
 import { SITE_FAULTS, type SiteWorldOptions } from "../../../../host/simulation/workloads/delivery/types.ts";
 import { inThreads } from "../../../../host/simulation/workloads/seeds/world-threads.ts";
 import { nativeBuild, PICO } from "../../../support/boards/pico-target.ts";
+import { dialogue } from "../../../support/command-line.ts";
 import { MAIN, ROOT, run } from "../../../support/processes.ts";
-import { IS_HUNT, seedOr, seedsByTier } from "../../../support/tier.ts";
+import { byTier, IS_HUNT, seedOr, seedsByTier } from "../../../support/tier.ts";
+import { V8_FLAGS } from "../../../support/v8-flags.ts";
 import { LINKED_SITE, PLANTED_SITE } from "../../../support/worlds/planted-site.ts";
 import { planted } from "./planted-hunt.ts";
 
@@ -96,10 +99,15 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
     expect(meterReadings).toBeGreaterThanOrEqual(LINKED_SITE.meters * 60);
   });
 
-  test.each([
-    ["remove-and-join", "removals"],
-    ["restore", "restores"],
-  ] as const)("%s loses nothing and forwards nothing twice", async (fault, figure) => {
+  test.each(
+    byTier<readonly (readonly ["remove-and-join" | "restore", "removals" | "restores"])[]>({
+      short: [["restore", "restores"]],
+      hunt: [
+        ["remove-and-join", "removals"],
+        ["restore", "restores"],
+      ],
+    }),
+  )("%s loses nothing and forwards nothing twice", async (fault, figure) => {
     const options = { ...LINKED_SITE, seed: 1, forMs: 30_000, system, image, faultEveryMs: { all: 10_000 } };
     const report = await runSiteWorld({ ...options, faults: [fault] });
     expect(report).toMatchObject({ forwardedAgain: 0 });
@@ -138,10 +146,11 @@ test("a seed repeats its run, and another seed has another", async () => {
 
 test("from the command line: what was counted, and what is wrong with a fault that no site has", async () => {
   const site = ["world", "run", "--gateways", "2", "--boards", "4", "--for", "10s"];
-  const told = await run(process.execPath, [MAIN, ...site, "--json"]);
+  const told = await run(process.execPath, [...V8_FLAGS, MAIN, ...site, "--json"]);
   expect(told.stderr).toBe("");
   expect(JSON.parse(told.stdout)).toMatchObject({ seed: 1, readings: expect.any(Number) });
-  const refused = await run(process.execPath, [MAIN, ...site, "--faults", "rust"]);
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toMatch(/ARGUMENT There is no site fault "rust"\. The faults are: loss, /);
+  await dialogue().fails(
+    `${site.join(" ")} --faults rust`,
+    /ARGUMENT There is no site fault "rust"\. The faults are: loss, /,
+  );
 });

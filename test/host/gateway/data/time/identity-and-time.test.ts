@@ -1,5 +1,6 @@
 // @module-tag slow
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
+
 import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../../host/gateway/feature-api/feature.ts";
 import { UNSET_WAIT_MS } from "../../../../../host/gateway/services/forwarding/unset-clock-wait.ts";
@@ -10,6 +11,7 @@ import type { SimulatedNode } from "../../../../../host/simulation/tools/site/no
 import { BOARD } from "../../../../support/boards/flash-world.ts";
 import { EVENTS, happen } from "../../../../support/lives/events.ts";
 import { Installation, METER } from "../../../../support/lives/installation.ts";
+import { IS_HUNT } from "../../../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -27,8 +29,12 @@ async function restartedIn1970(): Promise<{ site: Installation; offMs: number }>
   return { site, offMs };
 }
 
+const ALL_EVENTS = Object.keys(EVENTS) as (keyof typeof EVENTS)[];
+/** A second node doubles the cost. The short run has it only where a board moves or clocks must agree. */
+const WITH_TWO_NODES = ALL_EVENTS.filter((event) => IS_HUNT || /partition|moves|jump ahead/.test(event));
+
 describe.each([1, 2])("with %i nodes and the uplink down, nothing changes when", (nodes) => {
-  test.each(Object.keys(EVENTS) as (keyof typeof EVENTS)[])("%s", async (event) => {
+  test.each(nodes === 1 ? ALL_EVENTS : WITH_TWO_NODES)("%s", async (event) => {
     const site = await new Installation(nodes, nodes).open();
     site.uplink.setUp(false);
     await site.pass(5000);
