@@ -176,12 +176,12 @@ test("each receiver gets each alert once and in order, though the sender dies", 
     await (await ask("POST", "alerts/acknowledge", { id: "rule a cold-room heat" })).json(),
   ).toMatchObject({ state: "acknowledged" });
   expect(await tardi("silence", "rule", "b", "cold-room", "heat", "--for", "2d")).toContain(
-    "alerts unsilence",
+    "alerts unshelve",
   );
   const list = await tardi();
   for (const line of [
     /acknowledged .* \(a\)/,
-    /silenced .* \(b\)/,
+    /shelved .* \(b\)/,
     /error .* \(c\)/,
     /Last values +heat 12 °C/,
   ])

@@ -19,7 +19,7 @@ import { keyOfName } from "../control/expressions/translation.ts";
 import type { DeviceRow } from "../data/state/device-row.ts";
 import { declaredStatesOf } from "../data/state/meanings.ts";
 import { isInside } from "../data/state/places.ts";
-import { hazardOf } from "./rules/built-in-checks.ts";
+import { hazardOf } from "./hazards.ts";
 
 /** A condition names at most so many rules, the most severe first. */
 const NAMED_MAX = 12;

@@ -66,6 +66,12 @@ export class Findings {
     return new Set(Array.from(this.conditions.all(), ([, { device }]) => device));
   }
 
+  /** Returns the keys of the conditions that would keep a device's messages from arriving. */
+  outagesOf({ id, board, heardBy }: DeviceRow): string[] {
+    const own = [`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"];
+    return [...own.map((one) => this.own(one)), ...(heardBy === undefined ? [] : [`box ${heardBy}`])];
+  }
+
   /** Returns the keys of the conditions about the values that a reader, such as "interlock leak", reads. */
   keysConcerning(reader: string): readonly string[] {
     const found = [...this.conditions.all()].filter(([, one]) => this.#blindness?.concerns(one, reader));

@@ -116,9 +116,9 @@ test("an alert is listed, explained, acknowledged and silenced", async () => {
   await fails("alerts silence --for 1h", "Name an alert");
   const silence = await prints(
     `alerts silence --device ${hall} --for 1h --comment painting`,
-    /unsilence (\S+)/,
+    /unshelve (\S+)/,
   );
-  await prints("alerts", /device \S+hall, .*: painting/);
+  await prints("alerts", /shelved +device \S+hall: until .*: painting/);
   await prints(`alerts unsilence ${silence}`, "has ended");
   await prints("alerts test", "bus: sent");
 });

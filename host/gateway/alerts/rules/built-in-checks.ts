@@ -1,33 +1,19 @@
 /** The checks that need no rule, because they follow from the class of a value. */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import type { Finding } from "../../../model/alerts/records.ts";
 import type { StateModel } from "../../../model/device-model.ts";
 import { truthOfValue } from "../../../model/value-words.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
 import type { Signal } from "../../control/tracks/signals.ts";
 import { ConditionTrack } from "../../control/tracks/tracks.ts";
+import { HAZARDS, hazardOf } from "../hazards.ts";
 import { type Check, STATE_CALM_MS } from "./checks.ts";
 
 export const BUILT_IN_VERSION = "built-in";
-/** The keys are Home Assistant's classes of binary sensors. */
-const HAZARDS = new Map<string | undefined, readonly [code: Finding["code"], detected: string]>([
-  ["moisture", ["WATER_LEAK", "a water leak"]],
-  ["smoke", ["SMOKE", "smoke"]],
-  ["gas", ["GAS_LEAK", "gas"]],
-  ["carbon_monoxide", ["CARBON_MONOXIDE", "carbon monoxide"]],
-]);
-/** Rain and soil sensors have the class moisture too, and are meant to get wet. */
-const OUTDOORS = /(^|[^a-z])(rain|soil)/i;
 const BATTERY_MS = 600_000;
 /** A battery recovers by some percent when it gets warmer. */
 const BATTERY_HYSTERESIS_PERCENT = 10;
 const LOW_BATTERY = { code: "BATTERY_LOW", ofMany: "have low batteries" } as const;
-
-/** Returns the code of the alert that a state raises if it is a sensor for leaks, smoke or gas. */
-export function hazardOf({ name, class: named }: StateModel): Finding["code"] | undefined {
-  return named === "moisture" && OUTDOORS.test(name) ? undefined : HAZARDS.get(named)?.[0];
-}
 
 export function hasStateCheck(state: StateModel): boolean {
   return state.class === "battery" || hazardOf(state) !== undefined;

@@ -8,7 +8,6 @@ import { nameOf } from "../../data/state/summary.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import { type Findings, titleOf, valuesOf } from "../findings.ts";
-import { outagesOf } from "../watches/silence.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
 
@@ -99,7 +98,7 @@ export class Verdicts {
     const peak = described.code === "THRESHOLD" &&
       worst && { worst: Number(worst.value), worstMs: worst.timeMs };
     const battery = [`low battery ${row.id}`];
-    const outages = described.code === "READING_STALE" ? outagesOf(row, this.#findings) : [];
+    const outages = described.code === "READING_STALE" ? this.#findings.outagesOf(row) : [];
     return {
       ...(rule && {
         rule: rule.name,

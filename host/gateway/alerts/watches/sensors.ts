@@ -6,7 +6,6 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { titleOf, valuesOf } from "../findings.ts";
 import { isNatural, SensorCheck } from "../rules/sensor-check.ts";
 import { type Evidence, judgeAbsence, shortestAbsenceMs } from "./missing-readings.ts";
-import { outagesOf } from "./silence.ts";
 import { PerDevice, type Watch, type WatchParts } from "./watch.ts";
 
 const GROUP = "sensor";
@@ -139,7 +138,7 @@ function raise({ host, findings }: WatchParts, row: DeviceRow, metric: string, f
         `silent ${row.id}`,
         `app ${row.id}`,
         findings.own(`modbus-read ${row.id}`),
-        ...outagesOf(row, findings),
+        ...findings.outagesOf(row),
         ...(finding.follows ?? []),
       ],
     }),

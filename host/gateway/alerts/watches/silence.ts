@@ -10,7 +10,6 @@ import { AWAKE_MS, type Heard } from "../../data/presence/presence.ts";
 import { isLoneOutage, NO_RHYTHM_MS } from "../../data/presence/presence-rhythm.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { nameOf } from "../../data/state/summary.ts";
-import type { Findings } from "../findings.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { Partition } from "./partition.ts";
 import { earlierWaitMs, WaitingTimes } from "./waiting-times.ts";
@@ -155,7 +154,7 @@ export function silenceWatch(parts: WatchParts): Watch {
         ...silent,
         ...BEHIND_BRIDGE,
         sinceMs,
-        follows: outagesOf(row, findings),
+        follows: findings.outagesOf(row),
       });
     }
     const isGone = host.isGone(row.id);
@@ -179,7 +178,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       ...silent,
       sinceMs: Math.round(clock.wallMs() - silentMs),
       slackMs,
-      follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
+      follows: [...findings.outagesOf(row), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
     });
   };
@@ -193,7 +192,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "keep losing their connections" },
       summary: `${nameOf(row)} keeps losing its connection`,
       sinceMs: Math.round(clock.wallMs() - forMs),
-      follows: [...outagesOf(row, findings), `resets ${row.id}`],
+      follows: [...findings.outagesOf(row), `resets ${row.id}`],
     });
   };
 
@@ -230,12 +229,6 @@ export function silenceWatch(parts: WatchParts): Watch {
       void waits.write();
     },
   };
-}
-
-/** Returns the keys of the conditions that would keep a device's messages from arriving. */
-export function outagesOf({ id, board, heardBy }: DeviceRow, findings: Findings): string[] {
-  const own = [`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"];
-  return [...own.map((one) => findings.own(one)), ...(heardBy === undefined ? [] : [`box ${heardBy}`])];
 }
 
 function learn(habit: Habit, { atMs }: Heard): void {

@@ -1,5 +1,6 @@
 /** When a device counts as silent. Only the watch and the presence board run here, so hours are cheap. */
 import { expect, test } from "vitest";
+import { Findings } from "../../../../host/gateway/alerts/findings.ts";
 import { silenceWatch } from "../../../../host/gateway/alerts/watches/silence.ts";
 import type { WatchParts } from "../../../../host/gateway/alerts/watches/watch.ts";
 import { PresenceBoard } from "../../../../host/gateway/data/presence/presence.ts";
@@ -89,6 +90,7 @@ class Rig {
       findings: {
         conditions: { all: () => conditions },
         own: (id: string) => id,
+        outagesOf: Findings.prototype.outagesOf,
         has: (id: string) => conditions.has(id),
         clear: (id: string) => void conditions.delete(id),
         devices: () => new Set(conditions.has(`silent ${ID}`) ? [ID] : []),
