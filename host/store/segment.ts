@@ -34,7 +34,6 @@ export const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 const SEGMENT_MAGIC = 0x4745_5354;
 const BATCH_MAGIC = 0x5442_5354;
 const NAME = /^(\d{16})\.segment$/;
-const ZEROS = Buffer.alloc(4096);
 
 export interface SegmentHeader {
   readonly logId: number;
@@ -153,8 +152,13 @@ export function padded(bytes: number): number {
 /** Position of the last byte that is not zero, or -1. */
 export function lastNonZero(bytes: Uint8Array): number {
   let end = bytes.length;
-  // Each start passes over megabytes of reserved zeros, which a native comparison does much faster than a loop.
-  while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
+  // Each start passes over megabytes of reserved zeros, so aligned bytes are read as words.
+  if ((bytes.byteOffset | end) % 4 === 0) {
+    const words = new Int32Array(bytes.buffer, bytes.byteOffset, end / 4);
+    let count = words.length;
+    while (count > 0 && words[count - 1] === 0) count -= 1;
+    end = 4 * count;
+  }
   let at = end - 1;
   while (at >= 0 && bytes[at] === 0) at -= 1;
   return at;

@@ -27,9 +27,6 @@ const ZEROS = new ArrayBuffer(2 ** 21);
 function reservedFrom(offset: number, { buffer, byteOffset, length }: Uint8Array): number {
   if (length < 4096 || length > ZEROS.byteLength || (offset | byteOffset | length) % SECTOR_BYTES !== 0)
     return length;
-  const isReserve =
-    Buffer.compare(new Uint8Array(buffer, byteOffset, length), new Uint8Array(ZEROS, 0, length)) === 0;
-  if (isReserve) return 0;
   const words = new Int32Array(buffer, byteOffset, length / 4);
   let count = words.length;
   while (count > 0 && words[count - 1] === 0) count -= 1;

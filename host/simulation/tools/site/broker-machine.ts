@@ -13,7 +13,7 @@ import type { BrokerLink } from "./broker-link.ts";
 import { ProcessClock } from "./heartbeats.ts";
 import { Sockets } from "./network.ts";
 import { BROKER_ADDRESS, MQTT_PORT } from "./settings.ts";
-import { Outage, type Surroundings } from "./surroundings.ts";
+import { type LanBroker, Outage, type Surroundings } from "./surroundings.ts";
 
 /** The nodes stay connected for this long after the devices, which lets the last wills through. */
 const WILLS_MS = 2;
@@ -26,12 +26,11 @@ interface Process {
   isListening: boolean;
 }
 
-export class BrokerMachine {
+export class BrokerMachine implements LanBroker {
   readonly address = BROKER_ADDRESS;
   readonly stopped = new Outage(() => this.#follow());
   readonly killed = new Outage(() => this.#follow());
   readonly unpowered = new Outage(() => this.#follow());
-  /** The connection of each node's last process, by the node's address. */
   readonly links = new Map<string, BrokerLink>();
   readonly #site: Surroundings;
   #process: Process | undefined;
@@ -45,7 +44,6 @@ export class BrokerMachine {
     return this.#process?.isListening === true;
   }
 
-  /** Returns whether the node at this address gets what is published now. */
   serves(address: string): boolean {
     return this.links.get(address)?.isAlive === true && !this.#site.lan.isCut(address, this.address);
   }

@@ -17,6 +17,7 @@ const DEVICE_MISSED_MS = 50_000;
 export interface FaultySite extends Surroundings {
   readonly nodes: readonly SimulatedNode[];
   readonly devices: readonly Device[];
+  readonly broker: BrokerMachine | undefined;
   readonly outages: Readonly<Record<"uplink" | "receivers", Outage>>;
   /** The lasting faults of the whole site, which also hit a device that is added. */
   readonly siteFaults: Set<(device: Device) => void>;

@@ -5,12 +5,21 @@ import type { Dispose } from "../../../io/seams.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { SimulatedBroker } from "../../machine/broker.ts";
 import type { SeededRandom } from "../../machine/random.ts";
-import type { BrokerMachine } from "./broker-machine.ts";
+import type { BrokerLink } from "./broker-link.ts";
 import type { SparseHeartbeats } from "./heartbeats.ts";
 import type { ModbusLines } from "./modbus-lines.ts";
 import type { Lan } from "./network.ts";
 import type { Uplink } from "./uplink.ts";
 import type { World } from "./world.ts";
+
+export interface LanBroker {
+  readonly address: string;
+  readonly isRunning: boolean;
+  /** The connection of each node's last process, by the node's address. */
+  readonly links: Map<string, BrokerLink>;
+  /** Returns whether the node at this address gets what is published now. */
+  serves(address: string): boolean;
+}
 
 export interface Surroundings {
   readonly name: string;
@@ -23,7 +32,7 @@ export interface Surroundings {
   readonly uplink: Uplink;
   readonly modbus: ModbusLines;
   /** The external broker on the site's network, if the settings ask for one. */
-  readonly broker: BrokerMachine | undefined;
+  readonly broker: LanBroker | undefined;
   /** A workload's own broker in memory, which takes the place of that one. */
   readonly externalBroker: SimulatedBroker | undefined;
   readonly nodes: readonly { readonly name: string; readonly address: string; readonly isRunning: boolean }[];
