@@ -51,6 +51,7 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
     wasHeld(one, EVENT_MS, ({ rank }) => rank < RANK.ordinary) ||
     one.site.troubled.find(one.fromMs - EVENT_MS, one.toMs) !== undefined,
   GATEWAY_ABSENT: ({ site, fromMs, toMs }) => site.down.find(fromMs - EVENT_MS, toMs) !== undefined,
+  RECEIVER_FAILING: hadFault(["network outage"]),
   DISK_FULL: hadFault(["full disk"]),
   CLOCK_SET: hadFault(["wrong clock"], EVENT_MS),
   CLOCK_OFF: hadFault(["wrong clock"]),
