@@ -4,7 +4,7 @@ import { crc32 } from "../../../../../protocols/crc.ts";
 import { type Automation, DEFAULTS, type Start } from "../../../../model/service/automations.ts";
 import type { FormulaOptions } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
-import type { Moment } from "../../site-time.ts";
+import type { Moment, SiteTime } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { triggerText } from "../wording.ts";
@@ -21,8 +21,17 @@ export interface Arming {
   readonly armedMs: number;
 }
 
+/** The two times of each memory that this node has written. Those of any other memory are recalled. */
+const MOMENTS = new WeakMap<Memory, { readonly armed: Moment; mark: Moment }>();
+
 /** Returns a slot for each trigger of the settings. One whose settings are the same keeps its memory. */
-export function slotsFor(settings: Automation, before: readonly Slot[], armedMs: number): readonly Slot[] {
+export function slotsFor(
+  settings: Automation,
+  before: readonly Slot[],
+  armed: Moment,
+  time: SiteTime,
+): readonly Slot[] {
+  const armedMs = armed.wallMs();
   const versions = triggersOf(settings).map((start) => versionOf(start, settings.triggers && start.device));
   return versions.map((version, at) => {
     const {
@@ -33,6 +42,7 @@ export function slotsFor(settings: Automation, before: readonly Slot[], armedMs:
     // The latch outlives an edit, so that a new limit does not repeat the last run. After a pause, the history since
     // the mark tells whether the condition has been false.
     const memory = { latch, ids, armedMs, markMs: latch && before[at]?.version === "" ? markMs : armedMs };
+    MOMENTS.set(memory, { armed, mark: time.at(memory.markMs) });
     return before.find((one) => one.version === version) ?? { version, memory };
   });
 }
@@ -68,7 +78,9 @@ export class ArmedTrigger implements TriggerParts, Trigger {
     this.#at = at;
     const { armedMs, markMs } = this.memory;
     const isSchedule = (settings.at ?? settings.everyMinutes) !== undefined;
-    this.#moments = isSchedule ? undefined : { armed: time.recall(armedMs), mark: time.recall(markMs) };
+    this.#moments = isSchedule
+      ? undefined
+      : (MOMENTS.get(this.memory) ?? { armed: time.recall(armedMs), mark: time.recall(markMs) });
     if (gateway !== undefined) this.#trigger = { formulas: [], look: () => this.#fireAtStart() };
     else if (isSchedule) this.#trigger = new ScheduleTrigger(this);
     else if (when !== undefined) this.#trigger = new ConditionTrigger(this);
@@ -85,12 +97,12 @@ export class ArmedTrigger implements TriggerParts, Trigger {
   }
 
   look(): number | undefined {
-    this.updateTimes();
+    this.#updateTimes();
     return this.isResting ? undefined : this.#trigger.look();
   }
 
   /** Stores the memory again if its wall times are out of date. */
-  updateTimes(): void {
+  #updateTimes(): void {
     const { armed, mark } = this.#moments ?? {};
     if (armed && mark && Math.abs(mark.wallMs() - this.memory.markMs) >= 1)
       this.#tell({ armedMs: armed.wallMs(), markMs: mark.wallMs() });
@@ -127,8 +139,10 @@ export class ArmedTrigger implements TriggerParts, Trigger {
     const { version, memory } = slots[this.#at] as Slot;
     const { device } = this.options;
     const scope = firing && scopeOf(this.settings, device, firing.details);
+    const next = { ...memory, ...change };
+    if (this.#moments) MOMENTS.set(next, this.#moments);
     this.#runner.tell(
-      slots.with(this.#at, { version, memory: { ...memory, ...change } }),
+      slots.with(this.#at, { version, memory: next }),
       this.#at,
       scope && { ...firing, device, scope, cause: triggerText(this.settings) },
     );

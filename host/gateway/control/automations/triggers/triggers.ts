@@ -39,15 +39,14 @@ export class Triggers {
   /** Gives a runner the triggers of its present settings, or none. They first look at the next tick(). */
   arm(runner: Triggered, { fromMs, armedMs }: Arming): void {
     const { automation } = runner;
-    if (automation !== undefined) for (const armed of this.#armed.get(runner) ?? []) armed.updateTimes();
+    const { time } = this.#sources;
     this.#disarm(runner);
     if (automation === undefined) return;
     const before = runner.slots;
-    const slots = slotsFor(automation, before, armedMs);
+    const slots = slotsFor(automation, before, time.at(armedMs), time);
     if (slots.length !== before.length || slots.some((one, at) => one !== before[at])) runner.tell(slots);
     const all = slots.map((_slot, at) => new ArmedTrigger(runner, automation, at, fromMs, this.#sources));
     this.#armed.set(runner, all);
-    const { time } = this.#sources;
     if (!time.hasDate) this.#blindEdition = -1;
     else if (all.some(({ isOutageUnknown }) => isOutageUnknown)) this.#blindEdition ??= time.edition;
     for (const armed of all) {

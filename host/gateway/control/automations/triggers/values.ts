@@ -136,10 +136,10 @@ export class ConditionTrigger extends ValueTrigger {
       if (value === false && memory.latch && sinceMs >= memory.markMs)
         memory = { ...memory, latch: undefined, markMs: sinceMs };
       const isPresent = value === true && present === true && untilMs === NEVER;
-      if (isPresent) this.#held.assume(at === 0 ? NEVER : nowMs - sinceMs);
+      const dueMs = value === true && at > 0 ? sinceMs + this.parts.forMs() : -NEVER;
+      if (isPresent) this.#held.assume(dueMs < memory.armedMs ? NEVER : nowMs - sinceMs);
       // If only the history says that the condition has ended since its last run, that is too little for another.
-      if (value !== true || at === 0 || memory.latch || (isPresent && known.latch !== "fired")) continue;
-      const dueMs = sinceMs + this.parts.forMs();
+      if (memory.latch || (isPresent && known.latch !== "fired")) continue;
       if (dueMs <= Math.max(memory.markMs, memory.armedMs) || dueMs > Math.min(untilMs, nowMs)) continue;
       memory = { ...memory, latch: isPresent ? "fired" : "missed", markMs: dueMs };
       missed ??= { dueMs, isMissed: true, values: this.#formula.inputsAt(dueMs) };

@@ -122,6 +122,24 @@ test("a machine that restarts in 1970 keeps a timed off for the rest of its time
   expect(pump.reported.on).toBe(true);
 });
 
+test.each([false, true])(
+  "a condition from before a resume starts no run at a step ahead, also after a restart: %s",
+  async (isRestarted) => {
+    const { site, seen, wet, problems } = await rig({});
+    const pause = (isPaused: boolean) =>
+      site.settle(site.request("automation/pause", { name: "a", isPaused }));
+    await pause(true);
+    await wet(true, true, true);
+    await site.pass(20);
+    await pause(false);
+    if (isRestarted) site.cutPower(1);
+    await site.pass(60);
+    site.stepClocks(600_000);
+    await site.pass(60);
+    expect([seen.doses, problems()]).toEqual([0, ""]);
+  },
+);
+
 test("a condition that may have begun in an outage of unknown length raises the alert", async () => {
   const { site, seen, wet, problems } = await rig({ forSeconds: 60 });
   await wet(true);
