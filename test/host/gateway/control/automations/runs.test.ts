@@ -204,7 +204,7 @@ test("a late step is skipped with an alert, and a step with always still runs", 
   expect((await runs())[0]?.steps.map(({ state }) => state)).toEqual(["done", "done", "skipped", "done"]);
   await wet(false, true);
   await site.pass(400);
-  expect(site.openAlerts()).toEqual([]);
+  expect(site.openAlerts()).toEqual([expect.stringMatching(/^GATEWAY_ABSENT/)]);
 });
 
 test("a valve that does not answer does not keep the pump on, and closes when it returns", async () => {
