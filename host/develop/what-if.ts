@@ -54,20 +54,23 @@ export async function whatIfFolder(
         "hour, or describe them in a simulation.mts, as docs/guides/simulate-a-site.md shows.",
     );
   const build = program === undefined ? undefined : await loadBuilder(program);
-  const members = readMembership(data)?.members.length ?? 1;
+  const { members = [] } = readMembership(data) ?? {};
   const report = await whatIf({
     ...options,
     known: { site: config.site, devices, cabled: config.serial.flatMap(({ device }) => device ?? []) },
     build: (simulation) => {
       simulation.overridesOf = (source) => (resolve(source) === resolve(file.source) ? set : {});
       // A stand-in needs no port, and a port without a board would raise an alert.
-      const nodes = Math.min(Math.max(members, 1), NODES_MAX);
+      const nodes = Math.min(Math.max(members.length, 1), NODES_MAX);
       return build?.(simulation) ?? simulation.addSite(file.source, { nodes, set: { serial: [] } });
     },
   });
   const changed = Object.keys(set).join(", ");
-  const limits = changed
-    ? [`The settings that \`tardi config set\` has changed were applied: ${changed}.`]
-    : [];
+  const limits = [
+    ...(changed ? [`The settings that \`tardi config set\` has changed were applied: ${changed}.`] : []),
+    ...(!build && members.some(({ isWitness }) => isWitness)
+      ? ["The witness was simulated as a full node."]
+      : []),
+  ];
   return { ...report, limits: [...limits, ...report.limits] };
 }

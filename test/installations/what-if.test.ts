@@ -1,12 +1,14 @@
 // @module-tag slow
 /** `tardi what-if` finds flaws that are planted in the examples, and its fixes remove them. */
 import { createHash } from "node:crypto";
-import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { type Document, parseDocument } from "yaml";
 import { pathOfKey } from "../../host/config/overrides.ts";
 import { EXAMPLE_NAMES } from "../../host/develop/example-names.ts";
+import { loadBuilder } from "../../host/develop/simulation-file.ts";
+import type { Duration } from "../../host/simulation/tools/firmware/test-clock.ts";
 import { SiteSimulation } from "../../host/simulation/tools/site/simulation.ts";
 import type { Report, Row } from "../../host/simulation/tools/what-if/report.ts";
 import { scratchFolder, tardi } from "../support/command-line.ts";
@@ -65,6 +67,17 @@ function shop(name: string, edit: (settings: Document) => void) {
     save();
   };
   return { file, whatIf, applyFixes };
+}
+
+/** Runs a simulation, and writes what its first node has stored into a real data folder. */
+async function live(program: string, data: string, time: Duration): Promise<void> {
+  await using simulation = new SiteSimulation();
+  simulation.always = () => () => undefined;
+  await (await loadBuilder(program))(simulation);
+  await simulation.pass(time);
+  const [node] = simulation.sites.flatMap(({ nodes }) => nodes);
+  await node?.storage.saveTo(data);
+  if (node && existsSync(node.data)) cpSync(node.data, data, { recursive: true, force: false });
 }
 
 const keysOf = ({ rows }: Report) =>
@@ -127,13 +140,7 @@ test(
       settings.set("interlocks", [LEAK]);
     });
     const data = join(root, "stored/data");
-    const simulation = new SiteSimulation();
-    onTestFinished(() => simulation.close());
-    const { default: build } = await import(join(root, "stored/simulation.mjs"));
-    simulation.always = () => () => undefined;
-    await build(simulation);
-    await simulation.pass("100m");
-    await simulation.sites[0]?.node.storage.saveTo(data);
+    await live(join(root, "stored/simulation.mjs"), data, "100m");
     // Each reader of the database registers in its lock file.
     const contents = () =>
       globSync("**/*", { cwd: data, exclude: ["**/lock.mdb"] }).map((path) => {
@@ -167,12 +174,14 @@ test(
   },
 );
 
-test.runIf(IS_HUNT).each(drawVariants(EXAMPLE_NAMES, 2))(
-  "nothing is unattended in %s",
-  LONG,
-  async (name) => {
-    const text = await tardi(`what-if --config ${join(ROOT, "docs/examples", name, "tardigrade.yaml")}`);
+test.runIf(IS_HUNT).each(drawVariants(EXAMPLE_NAMES))("nothing is unattended in %s", LONG, async (name) => {
+  const folder = join(ROOT, "docs/examples", name);
+  const data = join(root, name);
+  await live(join(folder, "simulation.mts"), data, "2h");
+  // A stand-in cannot know that some metrics come from no sensor, and never stop.
+  for (const flags of ["", `--no-simulation --except sensor --data ${data}`]) {
+    const text = await tardi(`what-if --config ${join(folder, "tardigrade.yaml")} ${flags}`);
     expect(text).toMatch(/\n(\d+) failures: \1 attended\.\n$/);
     expect(text).not.toContain("were open before");
-  },
-);
+  }
+});

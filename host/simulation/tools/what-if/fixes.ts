@@ -9,12 +9,12 @@ import type { Receiver } from "../../../model/alerts/settings.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import type { Failure } from "./failures.ts";
 import { pacesOf } from "./populate.ts";
-import type { Reader } from "./readers.ts";
+import { partsOf, type Reader } from "./readers.ts";
 import type { Fix } from "./report.ts";
 import type { TrialSite } from "./trial-site.ts";
 
 /** A suggested rule lets a metric miss two readings, and some of the third pause. */
-const STALE = { pauses: 2.5, minutesMin: 5 };
+const STALE = { pauses: 2.5, spread: 1.1, minutesMin: 5 };
 
 export type Flaw = readonly [reason: string, fix: Fix];
 
@@ -138,10 +138,16 @@ function fixForUnnoticed(site: TrialSite, { failure, blind, deadlineMs }: Eviden
   const minutes = Math.max(Math.ceil((STALE.pauses * pauseMs) / 60_000), STALE.minutesMin);
   if (60_000 * minutes >= deadlineMs)
     return [reason, advice(`Let ${device} report more often, or allow more time with --within.`)];
-  const isCritical = blind.some(({ kind, severity }) => kind === "alarm" || severity === "critical");
+  const isCritical = blind.some(({ severity }) => severity === "critical");
+  // One rule also covers the alike devices, if they share a tag with nothing slower.
+  const isCovered = ({ id }: { readonly id: string }): boolean =>
+    pacesOf(site, id).some((pace) => pace.metric === metric && pace.pauseMs <= STALE.spread * pauseMs);
+  const tag = site.gateway
+    .device(device)
+    ?.tags?.find((one) => partsOf(site).sources.rowsOf({ tag: one }).every(isCovered));
   const rule = {
-    name: `no ${metric} from ${device}`,
-    device,
+    name: `no ${metric} from ${tag ?? device}`,
+    ...(tag === undefined ? { device } : { tag }),
     metric,
     staleSeconds: `${minutes}m`,
     ...(isCritical && { severity: "critical" }),

@@ -3,6 +3,7 @@
  * The gateway's own compiler binds their expressions to the devices, so tags and places count as they really do.
  */
 import type { Severity } from "../../../../protocols/table.ts";
+import { hazardOf } from "../../../gateway/alerts/rules/built-in-checks.ts";
 import type { WatchParts } from "../../../gateway/alerts/watches/watch.ts";
 import { usesOf } from "../../../gateway/control/automations/uses.ts";
 import { compile } from "../../../gateway/control/expressions/expression.ts";
@@ -14,14 +15,6 @@ import { MAX_AGE_SECONDS } from "../../../model/sample.ts";
 import type { DeviceMatch } from "../../../model/service/alerts.ts";
 import type { Blind } from "./report.ts";
 import type { TrialSite } from "./trial-site.ts";
-
-/** The classes of the states that raise a critical alert without a rule. */
-const HAZARDS: Readonly<Record<string, string>> = {
-  moisture: "leak",
-  smoke: "smoke",
-  gas: "gas",
-  carbon_monoxide: "carbon monoxide",
-};
 
 export interface Input {
   readonly device: string;
@@ -100,10 +93,16 @@ export function readersOf(site: TrialSite): readonly Reader[] {
   });
   const alarms = sources.rowsOf({}).flatMap((row) =>
     Object.keys(row.reported.entries).flatMap((state): Reader[] => {
-      const name = HAZARDS[host.meanings.ofState(row, state).class ?? ""];
-      if (name === undefined) return [];
-      const inputs = readNamed(state, row.id);
-      return [{ kind: "alarm", name, path: [], device: row.id, inputs, targets: [], patienceMs: 0 }];
+      const code = hazardOf(host.meanings.ofState(row, state));
+      const { id: device, tags = [], place = "" } = row;
+      if (code === undefined) return [];
+      if (alerts.ignore.some((one) => one.code === code && matches(one, { code, device, tags, place })))
+        return [];
+      const name = code.toLowerCase().replace("_", " ");
+      const inputs = readNamed(state, device);
+      return [
+        { kind: "alarm", name, path: [], device, inputs, targets: [], severity: "critical", patienceMs: 0 },
+      ];
     }),
   );
   return [
@@ -112,9 +111,12 @@ export function readersOf(site: TrialSite): readonly Reader[] {
       "rule",
       ["alerts", "rules"],
       alerts.rules,
-      ({ metric, state, event, when, severity = "error", staleSeconds = 0 }, device) => ({
+      (
+        { metric, state, event, when, severity = "error", staleSeconds = 0, maxAgeSeconds = MAX_AGE_SECONDS },
+        device,
+      ) => ({
         severity,
-        patienceMs: 1000 * staleSeconds,
+        patienceMs: 1000 * (when === undefined ? staleSeconds : maxAgeSeconds),
         inputs: [
           ...read(when, "truth", device),
           ...[metric ?? state ?? []].flat().flatMap((name) => readNamed(name, device)),
@@ -130,7 +132,7 @@ export function readersOf(site: TrialSite): readonly Reader[] {
       return {
         inputs: uses.flatMap(({ device = own, ...use }) => {
           if ("event" in use) return { device, key: use.event, isMetric: false };
-          return "expression" in use ? read(use.expression, use.type, device) : [];
+          return "expression" in use && !use.isImplied ? read(use.expression, use.type, device) : [];
         }),
         targets: uses.flatMap(({ device = own, ...use }) => ("set" in use ? { device, state: use.set } : [])),
       };

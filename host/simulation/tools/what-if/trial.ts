@@ -27,6 +27,9 @@ const AFTERMATH_MS = MINUTE_MS;
 const REACTION_MS = 4 * MINUTE_MS;
 const RECOVERY_MS = { least: 2 * MINUTE_MS, most: 30 * MINUTE_MS };
 
+/** These come only if something happens to be switched during the failure, so nobody can rely on them. */
+const BY_CHANCE: readonly string[] = ["AUTOMATION_FAILED", "OUTPUT_DIFFERS"];
+
 export class Trial {
   readonly #site: TrialSite;
   readonly #failure: Failure;
@@ -119,7 +122,7 @@ export class Trial {
       return this.#isGatewayDown || elapsedMs >= 1000 * Number(told[0]?.afterSeconds) + REACTION_MS;
     if (elapsedMs >= this.#deadlineMs(blind)) return true;
     if (this.#isGatewayDown) return this.#site.config.heartbeat === undefined;
-    return this.#found().some((one) => this.#isIgnored(one) || this.#receivers.length === 0);
+    return this.#whyQuiet(blind) !== undefined || (this.#receivers.length === 0 && this.#found().length > 0);
   }
 
   #judge(blind: readonly Reader[], outputs: OutputWatch): Outcome {
@@ -192,10 +195,9 @@ export class Trial {
     return [...byReceiver.values()].sort((a, b) => a.afterSeconds - b.afterSeconds);
   }
 
-  /** A run of an automation that happens to fall into the failure tells nobody at other times. */
   #isAbout(alert: AlertView): boolean {
     const { raisedMs, code, devices = [] } = alert;
-    if (raisedMs < this.#startMs || code === "AUTOMATION_FAILED") return false;
+    if (raisedMs < this.#startMs || BY_CHANCE.includes(code)) return false;
     return devices.length === 0 ? !isNotice(alert) : devices.some((device) => this.#concerns(device));
   }
 

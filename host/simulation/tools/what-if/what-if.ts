@@ -7,6 +7,7 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { nearest } from "../../../../protocols/nearest.ts";
+import { isDeviceId } from "../../../../protocols/topic.ts";
 import { headlineOf } from "../../../model/alerts/headline.ts";
 import { isNotice, isOpen } from "../../../model/alerts/records.ts";
 import type { StoredDevice } from "../../../server/data/stored-devices.ts";
@@ -20,6 +21,16 @@ import { Trial } from "./trial.ts";
 import { TrialSimulation, type TrialSite } from "./trial-site.ts";
 
 const NAMED_MAX = 6;
+const NO_DEVICE = untried(
+  "unknown",
+  "Neither a simulation nor the gateway's data has heard from this device.",
+  [
+    {
+      action: "advice",
+      text: "Let it report to the gateway, add it to your simulation, or leave it out with --except.",
+    },
+  ],
+);
 
 export interface WhatIfOptions {
   /** Adds the sites, and the devices that have a model. */
@@ -60,10 +71,7 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
     const groups = groupsOf(select(stage.candidates, options), options);
     for (const [at, [first, ...alike]] of groups.entries()) {
       const { id, kind, what, site } = first;
-      let outcome = untried(
-        "unknown",
-        "Neither a simulation nor the gateway's data has readings of this device.",
-      );
+      let outcome = NO_DEVICE;
       if (first.failure !== undefined) {
         stage ??= await openStage(options);
         options.onProgress?.(`${at + 1} of ${groups.length}: ${id}`);
@@ -135,6 +143,9 @@ async function openStage({ build, known, onProgress }: WhatIfOptions): Promise<S
             sites.length > 1 ? `At ${site.name}: ${text}` : text,
           ),
         ),
+        ...(known?.devices.length && !sites.some(({ name }) => name === known.site)
+          ? [`The simulation has no site "${known.site}", so the devices in the data folder were not used.`]
+          : []),
         ...sentence([...simulation.leftOut], "These settings were not simulated"),
         "Each failure was tried once, alone, and in one state of the site. A sensor that sends plausible but wrong values was not tried.",
       ],
@@ -156,7 +167,10 @@ function candidatesOf(site: TrialSite, prefix: string, readers: readonly Reader[
     ...readers.flatMap(({ inputs, targets }) => [...inputs, ...targets].map(({ device }) => device)),
   ];
   const missing = [...new Set(named)]
-    .filter((id) => id && site.gateway.device(id) === undefined && !tried.some(({ name }) => name === id))
+    .filter(
+      (id) =>
+        isDeviceId(id) && site.gateway.device(id) === undefined && !tried.some(({ name }) => name === id),
+    )
     .map((name) => ({ kind: "device", name, what: `The power fails at ${name}.` }) as const);
   return [...tried, ...missing].map(({ kind, name, what, ...rest }) => ({
     id: idOf(kind, name),
