@@ -1,7 +1,7 @@
 /**
  * A gap is a time in which this node may have missed what a device has said. This is the one module that knows
- * what causes a gap: a start, a restore, a lost broker, an offline bridge, or a change of owner. Applying
- * settings causes none.
+ * what causes a gap: a start, a restore, a lost broker, an offline bridge or device, or a change of
+ * owner. Applying settings causes none.
  *
  * After a gap, the device's states are unconfirmed, and a change of its outputs counts as unwitnessed. The node
  * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
@@ -44,6 +44,8 @@ export class Gaps {
   /** The last gap of all devices, and the later ones of single devices. */
   #allMs: number;
   readonly #gaps = new Map<string, Gap>();
+  /** These have gone offline with confirmed states. Those hold, and the device's own alert says what is blind. */
+  readonly #away = new Set<string>();
   /** The devices that the present round of questions has not reached yet. */
   #round: string[] = [];
   #stopAsking: Dispose | undefined;
@@ -68,8 +70,15 @@ export class Gaps {
 
   /** Reports of the device may be missed from now on. */
   lost(device: string): void {
+    this.#away.delete(device);
     this.#parts.sources.present.lostSight(device);
     this.#reconciler.devices.get(device)?.lostSight();
+  }
+
+  left(device: string): void {
+    const wasConfirmed = this.#away.has(device) || this.#unconfirmedOf(device).length === 0;
+    this.lost(device);
+    if (wasConfirmed) this.#away.add(device);
   }
 
   /** Starts asking again, because this node can hear devices that it could not hear before. */
@@ -81,6 +90,7 @@ export class Gaps {
 
   /** Works like askAll(), for a device that has returned. */
   returned(device: string): void {
+    this.#away.delete(device);
     if (this.#unconfirmedOf(device).length === 0) return;
     this.#gaps.set(device, { endedMs: this.#parts.host.clock.monotonicMs(), asks: 0 });
     this.#askLater(ASKED_AFTER_MS[0] as number);
@@ -151,12 +161,15 @@ export class Gaps {
         !isVariable(series.row.reported, series.name) &&
         // A computed state is worked out again after a gap, and is reported only if it changes.
         series.row.app !== VIRTUAL_APP &&
-        !series.row.isOutOfService,
+        !series.row.isOutOfService &&
+        !this.#away.has(device),
     );
     const byDevice = Map.groupBy(unconfirmed, ([, { device }]) => device);
     const entries = [...new Set(unconfirmed.map(([by]) => `the ${by}`))];
     const named = entries.slice(0, NAMED_MAX).join(", ") + (entries.length > NAMED_MAX ? " and others" : "");
-    for (const device of host.clock.monotonicMs() - this.#allMs < NOTICE_MS ? [] : byDevice.keys())
+    const isDue = (device: string): boolean =>
+      host.clock.monotonicMs() - (this.#gaps.get(device)?.endedMs ?? this.#allMs) >= NOTICE_MS;
+    for (const device of [...byDevice.keys()].filter(isDue))
       findings.ofSite(PREFIX + device, {
         code: "INPUT_UNCONFIRMED",
         group: "unconfirmed",
@@ -204,7 +217,7 @@ export const gaps: Feature = async (host) => {
     },
     heardWhole: () => sources.watchers.look(),
     presence: (device, state) => {
-      if (state !== "online") return reconciler.find(device)?.lostSight();
+      if (state !== "online") return service.left(device);
       reconciler.find(device)?.returned();
       service.returned(device);
     },

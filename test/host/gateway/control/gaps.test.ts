@@ -195,3 +195,19 @@ test.each([
   await say("tele/floor/STATE", '{"POWER":"ON"}');
   expect([commands[0], site.gateway.device(PLUG)?.state]).toEqual(["OFF", saysOnline ? "online" : "offline"]);
 });
+
+test("a switch that was offline holds its state, and is asked for the change that it has missed", async () => {
+  const site = new AutomatedSite({
+    interlocks: [{ ...PUMP, name: "float", while: 'device("tasmota-float").power' }],
+  });
+  const pump = site.addTasmotaPlug("plug", { startsOn: true });
+  const float = site.addTasmotaPlug("float", { startsOn: false, isRealistic: true, reportsEvery: "1d" });
+  await site.open();
+  await site.pass(60);
+  site.inject("network outage", { at: float, for: "20m" });
+  await site.pass(1100);
+  expect(pump.isOn).toBe(true);
+  float.press();
+  await site.pass(160);
+  expect(pump.isOn).toBe(false);
+});

@@ -2,51 +2,11 @@
 /** What automations do on a simulated gateway or site, one guarantee at a time. */
 import { expect, test } from "vitest";
 import type { Store } from "../../../../../host/cluster/records/store.ts";
-import type { Automation, Step } from "../../../../../host/model/service/automations.ts";
 import { isLeftOut } from "../../../../../host/server/data/backup.ts";
 import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
+import { DOSE, OFF, ON, rig, WATER } from "../../../../support/automations/dose-rig.ts";
 import { AutomatedSite, report } from "../../../../support/automations/site.ts";
-
-const DOSE: Step = { device: "pump", command: "dose" };
-const ON: Step = { device: "pump", set: { on: true } };
-const OFF: Step = { device: "pump", set: { on: false }, always: true };
-const WATER = [ON, { waitSeconds: 2400 }, OFF];
-
-async function rig(given: Partial<Automation>, nodes = 1) {
-  const trigger = (given.event ?? given.at ?? given.everyMinutes) ? {} : { when: "wet" };
-  const automation = {
-    name: "a",
-    ...(!given.tag && { device: "sensor" }),
-    ...trigger,
-    steps: [DOSE],
-    ...given,
-  };
-  const site = new AutomatedSite({ automations: [automation] }, nodes);
-  const seen = { doses: 0, onDose: (): void => undefined };
-  const dose = () => {
-    seen.doses += 1;
-    seen.onDose();
-    return { code: 0 };
-  };
-  const sensor = site.board("sensor", { metrics: [{ name: "level", unit: "" }] });
-  const pump = site.board("pump", { commands: { dose } });
-  await site.open();
-  const wet = async (...values: boolean[]): Promise<void> => {
-    for (const value of values) {
-      report(sensor, { wet: value });
-      await site.pass(1);
-    }
-  };
-  report(pump, { on: false });
-  await wet(false);
-  const runs = async () => (await site.request("automation/runs", { name: "a" })).runs;
-  const problems = () =>
-    site.notifications
-      .flatMap(({ alert }) => (alert.code === "AUTOMATION_FAILED" ? alert.message : []))
-      .join();
-  return { site, automation, sensor, pump, seen, wet, runs, problems };
-}
 
 test("a condition starts one run, also across restarts and edits, until it has been false", async () => {
   const { site, automation, seen, wet, runs, problems } = await rig({});
@@ -85,70 +45,6 @@ test("of two nodes that both believe to be the coordinator, only one acts", asyn
   expect(seen.doses).toBe(1);
 });
 
-test.each([0, 7_200_000, -7_200_000])(
-  "a wait keeps its length through a power cut and a step of the clock by %d",
-  async (stepMs) => {
-    const { site, pump, wet, problems } = await rig({ steps: WATER });
-    await wet(true);
-    site.stepClocks(stepMs);
-    await site.pass(600);
-    site.cutPower(600);
-    await site.pass(1797);
-    expect(pump.reported.on).toBe(true);
-    await site.pass(4);
-    expect([pump.reported.on, problems()]).toEqual([false, ""]);
-  },
-);
-
-test("a machine that restarts in 1970 still ends the wait", async () => {
-  const { site, pump, wet } = await rig({ steps: WATER });
-  await wet(true);
-  await site.pass(2000);
-  site.cutPower(1);
-  site.stepClocks(-site.world.nowMs);
-  await site.pass(470);
-  expect(pump.reported.on).toBe(false);
-});
-
-test("a machine that restarts in 1970 keeps a timed off for the rest of its time", async () => {
-  const { site, pump, wet } = await rig({ steps: [OFF, { waitSeconds: 300 }, { ...ON, always: true }] });
-  await wet(true);
-  await site.pass(100);
-  site.cutPower(1);
-  site.stepClocks(-site.world.nowMs);
-  await site.pass(190);
-  expect(pump.reported.on).toBe(false);
-  await site.pass(90);
-  expect(pump.reported.on).toBe(true);
-});
-
-test.each([false, true])(
-  "a condition from before a resume starts no run at a step ahead, also after a restart: %s",
-  async (isRestarted) => {
-    const { site, seen, wet, problems } = await rig({});
-    const pause = (isPaused: boolean) =>
-      site.settle(site.request("automation/pause", { name: "a", isPaused }));
-    await pause(true);
-    await wet(true, true, true);
-    await site.pass(20);
-    await pause(false);
-    if (isRestarted) site.cutPower(1);
-    await site.pass(60);
-    site.stepClocks(600_000);
-    await site.pass(60);
-    expect([seen.doses, problems()]).toEqual([0, ""]);
-  },
-);
-
-test("a condition that may have begun in an outage of unknown length raises the alert", async () => {
-  const { site, seen, wet, problems } = await rig({ forSeconds: 60 });
-  await wet(true);
-  site.cutPower(1);
-  site.stepClocks(-3_600_000);
-  await site.pass(120);
-  expect([seen.doses, problems()]).toEqual([0, expect.stringContaining("a run was skipped")]);
-});
-
 test.each([1, 3])("each of several pulses in one burst starts a run on %i nodes", async (nodes) => {
   const { site, sensor, seen } = await rig({ when: "wet || level > 5", whileRunning: "queue" }, nodes);
   for (const level of [1, 9, 1, 9, 1]) sensor.telemetry([level]);
@@ -157,40 +53,6 @@ test.each([1, 3])("each of several pulses in one burst starts a run on %i nodes"
   await site.pass(5);
   expect(seen.doses).toBe(4);
 });
-
-test("readings from a clock that was ahead start no second run after a power cut", async () => {
-  const { site, sensor, seen } = await rig({ when: "level > 0", forSeconds: 4 });
-  let level = 2;
-  site.world.every(5000, () => sensor.telemetry([level]));
-  await site.pass(22);
-  site.inject("wrong clock", { by: "45s", for: "10s" });
-  level = 0;
-  await site.pass(9);
-  site.cutPower(14);
-  await site.pass(90);
-  expect(seen.doses).toBe(1);
-});
-
-test.each([
-  ["10m", 2],
-  ["24h", 2],
-  ["-1h", 2],
-  ["10m", 0],
-] as const)(
-  "a slow sensor's duration outlasts a clock that was off by %s, then reads %i",
-  async (by, level) => {
-    const { site, sensor, seen, problems } = await rig({ when: "level > 0", forSeconds: 600 });
-    sensor.telemetry([2]);
-    await site.pass(60);
-    site.inject("wrong clock", { by, for: "2m" });
-    await site.pass(121);
-    if (level === 0) sensor.telemetry([level]);
-    await site.pass(400);
-    expect(seen.doses).toBe(0);
-    await site.pass(60);
-    expect([seen.doses, problems()]).toEqual([Math.sign(level), ""]);
-  },
-);
 
 test("a late step is skipped with an alert, and a step with always still runs", async () => {
   const { site, pump, seen, wet, runs, problems } = await rig({
@@ -318,19 +180,6 @@ test.each([
   },
 );
 
-test("an event from a pause starts no run when the clock is set back", async () => {
-  const { site, sensor, seen } = await rig({ event: "press" });
-  await site.settle(site.request("automation/pause", { name: "a", isPaused: true }));
-  sensor.event("press");
-  await site.pass(600);
-  await site.settle(site.request("automation/pause", { name: "a", isPaused: false }));
-  site.cutPower(1);
-  await site.pass(60);
-  site.stepClocks(-3_600_000);
-  await site.pass(30);
-  expect(seen.doses).toBe(0);
-});
-
 test("pausing or removing an automation ends its run safely", async () => {
   const { site, pump, wet, runs } = await rig({ steps: WATER });
   await wet(true);
@@ -432,23 +281,6 @@ test("forSeconds outlasts a restart, and the preview agrees with the runs", asyn
     forSeconds: 600,
   });
   expect(preview).toMatchObject({ count: seen.doses, newest: [{ sinceMs: (await runs())[0]?.startedMs }] });
-});
-
-test("a schedule obeys onlyIf, does not repeat after the clock went back, and reports what it missed", async () => {
-  const { site, seen, wet, problems } = await rig({
-    at: ["1:02", "1:04", "1:20"],
-    onlyIf: "wet && hour() < 2",
-  });
-  await site.pass(150);
-  await wet(true);
-  await site.pass(120);
-  site.stepClocks(-240_000);
-  await site.pass(400);
-  expect([seen.doses, problems()]).toEqual([1, ""]);
-  site.cutPower(2000);
-  await site.pass(2030);
-  expect([seen.doses, problems()]).toEqual([1, expect.stringContaining("a run was skipped")]);
-  expect(await site.request("automation/preview", { at: ["1:02"] })).toMatchObject({ count: 7 });
 });
 
 test("a third-party plug gets its state until it confirms, and no desired value undoes that", async () => {
