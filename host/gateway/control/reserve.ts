@@ -12,7 +12,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { DiskFile, Dispose } from "../../io/seams.ts";
 import { mergeOutput, type Outputs, SLOTS } from "../../model/arbiter/decisions.ts";
 import { CONTROL_RESERVE, codeOf, reportError } from "../../model/ports.ts";
-import { RUNS_PREFIX } from "./automations/runs/records.ts";
+import { RUNS_PREFIX } from "../../model/service/automations.ts";
 import type { Unstored } from "./expressions/present-values.ts";
 import type { Sources } from "./expressions/sources.ts";
 import type { Book } from "./outputs/book.ts";

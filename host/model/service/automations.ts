@@ -37,6 +37,8 @@ export const STEP_STATES = ["pending", "begun", "withdrawing", "done", "failed",
 export const OUTCOMES = ["running", "done", "failed", "skipped", "cancelled"] as const;
 /** The folder in which a single gateway keeps its runs. */
 export const RUNS_FOLDER = "automations";
+/** The keys of the runs that have ended begin with this. */
+export const RUNS_PREFIX = "automations/runs/";
 /** An entry counts once for each device that it applies to. An alert names the entries beyond this limit. */
 export const INSTANCES_MAX = 20_000;
 

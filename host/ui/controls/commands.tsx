@@ -46,7 +46,7 @@ export function Commands({
   const [status, setStatus] = useState("");
   const [waitedFor, setWaitedFor] = useState<string>();
   /** A command whose end this page has not heard. Running the same again continues it. */
-  const open = useRef<Job>();
+  const open = useRef<Job | undefined>(undefined);
   useEarlierCommands(device.id, name !== undefined);
   const running = model.commands
     .get(device.id)

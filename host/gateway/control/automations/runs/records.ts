@@ -10,7 +10,14 @@
 import type { Severity } from "../../../../../protocols/table.ts";
 import { below, entriesOf, type Store } from "../../../../cluster/records/store.ts";
 import type { NoticeDetails } from "../../../../model/service/alerts.ts";
-import type { Automation, RunView, Step, StepView, Values } from "../../../../model/service/automations.ts";
+import {
+  type Automation,
+  RUNS_PREFIX,
+  type RunView,
+  type Step,
+  type StepView,
+  type Values,
+} from "../../../../model/service/automations.ts";
 import type { CommandTicket } from "../../../../model/service/commands.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import type { TriggerScope } from "../triggers/settings.ts";
@@ -90,7 +97,6 @@ export interface StateRecord {
 
 export const STATE_PREFIX = "automations/state/";
 export const SEEN_KEY = "automations/seen";
-export const RUNS_PREFIX = "automations/runs/";
 export const RUNS_KEPT = 50;
 const WRITES_AT_ONCE = 32;
 const RETRY_MS = 1000;
