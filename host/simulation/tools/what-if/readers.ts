@@ -3,7 +3,7 @@
  * The gateway's own compiler binds their expressions to the devices, so tags and places count as they really do.
  */
 import type { Severity } from "../../../../protocols/table.ts";
-import { hazardOf } from "../../../gateway/alerts/rules/built-in-checks.ts";
+import { hazardOf } from "../../../gateway/alerts/hazards.ts";
 import type { WatchParts } from "../../../gateway/alerts/watches/watch.ts";
 import { usesOf } from "../../../gateway/control/automations/uses.ts";
 import { compile } from "../../../gateway/control/expressions/expression.ts";
