@@ -21,6 +21,7 @@ test("an iSpindel's request reaches the exports, and a brewer's note has her nam
   settings.mqtt.port = mqtt;
   settings.mqtt.listeners[0].port = listener;
   settings.alerts.receivers = [];
+  delete settings.heartbeat;
   writeFileSync(
     node.file,
     stringify({ ...settings, http: { port: http }, modbus: undefined, discovery: { mdns: false } }),
