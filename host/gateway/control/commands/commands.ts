@@ -355,13 +355,13 @@ export class Commands {
     this.#log(() => this.#keys.keep({ ...command, answer }));
   }
 
-  /** A job is followed for TIMEOUT_MS_MAX after its last caller has stopped waiting. */
+  /** A job is followed for TIMEOUT_MS_MAX after its last caller has stopped waiting, unless its device is away. */
   #endWaitIn(outstanding: Outstanding, timeoutMs: number, hasCaller = true): void {
     outstanding.stopTimeout();
     outstanding.stopTimeout = this.#options.clock.alarm(timeoutMs, () => {
       const { device, command, percent, sent } = outstanding;
       const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
-      if (percent !== undefined && hasCaller) {
+      if (percent !== undefined && hasCaller && this.#options.reach(device) !== undefined) {
         outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id }));
         return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
       }
