@@ -32,6 +32,7 @@ export function featureHost(options: GatewayOptions, parts: Parts, queries: Quer
     readOnly: (device) => [...new Set([...links.readOnly(device), ...meanings.readOnlyOf(row(device))])],
     failureOf: (device, commandId) => links.failureOf(device, commandId),
     ask: (device, states) => proxies.ask(device, states),
+    flush: (device) => proxies.flush(device),
     write: (device, write) => proxies.write(device, write),
     isCabled: (device) => links.isCabled(device),
     commanded: (device, name) => features.tell("commanded", device, name),

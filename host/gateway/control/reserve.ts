@@ -40,6 +40,10 @@ export class Reserve {
   readonly #book: Book;
   /** Returns the devices whose values switch outputs. The values that only alert rules read would not fit. */
   readonly #inputs: () => readonly string[];
+  /** Returns the devices that triggers read. Without their values, a stored latch would meet the value before. */
+  triggerInputs: () => Iterable<string> = () => [];
+  /** No trigger is armed just after a start, and their values must stay meanwhile. */
+  #restored: readonly string[] = [];
   readonly #stopListening: Dispose;
   #file: DiskFile | undefined;
   #serial = 0;
@@ -80,6 +84,7 @@ export class Reserve {
       }
     for (const [key, record] of runs ?? []) reserve.runs.set(key, record);
     for (const [device, unstored] of values) sources.present.restore(device, unstored);
+    reserve.#restored = values.map(([device]) => device);
     return reserve;
   }
 
@@ -160,16 +165,10 @@ export class Reserve {
   }
 
   async #save(isNeeded: boolean): Promise<void> {
-    const { present } = this.#sources;
     const file = await this.#prepare();
     if (!isNeeded && !this.isInUse && !this.#hasContent) return;
-    const values = [...new Set(this.#inputs())].flatMap((device) => {
-      const unstored = present.unstored(device);
-      return unstored === undefined ? [] : [[device, unstored] as const];
-    });
-    // The list of ended runs is not worth the space.
-    const runs = [...this.runs].filter(([key]) => !key.startsWith(RUNS_PREFIX));
-    const text = JSON.stringify({ outputs: this.#book.unapplied(), values, runs } satisfies Saved);
+    const whole = this.#textOf([...this.#inputs(), ...this.triggerInputs(), ...this.#restored]);
+    const text = HEAD_BYTES + Buffer.byteLength(whole) > SLOT_BYTES ? this.#textOf(this.#inputs()) : whole;
     if (text === this.#text) return;
     const json = new TextEncoder().encode(text);
     if (HEAD_BYTES + json.length > SLOT_BYTES)
@@ -188,6 +187,16 @@ export class Reserve {
     await file.sync();
     this.#serial += 1;
     this.#text = text;
+  }
+
+  #textOf(devices: readonly string[]): string {
+    const values = [...new Set(devices)].flatMap((device) => {
+      const unstored = this.#sources.present.unstored(device);
+      return unstored === undefined ? [] : [[device, unstored] as const];
+    });
+    // The list of ended runs is not worth the space.
+    const runs = [...this.runs].filter(([key]) => !key.startsWith(RUNS_PREFIX));
+    return JSON.stringify({ outputs: this.#book.unapplied(), values, runs } satisfies Saved);
   }
 
   /** A gateway that controls nothing needs no space. */

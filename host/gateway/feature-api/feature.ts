@@ -104,6 +104,8 @@ export interface GatewayHost {
   write(device: string, write: Write): Promise<WriteOutcome> | undefined;
   /** Asks a third-party device to report these states, if its family has a way to ask. */
   ask(device: string, states: readonly string[]): void;
+  /** Gives the log the readings of a third-party device that wait for more of their kind. */
+  flush(device: string): void;
   /** The one way back to a device. Takes the message or drops it. */
   send(device: string, message: Message): void;
 }

@@ -49,7 +49,10 @@ export function openAutomations({
     const [computed, coordinator] = [new ComputedValues(parts), new Coordinator(parts, store)];
     const reconciler = host.serviceOf("outputs") as Reconciler;
     const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
-    (host.serviceOf("gaps") as Gaps).inputs = () => conditions.inputs();
+    const gaps = host.serviceOf("gaps") as Gaps;
+    gaps.inputs = () => conditions.inputs();
+    gaps.reserve.triggerInputs = () =>
+      [...watchedBy(coordinator)].flatMap(({ formula }) => formula.sources.map(({ device }) => device));
     const declarations = new Declarations(parts);
     const presence = (device: string): void => coordinator.term?.triggers.presence(device);
     const blindSpots = new BlindSpots(parts, "automation");

@@ -3,6 +3,7 @@
 import { type Automation, INSTANCES_MAX } from "../../../model/service/automations.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { AlertParts } from "../alert-parts.ts";
+import type { Gaps } from "../gaps.ts";
 import { withdrawNotices } from "./runs/notices.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
@@ -41,7 +42,7 @@ export class Term {
   #isTidying = false;
 
   constructor(
-    parts: AlertParts & Omit<RunnerParts, "onAlerts" | "runners">,
+    parts: AlertParts & Omit<RunnerParts, "onAlerts" | "runners" | "keepInputs">,
     stored: ReadonlyMap<string, string>,
   ) {
     this.records = parts.records;
@@ -49,6 +50,7 @@ export class Term {
     this.#parts = {
       ...parts,
       runners: () => this.runners.values(),
+      keepInputs: (runner) => this.#keepInputs(runner),
       onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts),
     };
     this.triggers = new Triggers(parts.sources, () => this.runners.values());
@@ -123,6 +125,16 @@ export class Term {
     this.records.end();
     this.triggers.close();
     for (const runner of this.runners.values()) runner.close();
+  }
+
+  async #keepInputs(runner: Runner): Promise<void> {
+    const { host } = this.#parts.sources;
+    const { log, appender } = host;
+    const sources = this.triggers.formulasOf(runner).flatMap((formula) => formula.sources);
+    const { reserve } = host.serviceOf("gaps") as Gaps;
+    for (const { device } of sources) host.flush(device);
+    if (sources.length > 0 && (appender.lastOwnOffset >= log.syncedEnd || reserve.isInUse))
+      await reserve.keep(() => log.durable(appender.lastOwnOffset)).catch(() => undefined);
   }
 
   /** Stores the records again if their wall times are out of date. */

@@ -363,7 +363,7 @@ export class Formula implements Scope, SourceReader {
     if (past === undefined || value === undefined || value === null) return value;
     // A change that is not stored yet has only just happened.
     const isNew = past instanceof LastChange && value !== sources[0]?.valueAt(this.#timeMs, this.maxAgeMs);
-    return isNew ? 0 : past.at(this.#timeMs, this.#isSoFar);
+    return isNew ? 0 : past.at(this.#timeMs, this.#isSoFar, value);
   }
 
   /** What a hydrometer has measured before it was moved says nothing about its present tank. */

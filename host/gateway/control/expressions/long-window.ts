@@ -45,8 +45,8 @@ export class LongWindow {
     this.#recent = new MovingWindow(source, shape, maxAgeMs, coverage);
   }
 
-  /** Returns NaN if the result is unknown at that time. With `isSoFar`, the window need not be full. */
-  at(timeMs: number, isSoFar = false): number {
+  /** Works like MovingWindow.at(). */
+  at(timeMs: number, isSoFar = false, value = this.#source.valueAt(timeMs, this.#maxAgeMs)): number {
     const { kind, spanMs } = this.#shape;
     const startMs = timeMs - spanMs;
     const first = Math.floor(startMs / HOUR_MS);
@@ -57,7 +57,7 @@ export class LongWindow {
       this.#past = { first, last, whole, edge: this.#read(first, first + 1) };
     }
     const { edge, whole } = this.#past;
-    const present = numberOf(this.#source.valueAt(timeMs, this.#maxAgeMs));
+    const present = numberOf(value);
     if (kind === "change")
       return present - numberOf(edge.find(({ fromMs, toMs }) => fromMs <= startMs && startMs < toMs)?.mean);
     const older = merged(summaryOf(edge, startMs, (first + 1) * HOUR_MS), whole);

@@ -52,10 +52,13 @@ export class MovingWindow {
     this.#maxAgeMs = maxAgeMs;
   }
 
-  /** Returns NaN if the result is unknown at that time. With `isSoFar`, the window need not be full. */
-  at(timeMs: number, isSoFar = false): number {
+  /**
+   * Returns NaN if the result is unknown at that time. With `isSoFar`, the window need not be full. `value` is the
+   * value at that time, which may not be stored yet.
+   */
+  at(timeMs: number, isSoFar = false, value = this.#source.valueAt(timeMs, this.#maxAgeMs)): number {
     const fromMs = timeMs - this.#shape.spanMs;
-    const present = numberOf(this.#source.valueAt(timeMs, this.#maxAgeMs));
+    const present = numberOf(value);
     if (this.#shape.kind === "change")
       return present - numberOf(this.#source.valueAt(fromMs, this.#maxAgeMs));
     return this.resultOf(this.summary(fromMs, timeMs), present, timeMs, isSoFar);

@@ -148,9 +148,10 @@ export class PresentValues {
       if (one.type === "history") present?.readings?.delete(one.metric);
       if (one.type === "edited" && one.row.isRemoved) this.#devices.delete(id);
       if (one.type === "reported" && present) {
-        if (one.isBacklog) readers.arrived(id, one.reportedMs);
+        const isLate = one.isBacklog || (!isOwn && isOld(this.#host.clock.wallMs() - one.reportedMs));
+        if (isLate) readers.arrived(id, one.reportedMs);
         else begin(id, "", one.reportedMs);
-        if (present.passing && !one.isBacklog) present.passing = one.entries;
+        if (present.passing && !isLate) present.passing = one.entries;
         if (isOwn || (!one.isBacklog && this.#host.ownership.serves(id))) continue;
         // Another node hears the device now, or the device has sent changes that this node has missed.
         for (const [name, value] of present.good) if (one.entries[name] !== value) present.good.delete(name);
@@ -179,8 +180,8 @@ export class PresentValues {
     if (present === undefined) return;
     const { states } = this.#unstoredOf(device, present);
     present.held = states.length > 0 ? new Map(states) : undefined;
+    for (const name of present.good.keys()) present.old.delete(name);
     present.good = new Map();
-    present.old.clear();
   }
 
   /** Forgets the readings of a device that no expression reads any longer. */

@@ -21,7 +21,7 @@ export class Watchers {
   readonly #host: Pick<GatewayHost, "clock" | "monitor">;
   readonly #due = new Set<Watcher>();
   readonly #routine = new Set<Watcher>();
-  readonly #alarms = new Map<Watcher, Dispose>();
+  readonly #alarms = new Map<Watcher, { readonly atMs: number; readonly stop: Dispose }>();
   #isSlicing = false;
 
   constructor(host: Pick<GatewayHost, "clock" | "monitor">) {
@@ -31,7 +31,11 @@ export class Watchers {
   /** One of the watcher's inputs has news. A formula with very many sources is evaluated in steps of time. */
   wake(watcher: Watcher): void {
     const stepMs = watcher.formulas[0]?.stepMs ?? 1;
-    if (stepMs > 1) return void (this.#alarms.has(watcher) || this.#lookLater(watcher, stepMs));
+    if (stepMs > 1) {
+      const { atMs = Number.POSITIVE_INFINITY } = this.#alarms.get(watcher) ?? {};
+      if (atMs > this.#host.clock.monotonicMs() + stepMs) this.#lookLater(watcher, stepMs);
+      return;
+    }
     // The other values of the same message follow at once.
     if (this.#due.size === 0) queueMicrotask(() => this.look());
     this.#due.add(watcher);
@@ -73,13 +77,12 @@ export class Watchers {
   }
 
   #lookLater(watcher: Watcher, inMs: number | undefined): void {
-    this.#alarms.get(watcher)?.();
+    this.#alarms.get(watcher)?.stop();
     this.#alarms.delete(watcher);
     if (inMs === undefined || inMs > TICK_MS) return;
     const ring = (): void => this.look([watcher]);
-    this.#alarms.set(
-      watcher,
-      this.#host.clock.alarm(Math.max(Math.ceil(inMs), 1), ring, { background: true }),
-    );
+    const { clock } = this.#host;
+    const stop = clock.alarm(Math.max(Math.ceil(inMs), 1), ring, { background: true });
+    this.#alarms.set(watcher, { atMs: clock.monotonicMs() + inMs, stop });
   }
 }

@@ -208,6 +208,6 @@ test("a switch that was offline holds its state, and is asked for the change tha
   await site.pass(1100);
   expect(pump.isOn).toBe(true);
   float.press();
-  await site.pass(160);
+  await site.pass(250);
   expect(pump.isOn).toBe(false);
 });

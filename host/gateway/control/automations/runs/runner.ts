@@ -34,6 +34,8 @@ export interface RunnerParts {
   readonly isBrokerUp: () => boolean;
   /** Returns the runners of all automations. */
   readonly runners: () => Iterable<Runner>;
+  /** Resolves when what its triggers have seen is on disk. It never rejects. */
+  readonly keepInputs: (runner: Runner) => Promise<void>;
   /** Takes the alerts that have just been stored. */
   readonly onAlerts: (runner: Runner, alerts: StateRecord["alerts"]) => void;
 }
@@ -220,6 +222,8 @@ export class Runner {
   }
 
   async #take({ slots: [first, ...more], firing }: News): Promise<void> {
+    // Otherwise a restart could find the value before, and take it for a change.
+    await this.#parts.keepInputs(this);
     const { automation, record, run: before } = this;
     Object.assign(record, first);
     record.more = more.length > 0 ? more : undefined;

@@ -70,10 +70,12 @@ abstract class ValueTrigger implements Trigger {
       return this.judge(state === "unknown" ? undefined : state, nowMs);
     }
     const value = formula.live();
-    const fromMs = Math.min(formula.takeSkipped(), this.#unseen.fromMs);
+    const skippedMs = formula.takeSkipped();
+    const fromMs = Math.min(skippedMs, this.#unseen.fromMs);
     // More of a backlog may follow. But the past must be settled before the memory takes another value.
     const waitMs = value === this.#last || value === undefined ? CATCH_UP_MS.quiet : 0;
-    if (fromMs !== NEVER) this.#unseen = { fromMs, atMs: Math.min(this.#unseen.atMs, time.nowMs() + waitMs) };
+    if (fromMs !== NEVER && (skippedMs !== NEVER || waitMs === 0))
+      this.#unseen = { fromMs, atMs: Math.min(this.#unseen.atMs, time.nowMs() + waitMs) };
     this.#last = value;
     if (time.nowMs() >= this.#unseen.atMs) this.#review(formula, value, nowMs);
     if (time.nowMs() < this.#doubtMs && value !== undefined) {
@@ -91,8 +93,13 @@ abstract class ValueTrigger implements Trigger {
     const forMs = 1000 * Math.min(presentSeconds(settings.forSeconds, sources, options) ?? 0, DAY_SECONDS);
     const fromMs = Math.min(Math.max(this.#unseen.fromMs, memory.markMs, nowMs - LOOK_BACK_MS_MAX), nowMs);
     const { samples, isCut } = finish(formula.samples(Math.floor(fromMs) - forMs - 1, formula.presentMs()));
-    const [next, missed] = this.review(spellsOf(samples, settings), present, nowMs);
-    this.#unseen = { fromMs: NEVER, atMs: NEVER };
+    const spells = spellsOf(samples, settings);
+    const [next, missed] = this.review(spells, present, nowMs);
+    // A value that only the history has may still last long enough to be reported.
+    const { value, sinceMs = 0 } = spells.at(-1) ?? {};
+    const leftMs = value === present ? 0 : sinceMs + forMs - nowMs;
+    this.#unseen =
+      leftMs > 0 ? { fromMs: sinceMs, atMs: sources.time.nowMs() + leftMs } : { fromMs: NEVER, atMs: NEVER };
     if (next !== memory) this.parts.remember(next, missed);
     // A pause that is too long to look through has ended the condition. A deaf automation is the greater danger.
     const latch = isCut || fromMs > memory.markMs ? undefined : next.latch;
