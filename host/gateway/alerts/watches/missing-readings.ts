@@ -65,7 +65,7 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   const { pauseMs, isScheduled, isEven, repeats, error } = cache.evidence;
   const limitMs = limitMsOf(cache.evidence) + (error ? 0 : uploadLagMsOf(row, cache.evidence));
   if (ageMs < limitMs || presentMs < graceMsOf(cache.evidence)) return undefined;
-  const outlivedMs = ageMs - (host.clock.monotonicMs() - heard.atMs);
+  const outlivedMs = ageMs - (host.clock.monotonicMs() - (heard.aliveMs ?? heard.atMs));
   // A device with a last will is alive for as long as it is online.
   const isAlive =
     host.presence(row.id) === "online"

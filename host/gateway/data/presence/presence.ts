@@ -29,6 +29,8 @@ interface Presence {
 export interface Heard {
   /** Monotonic. */
   readonly atMs: number;
+  /** Its last sign of life, if that has come after `atMs`. A board whose app sends nothing still gives those. */
+  readonly aliveMs?: number;
   /** The silence after which it is offline, and whether its own pauses say so. */
   readonly limitMs: number;
   /** The settings give that limit for a third-party device, so nothing needs to be learnt. */
@@ -157,6 +159,7 @@ export class PresenceBoard {
     if (presence === undefined || presence.heardMs === NEVER) return undefined;
     return {
       atMs: presence.heardMs,
+      ...(Number(presence.aliveMs) > presence.heardMs && { aliveMs: Number(presence.aliveMs) }),
       limitMs: this.#limitMs(device, presence),
       hasRhythm: presence.rhythm.isKnown,
       ...(this.#free.has(device) && Number.isFinite(this.#silences.get(device)) && { isStated: true }),

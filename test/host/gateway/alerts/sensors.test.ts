@@ -41,6 +41,17 @@ test.each([0, 5])(
   },
 );
 
+test("a board's only sensor is missed while its reports of resources keep it online", async () => {
+  const { board, measure, pass, phone } = await boardRig();
+  await measure(5, MINUTE_MS);
+  board.error(ERRORS.PART_MISSING.number, { severity: 2, component: "scd4x" });
+  for (let minutes = 0; minutes < 6; minutes += 1) {
+    await pass(MINUTE_MS);
+    board.raw({ kind: "resources", outboxPermille: 0 });
+  }
+  expect(phone.got).toMatchObject([{ alert: { code: "READING_STALE" } }]);
+});
+
 test("a metric that stops without an error has the severity of the rule that it blinds", async () => {
   const { measure, pass, phone } = await boardRig({
     rules: [{ name: "air", metric: "co2", above: 900, severity: "critical" }],
