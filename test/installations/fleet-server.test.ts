@@ -10,18 +10,31 @@ import { startPostgres } from "../support/fleet/postgres.ts";
 
 const file = join(scratchFolder(), "tardigrade.yaml");
 
-test("a silent site is reported even if nothing has happened before", async () => {
+test("a silent site is reported even if nothing has happened before, and not again at its return", async () => {
   await using postgres = await startPostgres(["fsync=off"]);
   await using simulation = createSimulation({ seed: 1 });
   writeFileSync(file, 'site: north\nforward: { preset: fleet, url: "mqtt://127.0.0.1:1884" }\n');
-  const site = await simulation.addSite(file);
+  const rules = [{ name: "off", state: "power", equals: true }];
+  const site = await simulation.addSite(file, {
+    set: { "plain.families": ["tasmota"], "alerts.rules": rules },
+  });
+  site.addTasmotaPlug("pump");
   const office = await simulation.addFleetServer("docs/examples/cold-chain/fleet.yaml", {
     database: await postgres.create(),
   });
   const codes: string[] = [];
-  office.onNotification = ({ alert }) => void codes.push(alert.code);
+  office.onNotification = ({ status, alert }) => void codes.push(`${status} ${alert.code}`);
   await simulation.pass("5m");
-  site.inject("power cut");
+  const restorePower = site.inject("power cut");
   await simulation.pass("6m");
-  expect(codes).toEqual(["SITE_SILENT"]);
+  expect(codes).toEqual(["firing SITE_SILENT"]);
+  restorePower();
+  await simulation.pass("3m");
+  const [absence] = site.gateway.alerts();
+  expect(absence).toMatchObject({ code: "GATEWAY_ABSENT", severity: "error" });
+  // That ends the alert, which must not be sent as a past one either.
+  await site.request("alert/acknowledge", { id: absence?.id });
+  await simulation.pass("3m");
+  expect(site.gateway.alerts()).toMatchObject([{ state: "resolved" }]);
+  expect(codes).toEqual(["firing SITE_SILENT", "resolved SITE_SILENT"]);
 });

@@ -12,6 +12,8 @@ export const NOTIFIED_MAX = 2000;
 const TIME_MS_MAX = 1e14;
 /** A critical breach as short as this is sent at once although it has ended. A longer one is sent as past. */
 const INSTANT_MS = 60_000;
+/** A site reports its absence within this time after its return, even if it must first learn the time. */
+const ABSENCE_LAG_MINUTES = 20;
 const ALERT = Compile(Alert);
 /** It ties a row of fleet.alerts to the manager's alert. */
 export const GROUP = `site || '/' || id || ' ' || ${msOf("raised")}`;
@@ -29,6 +31,8 @@ export interface OpenAlert {
   readonly members: readonly Pick<Condition, "device" | "tags" | "place">[] | null;
   /** The tags of a silent site's devices. */
   readonly siteTags: readonly string[] | null;
+  /** It reports an absence of the site, which the fleet server has already reported as silent. */
+  readonly isOldNews?: boolean | null;
 }
 
 export function readOpenAlerts(query: Query): Promise<OpenAlert[]> {
@@ -51,7 +55,10 @@ export async function readAlerts(query: Query, selection: string): Promise<OpenA
         from (select jsonb_array_elements_text(alert->'devices') as name limit 100) named
           left join fleet.devices d on d.site = a.site and device = name) as members,
        (select json_agg(distinct tag) from fleet.devices d, jsonb_array_elements_text(status->'tags') tag
-        where a.id = 'fleet SITE_SILENT' and d.site = a.site and presence <> 'removed') as "siteTags"
+        where a.id = 'fleet SITE_SILENT' and d.site = a.site and presence <> 'removed') as "siteTags",
+       alert->>'code' = 'GATEWAY_ABSENT' and exists (select from fleet.alerts s
+         where s.site = a.site and s.id = 'fleet SITE_SILENT' and s.raised < a.received
+           and coalesce(s.cleared, a.received) > a.received - interval '${ABSENCE_LAG_MINUTES} minutes') as "isOldNews"
      from (select * from fleet.alerts where ${selection}) a`,
   );
   return rows.map((row) => ({ ...row, alert: understood(row.alert) }));
@@ -74,11 +81,11 @@ export function understood(alert: AlertView): AlertView {
 
 /** An alert has a condition for each device, so that receivers and silences match as at a gateway. */
 export function conditionsOf(
-  { site, group, alert, foundMs, members, siteTags }: OpenAlert,
+  { site, group, alert, foundMs, members, siteTags, isOldNews }: OpenAlert,
   routedTags: readonly string[],
 ): [string, Condition][] {
   // A notice that names a receiver of its site is for nobody else.
-  if (alert.receiver !== undefined) return [];
+  if (alert.receiver !== undefined || isOldNews) return [];
   const {
     code,
     severity,
