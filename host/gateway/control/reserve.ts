@@ -19,6 +19,7 @@ import type { Book } from "./outputs/book.ts";
 import { isAdopted } from "./outputs/desired-values.ts";
 
 const SLOT_BYTES = 256 * 1024;
+const ENCODER = new TextEncoder();
 const HEAD_BYTES = 12;
 /** The changes of this time are written together, unless somebody waits for them. */
 const GATHER_MS = 200;
@@ -168,9 +169,10 @@ export class Reserve {
     const file = await this.#prepare();
     if (!isNeeded && !this.isInUse && !this.#hasContent) return;
     const whole = this.#textOf([...this.#inputs(), ...this.triggerInputs(), ...this.#restored]);
-    const text = HEAD_BYTES + Buffer.byteLength(whole) > SLOT_BYTES ? this.#textOf(this.#inputs()) : whole;
+    const fits = HEAD_BYTES + ENCODER.encode(whole).length <= SLOT_BYTES;
+    const text = fits ? whole : this.#textOf(this.#inputs());
     if (text === this.#text) return;
-    const json = new TextEncoder().encode(text);
+    const json = ENCODER.encode(text);
     if (HEAD_BYTES + json.length > SLOT_BYTES)
       throw new TardigradeError(
         "QUEUE_FULL",
