@@ -68,11 +68,22 @@ ${yaml}`,
       );
     await expect.poll(read, { timeout: 30_000 }).toEqual(times(count, (at) => at));
   };
+  /** A random request may have turned automatic restarts off, and a closed line would then stay closed. */
+  const allowRestarts = async (): Promise<void> => {
+    for (const { kind, target } of (await get("/api/recovery")).switches) {
+      await fetch(`http://127.0.0.1:${httpPort}/api/recovery`, {
+        method: "PATCH",
+        headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+        body: JSON.stringify({ kind, target, enabled: true }),
+      });
+    }
+  };
   return {
     cwd,
     httpPort,
     token,
     get,
+    allowRestarts,
     expectStored,
     start: () => startCapped(["gateway", "run"], cwd, httpPort),
   };
@@ -286,7 +297,10 @@ modbus:
               : ["spBv1.0/g/NCMD/n", mutator.bytes(Buffer.from("080112060a0261617001", "hex"))],
           ),
         ),
-      "serial line": (mutator) => write(serial, times(20, () => serialFrames(mutator)).flat()),
+      "serial line": async (mutator) => {
+        await gateway.allowRestarts();
+        return write(serial, times(20, () => serialFrames(mutator)).flat());
+      },
       Firmata: (mutator) =>
         write(
           firmata,
