@@ -143,6 +143,7 @@ test("people hear when a pump that could not be reached has been switched off", 
   const reconnect = site.inject("network outage", { at: board });
   await pass(25 * MINUTE);
   expect(told("AUTOMATION_FAILED").at(-1)).toContain("has not succeeded yet");
+  expect(told("OUTPUT_DIFFERS")).toEqual([]);
   reconnect();
   await pass(2 * MINUTE);
   expect(told("AUTOMATION_FAILED").at(-1)).toContain("has succeeded late");

@@ -137,7 +137,8 @@ export class AlertManager {
   #ages(): Facts["ageOf"] {
     const { clock } = this.#parts;
     const [known, nowMs] = [this.#stepsMs, clock.monotonicMs()];
-    this.#stepsMs = new Map();
+    // A step during a write has no receivers, so it does not ask for the ages of their messages.
+    if (!this.#isStoring) this.#stepsMs = new Map();
     return (id, timeMs) => {
       const key = `${timeMs} ${id}`;
       const atMs = known.get(key) ?? nowMs - Math.max(clock.wallMs() - timeMs, 0);

@@ -4,7 +4,7 @@
  */
 import { type Condition, isOpen, type KeptAlert } from "../../model/alerts/records.ts";
 
-const TOGETHER_MS = 30_000;
+export const TOGETHER_MS = 30_000;
 /** A device that speaks once a day is not put with whatever else died on that day. */
 const SLACK_MS_MAX = 900_000;
 /** Effects outlast their cause: devices need time to connect again. */

@@ -7,6 +7,7 @@ import type { Finding } from "../../../model/alerts/records.ts";
 import type { Report } from "../../../model/ports.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { nameOf } from "../../data/state/summary.ts";
+import { TOGETHER_MS } from "../grouping.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
 
@@ -135,20 +136,24 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
   };
 
   const lookAtReceivers = (nowMs: number): void => {
-    const failing = new Set<string>();
-    for (const { name } of settings().receivers) {
+    const failures = settings().receivers.flatMap(({ name }) => {
       const failure = alerting.site.notifier.failureOf(name);
-      if (failure === undefined) continue;
-      failing.add(`receiver ${name}`);
-      if (nowMs - failure.sinceMs < RUN_MS) continue;
+      return failure === undefined ? [] : { name, ...failure };
+    });
+    for (const { name, sinceMs, reason } of failures) {
+      // Receivers that fail together have one cause, such as a lost uplink, and share one alert.
+      const together = failures.filter((one) => Math.abs(one.sinceMs - sinceMs) <= TOGETHER_MS);
+      if (together.every((one) => nowMs - one.sinceMs < RUN_MS)) continue;
       findings.ofSite(`receiver ${name}`, {
         code: "RECEIVER_FAILING",
-        summary: `Alerts cannot be delivered to ${name}`,
-        cause: failure.reason,
+        group: "receivers",
+        summary: `Alerts cannot be delivered to ${together.map((one) => one.name).join(" and ")}`,
+        cause: reason,
       });
     }
     for (const [key, { code }] of findings.conditions.all())
-      if (code === "RECEIVER_FAILING" && !failing.has(key)) findings.clear(key);
+      if (code === "RECEIVER_FAILING" && !failures.some(({ name }) => key === `receiver ${name}`))
+        findings.clear(key);
   };
 
   for (const alert of monitor.raised()) take(alert);

@@ -70,16 +70,21 @@ function* problemsOf(
     // While a node is missing, the device may still be connected to it, and nothing else would show that.
     const isUrgent = typeof value === "boolean" && (delivery.isAwake || host.copies?.hearsAll === false);
     const mayBeAsleep = delivery.isPatient(winner) && !output.seen?.isDifferent && !isUrgent;
-    const cause =
-      host.presence(row.id) === "offline" ? `${row.id} is offline.` : differenceOf(device, state, output);
+    const isOffline = host.presence(row.id) === "offline";
+    const cause = isOffline ? `${row.id} is offline.` : differenceOf(device, state, output);
+    // The alert about a dead device lists these outputs. A thermostat would otherwise raise an alert at each of its
+    // switches, and a run has its own alert. An interlock or a person's decision that cannot act is news.
+    const isEffect =
+      winner.rank === "condition" || (winner.rank === "ordinary" && winner.source === "automation");
+    const follows = isEffect ? [`silent ${row.id}`, ...(isOffline ? findings.outagesOf(row) : [])] : [];
     yield {
       code: "OUTPUT_DIFFERS",
       summary: `${subject} should be ${word}`,
       ofMany: "have an output that is not as decided",
       cause: `${cause} It was decided by ${winner.by}.`,
-      // A thermostat whose relay is dead would otherwise raise an alert at each of its switches. Without the
-      // version, the condition would not be written again when an interlock takes the output over.
-      ...(winner.rank === "condition" && { follows: [`silent ${row.id}`], version: "followed" }),
+      follows,
+      // Without the version, the condition would not be written again when an interlock takes the output over.
+      version: `follows ${follows.length}`,
       isDue:
         now.monotonicMs - delivery.differsSinceMs >= (mayBeAsleep ? PATIENCE_MS.asleep : PATIENCE_MS.usual),
     };

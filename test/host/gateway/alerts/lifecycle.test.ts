@@ -107,6 +107,18 @@ test("a receiver that is down gets all in order afterwards, and the others hear 
   expect(phone.lines()).toEqual(mail.lines());
 });
 
+test("receivers that fail together are one alert", async () => {
+  const [mail, chat] = [pager("mail"), pager("chat")];
+  const { pot, pass, phone } = await withBoards({ receivers: [mail, chat] });
+  phone.isDown = chat.isDown = true;
+  await pot.die();
+  await pass(12 * MINUTE);
+  expect(mail.lines()).toEqual([
+    "firing pot is silent",
+    "firing Alerts cannot be delivered to phone and chat",
+  ]);
+});
+
 test("a blip wakes nobody, what is ignored is no alert, and a full disk is told", async () => {
   const { world, pot, pass, phone } = await withBoards({ ignore: [{ device: "pot" }] });
   world.broker.setUp(false);

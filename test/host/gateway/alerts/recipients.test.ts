@@ -12,6 +12,7 @@ import {
   type Rule,
 } from "../../../../host/model/alerts/settings.ts";
 import { messageOf } from "../../../../host/observe/alert-text.ts";
+import { SkewedClock } from "../../../../host/simulation/machine/skewed-clock.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/gateway/alert-rig.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
@@ -84,12 +85,13 @@ test("a critical alert overtakes a backlog, and a power cut then loses and repea
 });
 
 /** Runs only the alert manager, whose receiver is down, so that a day passes quickly. */
-function managerRig() {
+function managerRig(receiver = {}) {
   const { clock, disk } = new GatewayWorld(1, { isPure: true });
-  const phone = Object.assign(pager("phone", { noticeEnds: "none" }), { isDown: true });
+  const wall = new SkewedClock(clock);
+  const phone = Object.assign(pager("phone", { noticeEnds: "none", ...receiver }), { isDown: true });
   const manager = new AlertManager({
     site: "home",
-    clock,
+    clock: wall,
     logger: quietLogger,
     meter: new RecordingMeter(),
     records: new FileRecords(disk),
@@ -108,8 +110,23 @@ function managerRig() {
     manager.step();
     return clock.advance(ms);
   };
-  return { manager, phone, raise, pass };
+  return { manager, phone, raise, pass, wall };
 }
+
+test("a step of the clock brings no reminder early, although another alert is being stored", async () => {
+  const { manager, phone, raise, pass, wall } = managerRig({ repeatMinutes: 30 });
+  const minutes = async (count: number) => {
+    for (let left = count; left > 0; left -= 1) await pass(MINUTE);
+    return phone.got.filter(({ update }) => update === "reminder").length;
+  };
+  phone.isDown = false;
+  raise("fire", { severity: "critical" });
+  await minutes(35);
+  wall.jumpWall(HOUR);
+  raise("clock");
+  manager.step();
+  expect([await minutes(24), await minutes(3)]).toEqual([1, 2]);
+});
 
 test("an outage of more than a day costs the oldest notification, and not the critical one", async () => {
   const { phone, raise, pass } = managerRig();
