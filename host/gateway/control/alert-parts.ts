@@ -3,6 +3,7 @@
  */
 import type { Condition, Finding, Records } from "../../model/alerts/records.ts";
 import type { AlertSettings } from "../../model/alerts/settings.ts";
+import type { DeviceRow } from "../data/state/device-row.ts";
 import type { GatewayHost } from "../feature-api/feature.ts";
 import type { Sources } from "./expressions/sources.ts";
 
@@ -18,6 +19,7 @@ export interface AlertParts {
       set(key: string, condition: Condition | undefined): void;
     };
     has(key: string): boolean;
+    outagesOf(row: DeviceRow): readonly string[];
     keysConcerning(reader: string): readonly string[];
     ofSite(id: string, finding: Finding): void;
     clear(key: string): void;
