@@ -41,7 +41,9 @@ export function answerOf(alert: KeptAlert, facts: Facts): Answer {
   const last = history.findLast(({ step }) => step === "acknowledged" || step === "raised");
   if (last?.step !== "acknowledged") return { history, isAcknowledged: false };
   const { timeMs, notedMs = timeMs } = last;
-  const forMs = last.forMs ?? (isRepeated(alert) ? facts.settings.acknowledgeMinutes * 60_000 : undefined);
+  // Up to version 0.5.0 it was given until the alert ends, and stays so. Those versions wrote no `notedMs`.
+  const runsOut = isRepeated(alert) && last.notedMs !== undefined;
+  const forMs = last.forMs ?? (runsOut ? facts.settings.acknowledgeMinutes * 60_000 : undefined);
   const hasEnded = forMs !== undefined && facts.ageOf(alert.id, notedMs) >= forMs;
   if (hasEnded || !facts.acknowledgements.has(keyOf(alert)))
     return { history: [...history, { step: "raised", timeMs: facts.nowMs }], isAcknowledged: false };

@@ -57,6 +57,15 @@ function lifeOf(severity: Condition["severity"]) {
   });
 }
 
+test("an acknowledgement that version 0.5.0 has stored lasts until the alert ends", () => {
+  const life = lifeOf("critical");
+  life.runUntil(5);
+  life.acknowledge();
+  life.runUntil(6);
+  for (const step of life.alert()?.history ?? []) Reflect.deleteProperty(step, "notedMs");
+  expect([life.runUntil(200), life.alert()?.state]).toEqual([[], "acknowledged"]);
+});
+
 test("people are reminded of a critical alert every half hour, and programs are not", () => {
   const life = lifeOf("critical");
   expect(life.runUntil(70)).toEqual(["1 phone,program", "10 boss", "31 phone", "61 phone"]);
