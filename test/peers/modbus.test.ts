@@ -67,10 +67,10 @@ async function stored(device: string, metric: string): Promise<readonly number[]
   return ((await get<{ points?: readonly HistoryPoint[] }>(path)).points ?? []).map(({ value }) => value);
 }
 async function alertsOf(device: string): Promise<string> {
-  type Alert = { readonly code: string; readonly message: string; readonly clearedMs?: number };
+  type Alert = { code: string; message: string; devices?: string[]; clearedMs?: number };
   const { alerts } = await get<{ readonly alerts: readonly Alert[] }>("alerts");
   return alerts
-    .filter(({ message, clearedMs }) => clearedMs === undefined && message.startsWith(`${device}:`))
+    .filter(({ devices, clearedMs }) => clearedMs === undefined && devices?.includes(device))
     .map(({ code, message }) => `${code} ${message}`)
     .join("\n");
 }

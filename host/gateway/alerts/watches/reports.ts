@@ -67,7 +67,9 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const summary = row && first.startsWith(`${device}: `) ? `${nameOf(row)}: ${detail}` : first;
     const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
     const causedBy = monitor.causeOf(id);
-    const link = device && OF_LINK.exec(id)?.[1];
+    // A unit that has never answered is set up wrongly, and needs an alert that says which unit it is.
+    const isMisaddressed = code === "MODBUS_SILENT" && !row?.counts.readings;
+    const link = device && !isMisaddressed && OF_LINK.exec(id)?.[1];
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
