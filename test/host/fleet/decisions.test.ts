@@ -118,7 +118,7 @@ test.each([
     const { database, having } = scriptedDatabase({ "as total": [{ deaf: 181, ...facts }] });
     await judgeSites(database);
     const mayRaise = new Map(having("where $3 and site").map(({ values }) => [values[0], values[2]]));
-    expect(having("'' as site where true").map(({ values }) => [values[0], values[2]])).toEqual(
+    expect(having("'critical' as severity where true").map(({ values }) => [values[0], values[2]])).toEqual(
       outage ? [[`fleet ${outage}`, true]] : [],
     );
     const codes = ["SITE_SILENT", "DESIRED_STATE_FAILED", "LOGINS_SUSPENDED"];
