@@ -96,7 +96,7 @@ test("a contact that bounces behind a bridge with a slow clock keeps its interlo
 test("a state that was unstored at a handover ends with the new owner's report", () => {
   const row = { id: "floor", reported: { entries: { wet: true } } } as unknown as DeviceRow;
   const present = new PresentValues(
-    { row: () => row, ownership: { serves: () => false } } as never,
+    { row: () => row, ownership: { serves: () => false }, clock: { wallMs: () => 0 } } as never,
     undefined as never,
   );
   present.heard("floor", { wet: false });
@@ -104,7 +104,11 @@ test("a state that was unstored at a handover ends with the new owner's report",
   const seen = [false, true].map((wet) => {
     row.reported = { version: 0, entries: { wet } };
     const readers = { devices: new Map(), watchers: { look: () => undefined }, arrived: () => undefined };
-    present.stored([{ type: "reported", row, entries: { wet } } as unknown as Applied], false, readers);
+    present.stored(
+      [{ type: "reported", row, entries: { wet }, reportedMs: 0 } as unknown as Applied],
+      false,
+      readers,
+    );
     return present.read({ row, subject: "state", name: "wet" }, 0);
   });
   expect(seen).toEqual([false, true]);

@@ -118,8 +118,8 @@ test("polls keep their pace, report states when they change, and warn once if th
   );
   expect([port.reading.mock.calls.slice(0, 2), port.heard.mock.calls.length]).toEqual([
     [
-      ["r0", 1, 300],
-      ["r1", 1, 300],
+      ["r0", 1, 300, false, true],
+      ["r1", 1, 300, false, true],
     ],
     3,
   ]);
