@@ -17,6 +17,7 @@
  * The first round reads all days. Later ones begin with the oldest day whose file has changed at either node.
  */
 
+import { growingDelayMs } from "../../../core/policy/growing-delay.ts";
 import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Clock, Logger, Meter } from "../../../io/seams.ts";
 import { type FileVersions, fileVersions, unchangedUntil } from "../../../store/files/versions.ts";
@@ -413,7 +414,7 @@ export class Comparison {
       const hasMoved = projection.interpreter.moves.count !== round.moveCount;
       if (this.#isClosed || isCatchingUp || hasMoved || clock.monotonicMs() > endMs) throw new Interrupted();
     };
-    for (let pauseMs = POLL_MS; ; pauseMs *= 2) {
+    for (let step = 0; ; step += 1) {
       this.#lastId += 1;
       this.#asked = { peer, id: this.#lastId };
       const asked = this.#asked;
@@ -424,7 +425,7 @@ export class Comparison {
       if (projection.interpreter.moves.count !== round.moveCount) throw new Interrupted();
       if (covers(places, round.places)) return asked.answer as Wanted;
       // The other node is behind. Each answer costs it a page of readings, so it is asked ever more rarely.
-      await wait(pauseMs);
+      await wait(growingDelayMs({ first: POLL_MS, most: ANSWER_MS }, step));
     }
   }
 
