@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 /** Wrong messages at every entrance of a real gateway. It stays up, and well-behaved devices lose nothing. */
 
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Faults that the simulated years have found, and that no single module shows. */
 
 import { expect, test } from "vitest";

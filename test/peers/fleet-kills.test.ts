@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs mosquitto postgresql
 /** A fleet whose servers, broker and database are processes that are killed in turn. */
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 // @needs gcc
 /**
  * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps

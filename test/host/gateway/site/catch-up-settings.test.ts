@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 /** A node serves devices while it catches up, and the log that it copies has all their earlier settings. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { entriesOf } from "../../../../host/gateway/data/state/device-row.ts";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** A third-party device sends a state only when it changes, so no change of owner may lose or revert one. */
 import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";

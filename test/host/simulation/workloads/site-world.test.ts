@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 /** Simulated sites with the shipped firmware keep every reading under all faults. */
 
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Units, windows, since() and values that do not apply, on a simulated gateway. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

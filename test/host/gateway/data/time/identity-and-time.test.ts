@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 
 import { describe, expect, test } from "vitest";
