@@ -100,6 +100,14 @@ describe("with a lying node", () => {
     child.kill("SIGKILL");
     return ended(child);
   };
+  /** On a busy machine, a lease can end before the put arrives. The next lease is then twice as long. */
+  const putWithShortLease = async (key: string, ttlMs = 100): Promise<void> => {
+    const lease = await client.grantLease(ttlMs);
+    await client.put(key, bytes("1"), { lease }).catch((error: unknown) => {
+      expect(error).toMatchObject({ context: { reason: "LEASE_NOT_FOUND" } });
+      return putWithShortLease(key, 2 * ttlMs);
+    });
+  };
 
   beforeAll(async () => {
     const addresses = (await freePorts(8)).map((port) => `127.0.0.1:${port}`);
@@ -144,7 +152,7 @@ describe("with a lying node", () => {
       false,
     );
     expect(await client.get("absent")).toBeUndefined();
-    await client.put("w/held", bytes("1"), { lease: await client.grantLease(100) });
+    await putWithShortLease("w/held");
     await until("the lease ends", () => events.length === 2);
     expect(events.map(({ type, key }) => `${type} ${key}`)).toEqual(["put w/held", "delete w/held"]);
     await expect(client.put("$peers/1", bytes("a:1"))).rejects.toMatchObject({ code: "KV_RESERVED" });
