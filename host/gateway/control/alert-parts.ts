@@ -18,6 +18,7 @@ export interface AlertParts {
       all(): ReadonlyMap<string, Condition>;
       set(key: string, condition: Condition | undefined): void;
     };
+    own(id: string): string;
     has(key: string): boolean;
     outagesOf(row: DeviceRow): readonly string[];
     keysConcerning(reader: string): readonly string[];

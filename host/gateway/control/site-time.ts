@@ -6,7 +6,7 @@
  * stored as the wall time that belongs to it, and is stored again whenever the clock has been set. After a start:
  *
  *   The clock is ahead of a stored moment.      The difference has passed.
- *   The clock is later set further ahead.       That has passed too, as when NTP corrects a machine without a battery.
+ *   The clock is later set further ahead.       That has passed too, as when NTP corrects a clock without a battery.
  *   The clock is behind a stored moment.        The length of the outage is unknown. A timed "on" then ends, a timed
  *                                               "off" stays for the rest of its time, and a person is told.
  */
@@ -124,7 +124,7 @@ export class HeldFor {
     this.#forMs = forMs;
   }
 
-  /** Returns how much longer the condition must hold. That is negative afterwards, and infinity while it is not true. */
+  /** Returns how much longer the condition must hold. That is negative afterwards, and infinity while it is false. */
   leftMs(isTrue: boolean): number {
     const nowMs = this.#time.nowMs();
     this.#dueMs = isTrue ? (this.#dueMs ?? nowMs + this.#forMs()) : undefined;
@@ -153,7 +153,8 @@ export function followDeadlines({ time }: Host): () => Edit | undefined {
       output.decisions.reduce((before, one) => {
         const lostMs = isWitnessed(one) || (one.rank === "override" && isOff(one.value)) ? 0 : gainedMs;
         const next = shifted(before, one, stepMs - lostMs, nowMs);
-        return lostMs > CLOCK_TOLERANCE_MS && isRunning(one) ? withDoubt(next, "cut-short", nowMs) : next;
+        const isNews = lostMs > CLOCK_TOLERANCE_MS && isRunning(one) && next.doubt?.reason === undefined;
+        return isNews ? withDoubt(next, "shortened", nowMs) : next;
       }, output);
   };
 }

@@ -62,7 +62,14 @@ export interface Seen extends Revised {
 /** Something that a person should check. */
 export interface Doubt extends Revised {
   readonly atMs: number;
-  readonly reason?: "unwatched" | "sent-again" | "cut-short" | "not-restored" | "restored" | undefined;
+  readonly reason?:
+    | "unwatched"
+    | "sent-again"
+    | "cut-short"
+    | "shortened"
+    | "not-restored"
+    | "restored"
+    | undefined;
 }
 
 export interface Output {

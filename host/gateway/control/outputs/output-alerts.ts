@@ -16,7 +16,10 @@ const PREFIX = "output ";
 const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
 /** An interlock may engage before the rule that watches the same value has fired. */
 const INTERLOCK_MS = 120_000;
-const DOUBT_MS = 86_400_000;
+/** A shortened decision is named for as long as the alert about the clock's step stands. */
+const DOUBT_MS = { usual: 86_400_000, shortened: 3_600_000 };
+/** The alert about a step of the clock has been raised by then, unless the step has moved no reading. */
+const CLOCK_ALERT_MS = 20_000;
 
 /** A problem that is not due yet still keeps open the alert that another node has raised for it. */
 type Problem = Finding & { readonly isDue: boolean };
@@ -116,12 +119,18 @@ function* problemsOf(
       yield { ...uncertain, isDue: false };
     return;
   }
-  // The day also has to pass by the monotonic clock, because the wall clock may just have been set.
-  if (Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs) > DOUBT_MS)
+  // The time also has to pass by the monotonic clock, because the wall clock may just have been set.
+  const ageMs = Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs);
+  if (ageMs > DOUBT_MS[reason === "shortened" ? reason : "usual"])
     device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
-  const summary =
-    reason === "sent-again"
-      ? `${subject} had changed unseen, and was set to ${word} again`
-      : uncertain.summary;
-  yield { ...uncertain, summary, cause: DOUBTS[reason], isDue: !delivery.mayUndo(now) };
+  const summaries: Partial<Record<typeof reason, string>> = {
+    "sent-again": `${subject} had changed unseen, and was set to ${word} again`,
+    shortened: `${subject} had a timed decision, which now ends by the new time`,
+  };
+  // Most such steps only correct the clock after a power cut, so the alert about the step lists the output.
+  const follows = reason === "shortened" ? [findings.own("clock set")] : [];
+  const summary = summaries[reason] ?? uncertain.summary;
+  const isDue =
+    !delivery.mayUndo(now) && follows.every((key) => findings.has(key) || ageMs >= CLOCK_ALERT_MS);
+  yield { ...uncertain, summary, cause: DOUBTS[reason], follows, isDue };
 }

@@ -21,6 +21,8 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
     "It changed while the gateway could not see the device, perhaps in a power cut. The gateway has sent the last decision again.",
   "cut-short":
     "A timed decision was ended early, because the gateway has restarted and cannot tell for how long it was off.",
+  shortened:
+    "The clock was set ahead after a restart. The gateway counts that as time in which it was off, so a timed decision ends by the new time.",
   "not-restored":
     "It was not switched on again, because the gateway cannot tell whether it was meant to stay on.",
   restored: "The gateway was restored from a backup, and the decisions since that backup are lost.",

@@ -93,7 +93,7 @@ const timed = (fields: Partial<Decision>): Decision => ({
 
 test.each([
   ["a decision that this node has seen made", {}, true, 600_000, undefined],
-  ["a decision from before the start", {}, false, 0, "cut-short"],
+  ["a decision from before the start", {}, false, 0, "shortened"],
   ["an override to off", { rank: "override", value: false }, false, 600_000, undefined],
 ] as const)("a step of ten minutes ahead and %s", (_title, fields, isWitnessed, movedMs, doubt) => {
   const { host, step } = open();

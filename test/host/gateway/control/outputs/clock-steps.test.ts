@@ -24,11 +24,21 @@ test("a run keeps its length when the clock is set back and forward again", asyn
   expect(plug.isOn).toBe(false);
 });
 
-test("an alert names an output whose run is shortened by a step forwards", async () => {
-  const { site, plug, alerts } = await restartDuringRun();
-  site.stepClocks(8 * MINUTE_MS);
+test.each([
+  [8, false],
+  [5, true],
+])("the alert about a step of %i min lists the output whose run it has shortened", async (minutes, isOn) => {
+  const { site, plug } = await restartDuringRun();
+  const alertsOf = (wanted: string) => site.gateway.alerts().filter(({ code }) => code === wanted);
+  site.stepClocks(minutes * MINUTE_MS);
   await site.pass(100);
-  expect([plug.isOn, alerts()]).toEqual([false, [expect.stringContaining("OUTPUT_UNCERTAIN")]]);
+  expect(plug.isOn).toBe(isOn);
+  expect(alertsOf("CLOCK_SET")).toMatchObject([
+    { effects: [expect.stringContaining('"power" of tasmota-plug')] },
+  ]);
+  // No second alert follows when the first one ends after an hour.
+  await site.pass(isOn ? 3900 : 1);
+  expect(alertsOf("OUTPUT_UNCERTAIN")).toEqual([]);
 });
 
 test("a step forwards does not shorten an override to off", async () => {
