@@ -4,10 +4,10 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { StateModel } from "../../../model/device-model.ts";
 import { truthOfValue } from "../../../model/value-words.ts";
 import { quantity } from "../../../model/wording/amounts.ts";
-import type { Signal } from "../../control/tracks/signals.ts";
-import { ConditionTrack } from "../../control/tracks/tracks.ts";
 import { HAZARDS, hazardOf } from "../hazards.ts";
 import { type Check, STATE_CALM_MS } from "./checks.ts";
+import type { Signal } from "./signals.ts";
+import { ConditionTrack } from "./tracks.ts";
 
 export const BUILT_IN_VERSION = "built-in";
 const BATTERY_MS = 600_000;

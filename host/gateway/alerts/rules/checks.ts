@@ -8,9 +8,8 @@ import type { Sample, Subject } from "../../../model/sample.ts";
 import { comparableOf, type Worded, wordOfValue } from "../../../model/value-words.ts";
 import { duration, quantity } from "../../../model/wording/amounts.ts";
 import { shownInputs, shownValue } from "../../../model/wording/inputs.ts";
-import { BurnSignal, fits, judgeLevel, type Signal, SlopeSignal } from "../../control/tracks/signals.ts";
-import type { Track } from "../../control/tracks/track.ts";
-import { ConditionTrack, CountTrack, GapTrack } from "../../control/tracks/tracks.ts";
+import { BurnSignal, fits, judgeLevel, type Signal, SlopeSignal } from "./signals.ts";
+import { ConditionTrack, CountTrack, GapTrack, type Track } from "./tracks.ts";
 
 export const SUBJECTS = ["metric", "state", "event"] as const;
 

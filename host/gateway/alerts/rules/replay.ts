@@ -8,8 +8,8 @@ import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import type { Stored } from "../../control/expressions/stored-samples.ts";
-import type { Track } from "../../control/tracks/track.ts";
 import { type Check, METRIC_CALM_MS } from "./checks.ts";
+import type { Track } from "./tracks.ts";
 
 const HOUR_MS = 3_600_000;
 /** How far each attempt reads back. The last is more than a week, which is the longest `forSeconds`. */

@@ -10,10 +10,10 @@ import type { Subject } from "../../../model/sample.ts";
 import { comparableOf, truthOfWord, type Worded } from "../../../model/value-words.ts";
 import { shownValue } from "../../../model/wording/inputs.ts";
 import { keyOfName } from "../../control/expressions/translation.ts";
-import { fits } from "../../control/tracks/signals.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { SUBJECTS, watchedName } from "../rules/checks.ts";
+import { fits } from "../rules/signals.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** For the devices of a new site to speak. */

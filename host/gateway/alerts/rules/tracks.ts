@@ -1,9 +1,25 @@
-/** The three ways in which samples become breaches: by a lasting condition, by a gap, and by a count. */
+/**
+ * A track follows one alert rule on one series, and turns its samples into breaches: by a lasting condition, by a
+ * gap, or by a count. It has no clock, and does not change when it is asked, so the same samples always give the
+ * same breaches.
+ */
 
 import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Sample } from "../../../model/sample.ts";
 import type { Signal } from "./signals.ts";
-import type { Track } from "./track.ts";
+
+export interface Track {
+  /** Takes the next sample in the order of time. Returns the breach that had closed by then, if any. */
+  add(sample: Sample): Breach | undefined;
+  /** Returns the present breach as it will be at a time, if no further sample comes. */
+  at(timeMs: number): Breach | undefined;
+  /** Returns whether nothing from before its first sample can still matter at a time. */
+  restsAt(timeMs: number): boolean;
+  /** Continues a breach that began before the samples that are at hand. */
+  resume(breach: Breach): void;
+  /** A new track would judge the next samples in the same way. */
+  readonly isBlank: boolean;
+}
 
 export interface Timing {
   /** The condition must hold for this long without a break. */
