@@ -1,7 +1,4 @@
-/**
- * Arguments of commands, held against what a board takes before anything is sent: an answer here can say what
- * to write instead.
- */
+/** Checks the arguments of a command before it is sent, because the gateway can say what to write instead. */
 import type { Command } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { problemOf } from "../../../model/outside-values.ts";
@@ -33,11 +30,8 @@ export function checkedArguments(
   return args as Command["args"];
 }
 
-/**
- * Why a board would not take the arguments, undefined when it does. `declared` is undefined for a device that
- * may take texts.
- */
-export function misfitOf(
+/** Says why a board would refuse the arguments. `declared` is undefined for a third-party device. */
+function misfitOf(
   { name: command, args = {} }: CommandRequest,
   declared: readonly DeclaredArgument[] | undefined,
 ): string | undefined {

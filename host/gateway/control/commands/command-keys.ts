@@ -1,11 +1,9 @@
 /**
- * Idempotency keys: whoever repeats a request under the same key gets one command, whatever became of the
- * answer. A key stands for a command's id, the boot that may have begun it, and its answer as soon as there
- * is one.
+ * Idempotency keys let a caller repeat a request and get one command, whatever became of the answer. A key stands for
+ * a command's id, the boot that may have begun it, and its answer as soon as there is one.
  *
- * Each change is a record of the log, on disk before the command is sent, and the state is the newest record
- * of each key in a ring of KEYS_MAX: a new key takes the place of the oldest, so neither memory nor state
- * grows, and nothing has to be deleted.
+ * Each change is a record of the log, which is on disk before the command is sent. The state has the newest record of
+ * each key in a ring of KEYS_MAX. A new key takes the place of the oldest, so nothing grows or has to be deleted.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock } from "../../../io/seams.ts";
@@ -16,42 +14,32 @@ export const KEY_AGE_MS = 24 * 3_600_000;
 /** 1 to 128 printable characters of ASCII, which is what an HTTP header takes. */
 const KEY_PATTERN = /^[ -~]{1,128}$/;
 
+type Request = Pick<KeyedCommand, "device" | "key" | "name" | "args">;
+
 interface Held {
   command: KeptCommand;
-  /** By the clock that is never set. */
+  /** It is monotonic. */
   readonly untilMs: number;
-  /** Who repeats the request while it is under way waits with the first. */
+  /** A caller that repeats the request meanwhile waits for the same answer. */
   underWay: Promise<CommandView> | undefined;
-}
-
-export interface CommandKeysOptions {
-  readonly clock: Clock;
-  /** What the state has. */
-  readonly kept: readonly KeptCommand[];
-  /** Writes a record to the log and returns its offset; throws QUEUE_FULL. */
-  readonly append: (command: KeptCommand) => number;
 }
 
 export class CommandKeys {
   readonly #clock: Clock;
-  readonly #append: CommandKeysOptions["append"];
+  readonly #append: (command: KeptCommand) => number;
   /** By device and key, the oldest first. */
   readonly #held = new Map<string, Held>();
   #nextNumber = 0;
 
-  constructor({ clock, kept, append }: CommandKeysOptions) {
+  /** `append` writes a record to the log and returns its offset, or throws QUEUE_FULL. */
+  constructor(clock: Clock, kept: readonly KeptCommand[], append: (command: KeptCommand) => number) {
     this.#clock = clock;
     this.#append = append;
     for (const command of kept.toSorted((a, b) => a.number - b.number)) this.#hold(command);
   }
 
-  /** Throws REQUEST_INVALID for what is no key, IDEMPOTENCY_KEY_REUSED when it stands for another request. */
-  find({
-    device,
-    key,
-    name,
-    args,
-  }: Pick<KeyedCommand, "device" | "key" | "name" | "args">): Held | undefined {
+  /** Throws REQUEST_INVALID for a malformed key, and IDEMPOTENCY_KEY_REUSED if it stands for another request. */
+  find({ device, key, name, args }: Request): Held | undefined {
     if (!KEY_PATTERN.test(key)) {
       const message = "An idempotency key must have 1 to 128 printable ASCII characters.";
       throw new TardigradeError("REQUEST_INVALID", message, { context: { component: "commands", device } });
@@ -92,8 +80,8 @@ export class CommandKeys {
     return offset;
   }
 
-  /** Until it has settled, find() gives it to who repeats the request. */
-  follow({ device, key }: Pick<KeyedCommand, "device" | "key">, underWay: Promise<CommandView>): void {
+  /** Until the command has ended, find() returns its promise too. */
+  follow({ device, key }: Request, underWay: Promise<CommandView>): void {
     const held = this.#held.get(nameOf(device, key));
     if (held === undefined) return;
     held.underWay = underWay;
@@ -103,7 +91,7 @@ export class CommandKeys {
     underWay.then(end, end);
   }
 
-  /** The command of that id when nothing is known of its end. */
+  /** Returns the command with that id, unless it has an answer. */
   unanswered(device: string, id: number): KeptCommand | undefined {
     for (const { command } of this.#held.values())
       if (command.id === id && command.device === device && command.answer === undefined) return command;

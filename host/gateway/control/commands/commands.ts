@@ -1,12 +1,12 @@
 /**
- * Commands: asked once, sent with one id until the device answers or the time is up. The id is what makes
- * repeating safe: a device answers an id it has seen from memory. Ids start above the highest in the log and
- * above the seconds of the wall clock, so that no gateway's life uses one again even if the log was lost; or
- * anywhere, where several gateways share a site: a device remembers eight.
+ * Sends commands. A command is repeated under one id until the device answers or its time is up. That is safe,
+ * because a device answers from memory when it has seen the id among its last eight. Ids start above the highest in
+ * the log and above the seconds of the wall clock, so none is used again even if the log was lost. In a site they
+ * start at random, because the clocks and logs of its nodes are alike.
  *
- * A device begins a command only while somebody waits for it: each copy says which boot may begin it, and up
- * to which uptime (device-uptime.ts). What was on its way to one boot is sent to no other, since it may be
- * what ended that boot: a pump that pulls the supply down would start again and again.
+ * A device begins a command only while somebody waits for it. Each copy says which boot may begin it, and up to which
+ * uptime (device-uptime.ts). What was on its way to one boot is sent to no other, because it may have ended that
+ * boot. A pump that pulls the supply down would otherwise start again and again.
  *
  *   asked ──► device away: waits ──► sent to boot 7, repeated ──► answered
  *                                         │        └── time is up: COMMAND_TIMEOUT
@@ -15,79 +15,37 @@
  * A command that has reported progress is a job. Its caller's timeout ends only the caller's wait.
  */
 import { errorCodeOf, type TardigradeError } from "../../../../protocols/error.ts";
-import type {
-  Command,
-  CommandProgress,
-  CommandResult,
-  Message,
-} from "../../../../protocols/messages.generated.ts";
+import type { Command, CommandProgress, CommandResult } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
-import type { Clock, Dispose, Meter } from "../../../io/seams.ts";
+import type { Dispose } from "../../../io/seams.ts";
 import type { CommandRequest, CommandView } from "../../../model/service/commands.ts";
-import type { DeclaredArgument } from "../../../model/service/devices.ts";
-import type { ErrorMonitor } from "../../data/errors/error-monitor.ts";
-import type { DeviceUptime } from "../../data/ingest/device-uptime.ts";
-import type { LogAppender } from "../../data/ingest/log-appender.ts";
-import type { KeptCommand, SentTo } from "../../data/state/kept-commands.ts";
+import type { Session } from "../../data/ingest/session.ts";
+import { keptCommands, type SentTo } from "../../data/state/kept-commands.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
+import { decideCommand } from "../outputs/people.ts";
+import type { Reconciler } from "../outputs/reconciler.ts";
 import { checkedArguments } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
 import { answered, argsText, endedView, problem, rejection, timeoutText } from "./command-outcome.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
 
-export const OUTSTANDING_MAX = 8;
-export const RESEND_MS = 2000;
+const OUTSTANDING_MAX = 8;
+const RESEND_MS = 2000;
 const U32 = 0x1_0000_0000;
-
-/** The boot that a device is in. */
-export interface Reach {
-  readonly boot: number;
-  readonly uptime: DeviceUptime;
-}
-
-export interface CommandsOptions {
-  readonly appender: LogAppender;
-  readonly clock: Clock;
-  readonly monitor: ErrorMonitor;
-  readonly meter: Meter;
-  readonly send: (device: string, message: Message) => void;
-  /** Returns why a command failed, where the gateway knows more than the error code. */
-  readonly failureOf?: (device: string, id: number) => string | undefined;
-  readonly isKnown: (device: string) => boolean;
-  /**
-   * What a board's app declares; undefined for a device that does not speak our protocol, and may take texts.
-   */
-  readonly takes: (device: string) => readonly DeclaredArgument[] | undefined;
-  /** Undefined while the device is away. */
-  readonly reach: (device: string) => Reach | undefined;
-  /** Asks one that is away to greet, should it be there after all. */
-  readonly askHello: (device: string) => void;
-  readonly onChange: (view: CommandView, offset: number) => void;
-  /** Runs before a command is first sent, and may refuse it. Returns what to call when it has ended. */
-  readonly onBegin?: (device: string, request: CommandRequest, timeoutMs: number) => Dispose | undefined;
-  /** Highest id in the log. */
-  readonly lastId: number;
-  /** Commands that were asked under a key, as the state has them. */
-  readonly kept: readonly KeptCommand[];
-  /**
-   * Where several gateways give ids to one device: begins at a random one, since clocks and logs of gateways
-   * are alike.
-   */
-  readonly randomId?: number;
-}
 
 interface Outstanding {
   readonly device: string;
   readonly command: Command;
   readonly key: string | undefined;
   readonly sentMs: number;
-  /** By the clock that is never set. */
+  /** It is monotonic. */
   readonly endsMs: number;
   /** These belong to its latest caller. */
   resolve: (view: CommandView) => void;
   reject: (error: TardigradeError) => void;
   /** The boot that may have begun it. */
   sent: SentTo | undefined;
-  /** When the first copy left, by the same clock; long ago for that of an earlier try. */
+  /** The monotonic time at which the first copy left. That is long ago if an earlier try has sent one. */
   leftMs: number | undefined;
   /** The device has told us its uptime. */
   isCorrected: boolean;
@@ -97,21 +55,25 @@ interface Outstanding {
 }
 
 export class Commands {
-  readonly #options: CommandsOptions;
+  readonly #host: GatewayHost;
   readonly #keys: CommandKeys;
   readonly #outstanding = new Map<string, Map<number, Outstanding>>();
   readonly totals = { sent: 0, acked: 0 };
   #lastId: number;
 
-  constructor(options: CommandsOptions) {
-    this.#options = options;
-    const { clock, kept, appender } = options;
-    this.#keys = new CommandKeys({
-      ...{ clock, kept },
-      append: (command) =>
-        appender.append({ type: "commandKey", json: JSON.stringify(command) }, { device: command.device }),
-    });
-    this.#lastId = options.randomId ?? Math.max(options.lastId, Math.floor(clock.wallMs() / 1000) % U32);
+  constructor(host: GatewayHost, isShared: boolean) {
+    const { clock, appender, projection, random } = host;
+    const kept = keptCommands(host.state);
+    this.#host = host;
+    this.#keys = new CommandKeys(clock, kept, (command) =>
+      appender.append({ type: "commandKey", json: JSON.stringify(command) }, { device: command.device }),
+    );
+    const ids = [
+      ...Array.from(projection.rows.values(), (row) => row.lastCommandId),
+      ...kept.map(({ id }) => id),
+    ];
+    const seconds = Math.floor(clock.wallMs() / 1000) % U32;
+    this.#lastId = isShared ? random.u32() : ids.reduce((highest, id) => Math.max(highest, id), seconds);
   }
 
   /**
@@ -154,16 +116,16 @@ export class Commands {
         `${device} already has ${waiting.size} unanswered commands; wait for one to finish.`,
       );
     }
-    const { appender, clock } = this.#options;
+    const { appender, clock } = this.#host;
     const { idempotencyKey: key } = request;
     // A repetition is answered from memory, so it decides nothing.
-    const onEnd = isRepeated ? undefined : this.#options.onBegin?.(device, request, timeoutMs);
+    const onEnd = isRepeated ? undefined : this.#decide(device, request, timeoutMs);
     const ofCommand = appender.append({ type: "command", command: asked }, { device });
     const command: Command = { ...asked, hlc: appender.lastStamp };
     // An earlier id is that of a key.
     if (command.id === (this.#lastId + 1) % U32) this.#lastId = command.id;
     const to = sent ?? this.#here(device);
-    const offset = key === undefined ? ofCommand : this.#keep({ device, key, command, sent: to });
+    const offset = key === undefined ? ofCommand : this.#keep(device, key, command, to);
     const ended = new Promise<CommandView>((resolve, reject) => {
       const outstanding: Outstanding = {
         ...{ device, command, key, resolve, reject },
@@ -180,7 +142,7 @@ export class Commands {
       this.#outstanding.set(device, waiting);
       // The caller has stored the id of a ticket already.
       if (request.ticket !== undefined) return this.#begin(outstanding, offset);
-      // On disk before it is sent: an id must not be used twice, whatever happens to this process.
+      // The id is on disk before it is sent, so that it is not used twice even after a crash.
       appender.durable(offset).then(
         () => this.#begin(outstanding, offset),
         (error: TardigradeError) => this.#drop(outstanding)?.reject(error),
@@ -189,7 +151,20 @@ export class Commands {
     return onEnd === undefined ? ended : ended.finally(onEnd);
   }
 
-  /** A commandResult came; false when nobody waits for it. */
+  /** The command `set` of a third-party device is a decision. Returns what to call when it has ended. */
+  #decide(
+    device: string,
+    { name, args = {}, by, ticket }: CommandRequest,
+    timeoutMs: number,
+  ): Dispose | undefined {
+    const host = this.#host;
+    if (name !== "set" || (!host.isProxied(device) && host.row(device)?.model === undefined))
+      return undefined;
+    const reconciler = host.serviceOf("outputs") as Reconciler;
+    return decideCommand(reconciler, device, { args, by, isStep: ticket !== undefined, timeoutMs });
+  }
+
+  /** Takes a device's result, and returns whether somebody was waiting for it. */
   answer(device: string, result: CommandResult): boolean {
     const { id, code: number } = result;
     const outstanding = this.#outstanding.get(device)?.get(id);
@@ -199,17 +174,17 @@ export class Commands {
       if (!isUnknown && code !== "COMMAND_EXPIRED") this.#answeredLate(device, result, code);
       return false;
     }
-    const reason = this.#options.failureOf?.(device, id);
+    const reason = this.#host.failureOf(device, id);
     if (isUnknown) this.#unknown(outstanding, "no longer remembers whether it carried out", reason);
     else if (code === "COMMAND_EXPIRED") this.#correct(outstanding, result);
     else {
       this.#drop(outstanding);
-      const view = endedView(this.#view(outstanding), result, code, this.#options.clock.wallMs());
+      const view = endedView(this.#view(outstanding), result, code, this.#host.clock.wallMs());
       this.#end(view, outstanding);
       if (code === undefined) this.totals.acked += 1;
       else {
         const { message } = rejection(view, reason);
-        this.#options.monitor.report("COMMAND_REJECTED", { component: "commands", device, message });
+        this.#host.monitor.report("COMMAND_REJECTED", { component: "commands", device, message });
       }
       answered(view, reason).then(outstanding.resolve, outstanding.reject);
     }
@@ -221,7 +196,7 @@ export class Commands {
     const outstanding = this.#outstanding.get(device)?.get(id);
     if (outstanding === undefined || outstanding.percent === percent) return;
     outstanding.percent = percent;
-    this.#options.onChange(this.#view(outstanding), -1);
+    this.#emit(this.#view(outstanding), -1);
   }
 
   running(device: string, key?: string): CommandView[] {
@@ -234,26 +209,27 @@ export class Commands {
     for (const outstanding of [...(this.#outstanding.get(device)?.values() ?? [])]) this.#send(outstanding);
   }
 
-  /** Its commands end with the error; whether they were carried out is not known. */
+  /** Ends the device's commands with the error. Nobody knows whether they were carried out. */
   abandon(device: string, error: TardigradeError): void {
     for (const outstanding of [...(this.#outstanding.get(device)?.values() ?? [])])
       this.#drop(outstanding)?.reject(error);
   }
 
   close(): void {
-    for (const waiting of [...this.#outstanding.values()]) {
-      for (const outstanding of [...waiting.values()]) {
-        const message = "The gateway is shutting down; the command's outcome is unknown.";
-        this.#drop(outstanding)?.reject(problem("COMMAND_TIMEOUT", outstanding.device, message));
-      }
-    }
+    const message = "The gateway is shutting down; the command's outcome is unknown.";
+    for (const device of [...this.#outstanding.keys()])
+      this.abandon(device, problem("COMMAND_TIMEOUT", device, message));
   }
 
   #command(device: string, request: CommandRequest): Command {
-    if (!this.#options.isKnown(device)) {
+    const row = this.#host.projection.rows.get(device);
+    if (row === undefined)
       throw problem("DEVICE_UNKNOWN", device, `No device "${device}" has connected to this gateway.`);
-    }
-    const args = checkedArguments(device, request, this.#options.takes(device));
+    const args = checkedArguments(
+      device,
+      request,
+      this.#host.isProxied(device) ? undefined : (row.arguments ?? []),
+    );
     return { kind: "command", id: (this.#lastId + 1) % U32, name: request.name, args };
   }
 
@@ -261,28 +237,39 @@ export class Commands {
     const { device, command } = outstanding;
     if (this.#outstanding.get(device)?.get(command.id) !== outstanding) return;
     this.totals.sent += 1;
-    this.#options.onChange(this.#view(outstanding), offset);
+    this.#emit(this.#view(outstanding), offset);
     this.#sendAndRepeat(outstanding);
   }
 
   #sendAndRepeat(outstanding: Outstanding): void {
-    outstanding.stopResend = this.#options.clock.alarm(RESEND_MS, () => this.#sendAndRepeat(outstanding));
+    outstanding.stopResend = this.#host.clock.alarm(RESEND_MS, () => this.#sendAndRepeat(outstanding));
     this.#send(outstanding);
   }
 
-  #here(device: string): SentTo | undefined {
-    const reach = this.#options.reach(device);
-    if (reach === undefined) return undefined;
-    const { boot, uptime } = reach;
-    return { boot, sinceUs: uptime.atLeastUs(this.#options.clock.monotonicMs()) };
+  #sessionOf(device: string): Session | undefined {
+    return this.#host.isGone(device) ? undefined : this.#host.session(device);
   }
 
-  /** A copy that the device begins while its caller waits. */
+  #here(device: string): SentTo | undefined {
+    const session = this.#sessionOf(device);
+    return (
+      session && {
+        boot: session.helloBoot,
+        sinceUs: session.uptime.atLeastUs(this.#host.clock.monotonicMs()),
+      }
+    );
+  }
+
+  /** Sends a copy, which the device begins only while its caller waits. */
   #send(outstanding: Outstanding): void {
     const { device, command, key, endsMs, leftMs } = outstanding;
     const here = this.#here(device);
-    if (here === undefined) return this.#options.askHello(device);
-    const nowMs = this.#options.clock.monotonicMs();
+    if (here === undefined) {
+      // A board may be there after all. For a third-party device, the gateway itself would answer.
+      if (!this.#host.isProxied(device)) this.#host.send(device, { kind: "helloRequest", code: 0 });
+      return;
+    }
+    const nowMs = this.#host.clock.monotonicMs();
     if (outstanding.sent !== undefined && outstanding.sent.boot !== here.boot) {
       const beganMs = nowMs - here.sinceUs / 1000;
       if (leftMs !== undefined && leftMs <= beganMs)
@@ -292,7 +279,7 @@ export class Commands {
     }
     if (outstanding.sent === undefined && key !== undefined) return this.#sendWhenKept(outstanding, here);
     outstanding.sent ??= here;
-    this.#options.send(device, {
+    this.#host.send(device, {
       ...command,
       boot: here.boot,
       untilUs: here.sinceUs + Math.floor(Math.max(0, endsMs - nowMs) * 1000),
@@ -301,47 +288,38 @@ export class Commands {
     outstanding.leftMs ??= nowMs;
   }
 
-  /** The device has come back: which boot may begin it is on disk before it can. */
+  /** The device has come back. The log must say which boot may begin the command, before that boot can. */
   #sendWhenKept(outstanding: Outstanding, here: SentTo): void {
     const { device, command, key = "" } = outstanding;
     try {
-      const offset = this.#keep({ device, key, command, sent: here });
+      const offset = this.#keep(device, key, command, here);
       const send = (): void => {
         if (this.#outstanding.get(device)?.get(command.id) !== outstanding) return;
         outstanding.sent ??= here;
         this.#send(outstanding);
       };
       // A log that fails ends the process.
-      this.#options.appender.durable(offset).then(send, () => {});
+      this.#host.appender.durable(offset).then(send, () => {});
     } catch {
-      // The log is full, and says so; it is tried again with the next repetition.
+      // A full log has an alert of its own, and the next repetition tries again.
     }
   }
 
-  #keep(of: {
-    readonly device: string;
-    readonly key: string;
-    readonly command: Command;
-    readonly sent: SentTo | undefined;
-  }): number {
-    const { device, key, command, sent } = of;
+  #keep(device: string, key: string, command: Command, sent: SentTo | undefined): number {
     const { id, name } = command;
     return this.#keys.keep({ device, key, name, args: argsText(command), id, sent });
   }
 
-  /**
-   * It came too late by the device's clock and in time by ours: we had heard of its uptime with a delay.
-   * Once; then the next repetition has to do.
-   */
+  /** The device has found the command expired, because its uptime had reached us late. This corrects that once. */
   #correct(outstanding: Outstanding, { result }: CommandResult): void {
     if (outstanding.isCorrected || typeof result !== "number") return;
     outstanding.isCorrected = true;
     const { device } = outstanding;
-    this.#options.reach(device)?.uptime.hear(result, this.#options.clock.monotonicMs());
+    this.#sessionOf(device)?.uptime.hear(result, this.#host.clock.monotonicMs());
     this.#send(outstanding);
   }
 
-  /** Who asked has been told that no answer came; who asks again under the key is told this one. */
+  /** The caller has been told that no answer came. Whoever asks again under the key gets this one. */
   #answeredLate(device: string, result: CommandResult, code: ErrorCode | undefined): void {
     const command = this.#keys.unanswered(device, result.id);
     if (command === undefined) return;
@@ -350,7 +328,7 @@ export class Commands {
       { device, id, name, state: "sent", sentMs },
       result,
       code,
-      this.#options.clock.wallMs(),
+      this.#host.clock.wallMs(),
     );
     this.#log(() => this.#keys.keep({ ...command, answer }));
   }
@@ -358,10 +336,10 @@ export class Commands {
   /** A job is followed for TIMEOUT_MS_MAX after its last caller has stopped waiting, unless its device is away. */
   #endWaitIn(outstanding: Outstanding, timeoutMs: number, hasCaller = true): void {
     outstanding.stopTimeout();
-    outstanding.stopTimeout = this.#options.clock.alarm(timeoutMs, () => {
+    outstanding.stopTimeout = this.#host.clock.alarm(timeoutMs, () => {
       const { device, command, percent, sent } = outstanding;
       const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
-      if (percent !== undefined && hasCaller && this.#options.reach(device) !== undefined) {
+      if (percent !== undefined && hasCaller && this.#sessionOf(device) !== undefined) {
         outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id }));
         return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
       }
@@ -382,16 +360,16 @@ export class Commands {
     message: string,
   ): void {
     const { device, command } = outstanding;
-    const endedMs = this.#options.clock.wallMs();
+    const endedMs = this.#host.clock.wallMs();
     this.#end({ ...this.#view(outstanding), state: "timeout", code, endedMs });
-    this.#options.monitor.report(code, { component: "commands", device, message });
+    this.#host.monitor.report(code, { component: "commands", device, message });
     outstanding.reject(problem(code, device, message, { id: command.id }));
   }
 
   #end(view: CommandView, answeredTo?: Outstanding): void {
-    this.#options.meter.count("tardigrade_commands_total", { state: view.state });
+    this.#host.meter.count("tardigrade_commands_total", { state: view.state });
     if (view.state !== "timeout")
-      this.#options.meter.duration("command", (view.endedMs ?? view.sentMs) - view.sentMs);
+      this.#host.meter.duration("command", (view.endedMs ?? view.sentMs) - view.sentMs);
     const result: CommandResult = {
       kind: "commandResult",
       id: view.id,
@@ -399,16 +377,19 @@ export class Commands {
       ...(view.result === undefined ? {} : { result: view.result }),
     };
     const { device } = view;
-    const offset = this.#log(() => this.#options.appender.append({ type: "commandEnd", result }, { device }));
+    const offset = this.#log(() => this.#host.appender.append({ type: "commandEnd", result }, { device }));
     const kept = answeredTo?.key === undefined ? undefined : this.#keys.unanswered(device, view.id);
     if (kept !== undefined) this.#log(() => this.#keys.keep({ ...kept, answer: view }));
-    this.#options.onChange(view, offset);
+    this.#emit(view, offset);
   }
 
-  /**
-   * The caller is told all the same; only the record is missing while the log is full, which has its own
-   * alert.
-   */
+  #emit(command: CommandView, offset: number): void {
+    if (command.state === "sent" && command.percent === undefined)
+      this.#host.commanded(command.device, command.name);
+    this.#host.events.emit({ type: "command", offset, command });
+  }
+
+  /** The caller gets its answer even if the log is full, which has an alert of its own. */
   #log(append: () => number): number {
     try {
       return append();

@@ -29,7 +29,7 @@ interface Reading {
   readonly value: number;
   /** The time that it has in the history. */
   readonly measured: Moment;
-  /** It is absent if the reading came from the log. Otherwise its age counts from here, whatever its device's clock says. */
+  /** The age counts from here, whatever the device's clock says. It is absent if the reading came from the log. */
   readonly heard: Moment | undefined;
 }
 

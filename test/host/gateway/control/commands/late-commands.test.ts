@@ -235,10 +235,11 @@ test("keys are forgotten after a day, and beyond their number the oldest first",
   const clock = new SimulatedClock();
   const kept = new Map<number, KeptCommand>();
   const open = () =>
-    new CommandKeys({
-      ...{ clock, kept: [...kept.values()] },
-      append: (command) => kept.set(command.number % KEYS_MAX, command).size,
-    });
+    new CommandKeys(
+      clock,
+      [...kept.values()],
+      (command) => kept.set(command.number % KEYS_MAX, command).size,
+    );
   const of = (id: number) => ({ device: "pump", key: `${id}`, name: "water", args: "[]", id });
   const known = (keys: CommandKeys, ids: readonly number[]) => ids.filter((id) => keys.find(of(id)));
   let keys = open();
