@@ -224,7 +224,10 @@ declare module "tardigrade/app" {
     readonly severity?: "info" | "warning" | "error" | "critical";
   }
 
-  /** Tells the gateway that something has happened. It needs the capability `events`. */
+  /**
+   * Tells the gateway that something has happened. If the event is refused, as with a name of more than 24 bytes,
+   * the gateway gets an error, which is at least as severe. It needs the capability `events`.
+   */
   export function event(name: string, options?: EventOptions): void;
   export interface OutputOptions {
     /**
@@ -426,7 +429,10 @@ declare module "tardigrade/app" {
     readonly saved: number;
     /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
     set(value: number): boolean;
-    /** Adds to the value, which is written within one day divided by `writesADay`. */
+    /**
+     * Adds to the value, which is written within one day divided by `writesADay`. NaN and the infinities would erase
+     * a total for good, so they change nothing, and are reported as ARGUMENT.
+     */
     add(amount: number): void;
   }
 
@@ -990,10 +996,11 @@ declare module "tardigrade/app" {
     constructor(name: string, bus: sdk.I2c, address: number);
     /**
      * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
-     * unless the last attempt had the same. So does an attempt while another is running, as PART_BUSY.
+     * unless the last attempt had the same. Attempts take turns, so do not wait for one inside another. A ninth open
+     * one fails as PART_BUSY.
      */
     attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
-    /** Works like `attempt()`, for steps that do not wait. */
+    /** Works like `attempt()`, for steps that do not wait. It fails as PART_BUSY during another attempt. */
     attemptNow<Result>(steps: () => Result): Result | undefined;
     write(bytes: readonly number[] | Uint8Array): void;
     read(count: number): DataView;

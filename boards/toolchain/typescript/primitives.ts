@@ -27,6 +27,7 @@ import { SYMBOL_PRIMITIVES } from "./symbols.ts";
 import { nameOf } from "./syntax.ts";
 import type { Unit } from "./unit.ts";
 import {
+  booleanValue,
   codeAs,
   low32Of,
   MACHINE_TYPES,
@@ -55,6 +56,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     });
     return conditionValue(body, isOf(body, callback, 0, shapes));
   },
+  isSmallestForm: (body) => booleanValue(body.world.program.isSmallest),
   hasElement,
   createLike: (body, model, length) =>
     byShape(body, model, (shape) =>

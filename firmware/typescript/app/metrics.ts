@@ -1,6 +1,6 @@
 /** Readings and events. */
 import * as sdk from "tardigrade/firmware";
-import { sendWithinByDefault } from "../library/primitives";
+import { isSmallestForm, sendWithinByDefault } from "../library/primitives";
 import { noteChange } from "./changes.ts";
 import { type Filter, FilterChain } from "./filters.ts";
 
@@ -60,12 +60,17 @@ export interface EventOptions {
   readonly severity?: "info" | "warning" | "error" | "critical";
 }
 
-/** Tells the gateway that something has happened. It needs the capability `events`. */
+/**
+ * Tells the gateway that something has happened. If the event is refused, as with a name of more than 24 bytes,
+ * the gateway gets an error, which is at least as severe. It needs the capability `events`.
+ */
 export function event(name: string, options?: EventOptions): void {
   const value = options?.value;
   const severity = severityOf(options?.severity);
-  if (value === undefined) sdk.event(name, severity);
-  else sdk.eventWith(name, value, severity);
+  const status = value === undefined ? sdk.event(name, severity) : sdk.eventWith(name, value, severity);
+  // A full queue counts what it drops.
+  if (!isSmallestForm() && status < 0 && status !== -sdk.QUEUE_FULL)
+    sdk.reportError(-status, "event", 0, severity === sdk.INFO ? sdk.WARNING : severity);
 }
 
 function severityOf(name: EventOptions["severity"]): number {

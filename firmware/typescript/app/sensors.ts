@@ -1,4 +1,4 @@
-/** Sensors. Each class turns the status and the fields of a driver into a result. */
+/** Sensors. Each class turns the status and the fields of a driver into a result. Readers take turns. */
 import * as sdk from "tardigrade/firmware";
 import { Ads1115 as Ads1115Driver } from "tardigrade/firmware/drivers/ads1115";
 import { Bh1750 as Bh1750Driver } from "tardigrade/firmware/drivers/bh1750";
@@ -10,6 +10,8 @@ import { Hx711 as Hx711Driver } from "tardigrade/firmware/drivers/hx711";
 import { Ina219 as Ina219Driver } from "tardigrade/firmware/drivers/ina219";
 import { Scd4x as Scd4xDriver } from "tardigrade/firmware/drivers/scd4x";
 import { Sht4x as Sht4xDriver } from "tardigrade/firmware/drivers/sht4x";
+import { isSmallestForm } from "../library/primitives";
+import { turnsOf } from "./buses/turns.ts";
 
 const ONE_WIRE_DEVICES_MAX = 32;
 
@@ -24,7 +26,8 @@ export class Ads1115 {
   /** Measures up to 4.096 V in 35 ms. A failure is reported, and gives undefined. */
   async measure(channel: 0 | 1 | 2 | 3): Promise<{ volts: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(channel), "ads1115")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(channel), driver, "ads1115")) return undefined;
     return { volts: driver.volts };
   }
 }
@@ -40,7 +43,8 @@ export class Bh1750 {
   /** Takes 206 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ lux: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "bh1750")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "bh1750")) return undefined;
     return { lux: driver.lux };
   }
 }
@@ -56,7 +60,8 @@ export class Bme280 {
   /** Takes 36 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number; pascals: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "bme280")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "bme280")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity, pascals: driver.pascals };
   }
 }
@@ -72,7 +77,8 @@ export class Dht22 {
   /** Takes up to 2 s, and gives the values of the call before. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "dht22")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "dht22")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity };
   }
 }
@@ -97,7 +103,8 @@ export class Ds18b20 {
   /** Takes 776 ms, or twice that. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "ds18b20")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "ds18b20")) return undefined;
     return { celsius: driver.celsius };
   }
 }
@@ -113,8 +120,9 @@ export class HcSr04 {
   /** Takes 61 ms, and assumes 20 °C by default. A failure is reported, and gives undefined. */
   async measure(airCelsius = 20): Promise<{ meters: number } | undefined> {
     const { driver } = this;
+    if (!isSmallestForm()) await turnsOf(driver).join();
     driver.celsius = airCelsius;
-    if (hasFailed(await driver.measure(), "hc-sr04")) return undefined;
+    if (hasFailed(await driver.measure(), driver, "hc-sr04")) return undefined;
     return { meters: driver.meters };
   }
 }
@@ -130,7 +138,8 @@ export class Hx711 {
   /** Usually takes up to 130 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ counts: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "hx711")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "hx711")) return undefined;
     return { counts: driver.counts };
   }
 }
@@ -146,7 +155,8 @@ export class Ina219 {
   /** Takes 28 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ volts: number; amperes: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "ina219")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "ina219")) return undefined;
     return { volts: driver.volts, amperes: driver.amperes };
   }
 }
@@ -162,7 +172,8 @@ export class Scd4x {
   /** Takes up to 6 s, or 12 s at first. A failure is reported, and gives undefined. */
   async measure(): Promise<{ ppm: number; celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "scd4x")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "scd4x")) return undefined;
     return { ppm: driver.ppm, celsius: driver.celsius, humidity: driver.humidity };
   }
 }
@@ -178,13 +189,15 @@ export class Sht4x {
   /** Takes 35 ms. A failure is reported, and gives undefined. */
   async measure(): Promise<{ celsius: number; humidity: number } | undefined> {
     const { driver } = this;
-    if (hasFailed(await driver.measure(), "sht4x")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    if (hasFailed(await driver.measure(), driver, "sht4x")) return undefined;
     return { celsius: driver.celsius, humidity: driver.humidity };
   }
 }
 
-/** A driver reports its failures itself, except that its last measurement is still running. */
-function hasFailed(status: number, name: string): boolean {
+/** Ends a reader's turn. A driver reports its failures itself, except that its last measurement is still running. */
+function hasFailed(status: number, driver: object, name: string): boolean {
   if (status === -sdk.PART_BUSY) sdk.reportError(sdk.PART_BUSY, name);
+  else if (!isSmallestForm()) turnsOf(driver).pass();
   return status < 0;
 }

@@ -1,5 +1,6 @@
 /** Storage. */
 import * as sdk from "tardigrade/firmware";
+import { isSmallestForm } from "../library/primitives";
 
 /** It has room for a character more than an entry, so that the system refuses a string that is too long. */
 const value = new sdk.Text(516);
@@ -50,7 +51,10 @@ export interface Stored {
   readonly saved: number;
   /** Writes at once, or after a burst of ten when `writesADay` allows. A failed write gives false. */
   set(value: number): boolean;
-  /** Adds to the value, which is written within one day divided by `writesADay`. */
+  /**
+   * Adds to the value, which is written within one day divided by `writesADay`. NaN and the infinities would erase
+   * a total for good, so they change nothing, and are reported as ARGUMENT.
+   */
   add(amount: number): void;
 }
 
@@ -75,7 +79,8 @@ class StoredNumber implements Stored {
     return succeeded(this.number.set(value));
   }
   add(amount: number): void {
-    this.number.add(amount);
+    if (isSmallestForm() || Number.isFinite(amount)) this.number.add(amount);
+    else sdk.reportError(sdk.ARGUMENT, "stored", 0, sdk.WARNING);
   }
 }
 

@@ -10,6 +10,8 @@ export declare function isArray(value: unknown): value is unknown[];
 export declare function isTypedArray(value: unknown): boolean;
 /** The caller must call the function even if this is false, because only a call infers its result. */
 export declare function mayReturnPromise(callback: unknown): boolean;
+/** The app is built in its smallest form, which must be no larger than a released version has made it. */
+export declare function isSmallestForm(): boolean;
 /** The index must be below the length. The result is false for a hole. */
 export declare function hasElement(array: readonly unknown[], index: number): boolean;
 /** The array must have an element at the index. */

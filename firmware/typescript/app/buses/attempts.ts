@@ -1,5 +1,7 @@
 /** Your own drivers. A failure throws inside a driver, and becomes undefined and an error record outside. */
 import * as sdk from "tardigrade/firmware";
+import { isSmallestForm } from "../../library/primitives";
+import { turnsOf } from "./turns.ts";
 
 /** Ends the steps of a part's `attempt()`. Throw it if a checksum or an identity is wrong. */
 export class PartError extends Error {
@@ -32,6 +34,11 @@ export class Attempts {
   ) {}
 
   async run<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
+    if (!isSmallestForm()) {
+      // The steps of a free part begin at once.
+      const turn = turnsOf(this).join();
+      if (turn !== undefined) await turn;
+    }
     if (this.isBusy) return this.report(sdk.PART_BUSY, this.detail);
     this.isBusy = true;
     try {
@@ -40,6 +47,7 @@ export class Attempts {
       return this.fail(error);
     } finally {
       this.isBusy = false;
+      if (!isSmallestForm()) turnsOf(this).pass();
     }
   }
   runNow<Result>(steps: () => Result): Result | undefined {

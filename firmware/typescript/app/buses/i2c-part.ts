@@ -17,12 +17,13 @@ export class I2cPart {
 
   /**
    * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
-   * unless the last attempt had the same. So does an attempt while another is running, as PART_BUSY.
+   * unless the last attempt had the same. Attempts take turns, so do not wait for one inside another. A ninth open
+   * one fails as PART_BUSY.
    */
   attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
     return this.attempts.run(steps);
   }
-  /** Works like `attempt()`, for steps that do not wait. */
+  /** Works like `attempt()`, for steps that do not wait. It fails as PART_BUSY during another attempt. */
   attemptNow<Result>(steps: () => Result): Result | undefined {
     return this.attempts.runNow(steps);
   }

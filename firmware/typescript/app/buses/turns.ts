@@ -1,7 +1,9 @@
-/** Lets the parts that share a serial line use it one after the other. */
-import type * as sdk from "tardigrade/firmware";
+/** A part does one thing at a time, and so does a serial line. Their users take turns. */
 
-const lines: { readonly uart: sdk.Uart; readonly turns: Turns }[] = [];
+/** More open requests than this come faster than a part can serve them, and would fill the memory. */
+const OPEN_MAX = 8;
+
+const locks: { readonly owner: object; readonly turns: Turns }[] = [];
 
 /** A lock that serves in the order of arrival. Each part limits how many of its own requests wait. */
 export class Turns {
@@ -15,6 +17,15 @@ export class Turns {
       this.isTaken = true;
     });
   }
+  /**
+   * Works like take(), but returns undefined if the turn has come at once. A ninth open request gets undefined too,
+   * but no turn. It then finds the part busy, and must not call pass().
+   */
+  join(): Promise<void> | undefined {
+    if (this.isTaken) return this.waiting.length < OPEN_MAX - 1 ? this.take() : undefined;
+    this.isTaken = true;
+    return undefined;
+  }
   pass(): void {
     const next = this.waiting.shift();
     if (next === undefined) this.isTaken = false;
@@ -22,9 +33,10 @@ export class Turns {
   }
 }
 
-export function turnsOf(uart: sdk.Uart): Turns {
-  for (const line of lines) if (line.uart === uart) return line.turns;
+/** Returns the lock of a serial line or of a part. */
+export function turnsOf(owner: object): Turns {
+  for (const lock of locks) if (lock.owner === owner) return lock.turns;
   const turns = new Turns();
-  lines.push({ uart, turns });
+  locks.push({ owner, turns });
   return turns;
 }

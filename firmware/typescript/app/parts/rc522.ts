@@ -1,6 +1,8 @@
 /** Card readers. This is the SDK's driver of the RC522, with the identifier as a string. */
-import type * as sdk from "tardigrade/firmware";
+import * as sdk from "tardigrade/firmware";
 import { Rc522 as Rc522Driver } from "tardigrade/firmware/drivers/rc522";
+import { isSmallestForm } from "../../library/primitives";
+import { turnsOf } from "../buses/turns.ts";
 import { succeeded } from "./status.ts";
 
 /** An RFID reader on SPI, in mode 0. An identifier can be copied, so it does not prove who holds a card. */
@@ -17,7 +19,10 @@ export class Rc522 {
    */
   async read(): Promise<{ uid: string | undefined } | undefined> {
     const { driver } = this;
-    if (!succeeded(await driver.read(), "rc522")) return undefined;
+    if (!isSmallestForm()) await turnsOf(driver).join();
+    const status = await driver.read();
+    if (!isSmallestForm() && status !== -sdk.PART_BUSY) turnsOf(driver).pass();
+    if (!succeeded(status, "rc522")) return undefined;
     return { uid: driver.uid.length > 0 ? driver.uid.toString() : undefined };
   }
 }

@@ -33,6 +33,7 @@ const bus = new I2c(16, 17);
 ${SENSORS.map(([made], at) => `const s${at} = new ${made};`).join("\n")}
 const own = new I2cPart("own", bus, 0x76);
 const analog = new Analog(1);
+const total = stored("total", 5);
 const identify = (wanted: number) => own.attempt(async () => {
   own.write([0xd0]);
   await sleep(5);
@@ -47,6 +48,15 @@ export function setup() {
   command("overlap", {}, async () => {
     const results = await Promise.all([s9.measure(), s9.measure(), identify(0x60), identify(0x60)]);
     console.log(results.map((result) => typeof result).join());
+    const volts = await Promise.all([0, 1, 0, 1, 0, 1, 0, 1, 0].map((channel) => s0.measure(channel === 1 ? 1 : 0)));
+    console.log(volts.map((one) => one && Math.round(one.volts)).join());
+    console.log((await Promise.all(volts.map(() => identify(0x60)))).map((one) => (one ? 1 : 0)).join(""));
+  });
+  command("lose", {}, () => {
+    event("freezer-temperature-too-high", { severity: "critical" });
+    total.add(2);
+    total.add(0 / 0);
+    return total.value;
   });
   command("identify", { id: { type: "number", min: 0, max: 255 } }, ({ id }) => identify(id));
   command("analog", {}, () => event("level", { value: analog.measure(-10, 10), severity: "warning" }));
@@ -72,12 +82,19 @@ test("each sensor gives its values, and undefined once it is unplugged", async (
   expect(gateway.errors()).toHaveLength(SENSORS.length);
 });
 
-test("a measurement that overlaps another is reported, and does not disturb it", async () => {
+test("overlapping measurements take turns, and only a ninth open one is refused", async () => {
   const { clock, gateway } = await app.start();
   await gateway.command("overlap");
   await clock.advance("1s");
-  expect(gateway.logs()).toEqual(["object,undefined,number,undefined"]);
+  expect(gateway.logs()).toEqual(["object,object,number,number", "0,2,0,2,0,2,0,2,", "111111110"]);
   expect(gateway.errors()).toEqual(["PART_BUSY", "PART_BUSY"]);
+});
+
+test("a refused event and NaN for a total are reported, and the total stays", async () => {
+  const { clock, gateway } = await app.start();
+  expect(await gateway.command("lose")).toBe(7);
+  await clock.advance("1s");
+  expect(gateway.errors()).toEqual(["ARGUMENT", "ARGUMENT"]);
 });
 
 test("your own driver ends at its first error, which is reported once, and then recovers", async () => {
