@@ -46,10 +46,11 @@ export function openAutomations({
 }: Pick<StartParts<AutomationSettings>, "settings" | "store">): Serving<AutomationService> {
   return (host) => {
     const parts = host.serviceOf("alerts") as AlertParts;
-    const [computed, coordinator] = [new ComputedValues(parts), new Coordinator(parts, store)];
+    const gaps = host.serviceOf("gaps") as Gaps;
+    const computed = new ComputedValues(parts);
+    const coordinator = new Coordinator(parts, gaps.reserve, store);
     const reconciler = host.serviceOf("outputs") as Reconciler;
     const conditions = new Conditions(parts, reconciler, (name) => coordinator.wasPaused(name));
-    const gaps = host.serviceOf("gaps") as Gaps;
     gaps.inputs = () => conditions.inputs();
     gaps.reserve.triggerInputs = () =>
       [...watchedBy(coordinator)].flatMap(({ formula }) => formula.sources.map(({ device }) => device));
@@ -153,9 +154,7 @@ function serviceOf(
     },
     runs: async (name) => {
       mustExist(name);
-      const ended = (await readRuns(await coordinator.store(), name)).map(
-        ([, text]): RunView => JSON.parse(text),
-      );
+      const ended = (await readRuns(coordinator.store, name)).map(([, text]): RunView => JSON.parse(text));
       const running = [...(coordinator.term?.runners.values() ?? [])]
         .flatMap(({ record: { run }, device }) => (run?.limits.name === name ? viewOf(run, device) : []))
         .filter(({ outcome }) => outcome === "running");
@@ -173,10 +172,9 @@ function serviceOf(
 }
 
 function* watchedBy({ term }: Coordinator): Generator<Watched> {
-  for (const runner of term?.runners.values() ?? []) {
-    for (const formula of term?.triggers.formulasOf(runner) ?? [])
-      yield { name: runner.name, owner: COORDINATOR, device: runner.device, formula };
-  }
+  for (const { name, device, triggers } of term?.runners.values() ?? [])
+    for (const formula of triggers.flatMap(({ formulas }) => formulas))
+      yield { name, owner: COORDINATOR, device, formula };
 }
 
 /** Returns a sentence about the first thing that an automation names and the site lacks. */

@@ -1,13 +1,11 @@
 /** Runs a site's automations while this node is its coordinator. A single gateway always is. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
 import type { Dispose } from "../../../io/seams.ts";
-import { codeOf } from "../../../model/ports.ts";
 import { type Automation, RUNS_FOLDER } from "../../../model/service/automations.ts";
 import { SmallRecords } from "../../feature-api/small-records.ts";
 import type { AlertParts } from "../alert-parts.ts";
-import type { Gaps } from "../gaps.ts";
+import type { Reserve } from "../reserve.ts";
 import { type Pauses, pausesOf } from "./pauses.ts";
 import { moveRecords, Records } from "./runs/records.ts";
 import { ReservedStore } from "./runs/reserved-store.ts";
@@ -20,13 +18,14 @@ const COPY_EVERY_MS = 60_000;
 
 export class Coordinator {
   automations: readonly Automation[] = [];
-  readonly #parts: AlertParts;
+  /** It has the runs. */
+  readonly store: Store;
+  readonly #parts: AlertParts & { readonly reserve: Reserve };
   readonly #shared: Store | undefined;
+  readonly #own: ReservedStore;
   /** The names of the paused automations. Unlike the runs, they are part of a backup. */
   readonly #pauses: SmallRecords;
   readonly #stopBroker: Dispose;
-  #folder: Promise<FolderStore> | undefined;
-  #reserved: ReservedStore | undefined;
   /** The record of the pauses as this node has last read or written it, and what follows from it. */
   #paused: Pauses = pausesOf(undefined, []);
   #term: Term | undefined;
@@ -45,10 +44,12 @@ export class Coordinator {
   #tickedMs: number;
   #copyDueMs = 0;
 
-  constructor(parts: AlertParts, shared: Store | undefined) {
+  constructor(parts: AlertParts, reserve: Reserve, shared: Store | undefined) {
     const { host } = parts;
-    this.#parts = parts;
+    this.#parts = { ...parts, reserve };
     this.#shared = shared;
+    this.#own = new ReservedStore(host, reserve);
+    this.store = shared ?? this.#own;
     this.#pauses = new SmallRecords("paused-automations", host, shared);
     this.#changedMs = host.clock.monotonicMs();
     this.#tickedMs = this.#changedMs;
@@ -83,15 +84,8 @@ export class Coordinator {
     const { ownership, clock } = this.#parts.host;
     this.#isStart ||= !ownership.isSpokesman;
     this.#isUnused &&= ownership.isSpokesman && this.automations.length === 0;
-    if (
-      this.#isUnused ||
-      this.term ||
-      this.#stopRest ||
-      this.#beginning ||
-      this.#isClosed ||
-      !ownership.isSpokesman
-    )
-      return;
+    const hasBegun = (this.term ?? this.#stopRest ?? this.#beginning) !== undefined;
+    if (hasBegun || this.#isUnused || this.#isClosed || !ownership.isSpokesman) return;
     const begin = (): void => {
       this.#stopRest = undefined;
       if (!this.#parts.sources.time.isSettled || !ownership.isCaughtUp) return this.lead();
@@ -105,16 +99,13 @@ export class Coordinator {
   }
 
   tick(): void {
-    const {
-      host: { clock, monitor, ownership },
-      sources,
-    } = this.#parts;
+    const { clock, monitor, ownership } = this.#parts.host;
     const nowMs = clock.monotonicMs();
     this.lead();
-    if (this.term && this.#generation !== sources.generation) this.#plan(this.#tickedMs);
+    if (this.term && this.#generation !== this.#parts.sources.generation) this.#plan(this.#tickedMs);
     this.#tickedMs = nowMs;
     this.term?.tick();
-    this.#reserved?.tick();
+    this.#own.tick();
     const failure =
       this.term?.records.failure ??
       (ownership.isSpokesman && this.automations.length > 0 ? this.#failure : undefined);
@@ -172,43 +163,21 @@ export class Coordinator {
     this.#plan(this.#parts.host.clock.monotonicMs());
   }
 
-  async store(): Promise<Store> {
-    return this.#shared ?? this.#openReserved();
-  }
-
-  async #openReserved(): Promise<Store> {
-    const folder = await this.#openFolder();
-    this.#reserved ??= new ReservedStore(folder, (this.#parts.host.serviceOf("gaps") as Gaps).reserve);
-    return this.#reserved;
-  }
-
-  async #openFolder(): Promise<Store> {
-    if (this.#isClosed) throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
-    const { disk, clock, random } = this.#parts.host;
-    this.#folder ??= FolderStore.open({ disk, clock, random, folder: RUNS_FOLDER }).catch((error: Error) => {
-      this.#folder = undefined;
-      if (codeOf(error) !== "LOG_CORRUPT") throw error;
-      const message = `The folder ${RUNS_FOLDER} in the data folder is damaged. Put the devices into a safe state, and delete it.`;
-      throw new TardigradeError("LOG_CORRUPT", message, { cause: error });
-    });
-    return this.#folder;
-  }
-
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#stopBroker();
     this.#stopRest?.();
     this.#term?.close();
     await this.#pauses.close();
-    await (await this.#folder?.catch(() => undefined))?.close();
+    await this.#own.close();
   }
 
   async #begin(): Promise<void> {
     const { host } = this.#parts;
     const hasFolder = (await host.disk.list(RUNS_FOLDER)).length > 0;
     const hasStore = this.automations.length > 0 || this.#shared !== undefined || hasFolder;
-    if (hasFolder && this.#shared !== undefined) await moveRecords(() => this.#openReserved(), this.#shared);
-    const records = hasStore ? new Records(await this.store(), host) : undefined;
+    if (hasFolder && this.#shared !== undefined) await moveRecords(this.#own, this.#shared);
+    const records = hasStore ? new Records(this.store, host) : undefined;
     const stored = await records?.load();
     this.#isUnused = !stored?.size && this.automations.length === 0;
     if (this.#isUnused) this.#isStart = false;
@@ -217,10 +186,7 @@ export class Coordinator {
     this.#paused = pausesOf(pauses, this.automations);
     if (this.#paused.text !== (pauses ?? "[]")) this.#storePauses();
     if (this.#isClosed || records.isOver) return;
-    this.#term = new Term(
-      { ...this.#parts, records, audit: host.audit, isBrokerUp: () => this.#isBrokerUp },
-      stored,
-    );
+    this.#term = new Term({ ...this.#parts, records, isBrokerUp: () => this.#isBrokerUp }, stored);
     this.#plan(Math.max(this.#changedMs, host.clock.monotonicMs() - COPY_EVERY_MS), this.#isStart);
     this.#isStart = false;
   }
@@ -231,17 +197,10 @@ export class Coordinator {
   }
 
   #plan(changedMs: number, isStart = false): void {
-    const {
-      host: { clock },
-      sources,
-    } = this.#parts;
+    const { clock } = this.#parts.host;
+    const changedWallMs = Math.floor(clock.wallMs() - (clock.monotonicMs() - changedMs));
     this.#changedMs = changedMs;
-    this.#generation = sources.generation;
-    this.term?.plan({
-      automations: this.automations,
-      paused: this.#paused.names,
-      isStart,
-      changedMs: Math.floor(clock.wallMs() - (clock.monotonicMs() - changedMs)),
-    });
+    this.#generation = this.#parts.sources.generation;
+    this.term?.plan(this.automations, this.#paused.names, changedWallMs, isStart);
   }
 }

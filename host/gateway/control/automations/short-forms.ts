@@ -60,6 +60,11 @@ export function withDevice(step: Step, own: DeviceMatch, variables: readonly Var
   return { ...step, device: DEFAULTS.virtualDevice, set };
 }
 
+/** Returns by how much a trigger or a step of this automation may be late. */
+export function lateMsOf({ lateSeconds = DEFAULTS.lateSeconds }: Pick<Automation, "lateSeconds">): number {
+  return 1000 * lateSeconds;
+}
+
 /** Returns NaN for a duration that is an expression. */
 export function fixedSeconds(given: Seconds = 0): number {
   return typeof given === "number" ? given : secondsOf(given);

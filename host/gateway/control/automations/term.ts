@@ -3,7 +3,6 @@
 import { type Automation, INSTANCES_MAX } from "../../../model/service/automations.ts";
 import type { Applied } from "../../data/state/apply-message.ts";
 import type { AlertParts } from "../alert-parts.ts";
-import type { Gaps } from "../gaps.ts";
 import { withdrawNotices } from "./runs/notices.ts";
 import { type Records, SEEN_KEY, STATE_PREFIX, type StateRecord } from "./runs/records.ts";
 import { RunAlerts } from "./runs/run-alerts.ts";
@@ -15,15 +14,6 @@ import { Triggers } from "./triggers/triggers.ts";
 /** The next coordinator looks for missed triggers since the time that is stored this often. */
 const SEEN_EVERY_MS = 600_000;
 const SEEN_MARGIN_MS = 60_000;
-
-export interface Plan {
-  readonly automations: readonly Automation[];
-  readonly paused: ReadonlySet<string>;
-  /** The last time at which the settings were still the old ones. */
-  readonly changedMs: number;
-  /** It is the first plan after a start or a failover. */
-  readonly isStart: boolean;
-}
 
 export class Term {
   readonly records: Records;
@@ -42,18 +32,13 @@ export class Term {
   #isTidying = false;
 
   constructor(
-    parts: AlertParts & Omit<RunnerParts, "onAlerts" | "runners" | "keepInputs">,
+    parts: AlertParts & Omit<RunnerParts, "onAlerts" | "runners">,
     stored: ReadonlyMap<string, string>,
   ) {
     this.records = parts.records;
     this.#alerts = new RunAlerts(parts);
-    this.#parts = {
-      ...parts,
-      runners: () => this.runners.values(),
-      keepInputs: (runner) => this.#keepInputs(runner),
-      onAlerts: (runner, alerts) => this.#alerts.show(runner, alerts),
-    };
-    this.triggers = new Triggers(parts.sources, () => this.runners.values());
+    this.#parts = { ...parts, runners: this.runners, onAlerts: (...given) => this.#alerts.show(...given) };
+    this.triggers = new Triggers(parts.sources, this.runners);
     const { timeMs = 0 } = JSON.parse(stored.get(SEEN_KEY) ?? "{}");
     this.#edition = parts.sources.time.edition;
     this.#seenMs = Math.max(timeMs - SEEN_MARGIN_MS, parts.host.clock.wallMs() - LOOK_BACK_MS_MAX);
@@ -68,8 +53,17 @@ export class Term {
     }
   }
 
-  plan({ automations, paused, changedMs, isStart }: Plan): void {
-    const arming = { fromMs: Math.min(this.#seenMs ?? changedMs, changedMs), armedMs: changedMs };
+  /**
+   * Gives each automation and device a runner. `changedMs` is the last time at which the settings were still the old
+   * ones, and `isStart` marks the first plan after a start or a failover.
+   */
+  plan(
+    automations: readonly Automation[],
+    paused: ReadonlySet<string>,
+    changedMs: number,
+    isStart: boolean,
+  ): void {
+    const fromMs = Math.min(this.#seenMs ?? changedMs, changedMs);
     this.#seenMs = undefined;
     this.#wanted = new Set();
     this.#names = new Set(automations.map(({ name }) => name));
@@ -89,21 +83,18 @@ export class Term {
         const isSame = JSON.stringify(runner.automation) === JSON.stringify(automation);
         runner.automation = automation;
         if (isStart) runner.isStartDue = triggersOf(automation).some(({ gateway }) => gateway);
-        if (!isSame) this.triggers.arm(runner, arming);
+        if (!isSame) this.triggers.arm(runner, fromMs, changedMs);
       }
     for (const runner of this.runners.values()) {
       const isWanted = this.#wanted.has(runner);
       if (isWanted && !paused.has(runner.name)) continue;
       runner.automation = undefined;
       runner.isStartDue = false;
-      this.triggers.arm(runner, arming);
+      this.triggers.arm(runner, fromMs, changedMs);
       if (runner.slots[0]?.version !== "")
         runner.tell(runner.slots.map(({ memory }) => ({ version: "", memory })));
-      runner.cancel(
-        isWanted
-          ? "The automation was paused."
-          : "The automation was removed, or no longer applies to the device.",
-      );
+      if (isWanted) runner.cancel("The automation was paused.");
+      else runner.cancel("The automation was removed, or no longer applies to the device.");
     }
     this.triggers.tick();
   }
@@ -125,16 +116,6 @@ export class Term {
     this.records.end();
     this.triggers.close();
     for (const runner of this.runners.values()) runner.close();
-  }
-
-  async #keepInputs(runner: Runner): Promise<void> {
-    const { host } = this.#parts.sources;
-    const { log, appender } = host;
-    const sources = this.triggers.formulasOf(runner).flatMap((formula) => formula.sources);
-    const { reserve } = host.serviceOf("gaps") as Gaps;
-    for (const { device } of sources) host.flush(device);
-    if (sources.length > 0 && (appender.lastOwnOffset >= log.syncedEnd || reserve.isInUse))
-      await reserve.keep(() => log.durable(appender.lastOwnOffset)).catch(() => undefined);
   }
 
   /** Stores the records again if their wall times are out of date. */
@@ -165,12 +146,8 @@ export class Term {
       await this.records.write(runner.key, undefined);
       if (!this.#names.has(runner.name)) await this.records.prune(runner.name, 0);
     }
-    if (
-      clock.monotonicMs() >= this.#seenDueMs &&
-      this.#wanted.size > 0 &&
-      !this.triggers.isResting &&
-      !this.records.failure
-    ) {
+    const isWatching = this.#wanted.size > 0 && !this.triggers.isResting && !this.records.failure;
+    if (isWatching && clock.monotonicMs() >= this.#seenDueMs) {
       this.#seenDueMs = clock.monotonicMs() + SEEN_EVERY_MS;
       await this.records.write(SEEN_KEY, { timeMs: clock.wallMs() });
     }

@@ -111,10 +111,9 @@ export async function readRuns(store: Store, name: string): Promise<(readonly [s
 }
 
 /** Moves the records of a gateway that has become the first node of a site, so that its runs go on. */
-export async function moveRecords(openFolder: () => Promise<Store>, shared: Store): Promise<void> {
+export async function moveRecords(folder: Store, shared: Store): Promise<void> {
   // A site that has run automations has newer records than any folder.
   if ((await shared.get(SEEN_KEY)) !== undefined) return;
-  const folder = await openFolder();
   for (const prefix of [STATE_PREFIX, RUNS_PREFIX, SEEN_KEY])
     for await (const [key, text] of entriesOf(folder, below(prefix))) {
       await shared.swap(key, undefined, text);
@@ -164,17 +163,14 @@ export class Records {
 
   /** Resolves when the record is durable, however long that takes. Rejects only with REPLACED. */
   async write(key: string, record: object | undefined): Promise<void> {
-    const [before, text] = [
-      this.#known.get(key),
-      record && JSON.stringify({ ...record, writer: this.#writer }),
-    ];
+    const before = this.#known.get(key);
+    const text = record && JSON.stringify({ ...record, writer: this.#writer });
     if (before === text) return this.mustLead();
-    if (
-      !(await this.#retried(
-        async () => (await this.#store.swap(key, before, text)) || (await this.#store.get(key)) === text,
-      ))
-    )
-      this.end();
+    const store = this.#store;
+    // An attempt that has failed may have been written all the same.
+    const swap = async (): Promise<boolean> =>
+      (await store.swap(key, before, text)) || (await store.get(key)) === text;
+    if (!(await this.#retried(swap))) this.end();
     this.mustLead();
     if (text === undefined) this.#known.delete(key);
     else this.#known.set(key, text);

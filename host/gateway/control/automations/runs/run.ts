@@ -9,22 +9,18 @@
  */
 
 import { codeOf } from "../../../../model/ports.ts";
-import {
-  type ActionResult,
-  DEFAULTS,
-  type RunView,
-  type Step,
-} from "../../../../model/service/automations.ts";
+import type { ActionResult, RunView, Step } from "../../../../model/service/automations.ts";
 import { duration } from "../../../../model/wording/amounts.ts";
 import type { Formula } from "../../expressions/formula.ts";
 import { HeldFor, type Moment } from "../../site-time.ts";
+import { lateMsOf } from "../short-forms.ts";
 import { stepText, unknownText } from "../wording.ts";
 import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
 import { isAboutNotes } from "./note-steps.ts";
 import { isAboutRunners } from "./other-runners.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
 import { ALWAYS_MS, NOTE_CHARS_MAX, type RunParts, StepActions } from "./step-actions.ts";
-import { endsOf, isWait, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
+import { endsOf, isWait, type Steps, startsOf, switchesOff } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
 /**
@@ -62,7 +58,7 @@ function isLeftOut({ verdict = true, isOwed }: StepRecord): boolean {
 
 export class Run {
   readonly record: RunRecord;
-  readonly #parts: RunParts;
+  readonly #runner: RunParts;
   readonly #actions: StepActions;
   /** When the run had the age `#savedAgeMs`. */
   readonly #saved: Moment;
@@ -71,10 +67,10 @@ export class Run {
   readonly #tries = new Map<StepRecord, { readonly firstMs: number; nextMs: number; isStuck: boolean }>();
   #awaited: { readonly formula: Formula; readonly held: HeldFor } | undefined;
 
-  constructor(record: RunRecord, parts: RunParts, saved: Moment) {
+  constructor(record: RunRecord, runner: RunParts, saved: Moment) {
     this.record = record;
-    this.#parts = parts;
-    this.#actions = new StepActions(record, parts, () => this.ageMs);
+    this.#runner = runner;
+    this.#actions = new StepActions(record, runner, () => this.ageMs);
     this.#saved = saved;
     this.#savedAgeMs = record.ageMs;
   }
@@ -103,7 +99,7 @@ export class Run {
     if ((this.record.outcome ?? "done") !== "done") return;
     this.record.outcome = outcome;
     this.record.reason = reason;
-    this.#parts.changed();
+    this.#runner.touch();
   }
 
   /** A cancelled run may leave something on, so a step that is lost from `from` on raises an alert. */
@@ -138,7 +134,7 @@ export class Run {
       const tries = this.#tries.get(one);
       if (this.record.outcome !== undefined && tries?.isStuck) continue;
       if (tries === undefined) break;
-      if (switchesOff(this.#actions.steps, one.step)) isOvertaking = true;
+      if (this.#switchesOff(one)) isOvertaking = true;
       else if (one.step.list === undefined) break;
       else list = one.step.list;
     }
@@ -147,7 +143,7 @@ export class Run {
 
   /** Returns whether a step may run before an earlier "off" is confirmed. */
   #isSafe(step: Step): boolean {
-    const { sources, device } = this.#parts;
+    const { sources, device } = this.#runner;
     return (
       switchesOff(this.#actions.steps, step) ||
       (step.notify ?? step.publish) !== undefined ||
@@ -160,10 +156,9 @@ export class Run {
   /** After an outage of unknown length, the last steps come too early rather than too late. An "off" stays. */
   #endLastWait(): void {
     const { steps, outcome, hasActed } = this.record;
-    const run = this.#actions.steps;
     const [wait, ...rest] = steps.filter((one) => isOpen(one) && !isLeftOut(one));
     const endsOff = (one: StepRecord): boolean =>
-      startsOf(run, steps.indexOf(one)).some((at) => switchesOff(run, run.steps[at] as Step));
+      this.#startsOf(one).some((start) => this.#switchesOff(start));
     if (wait === undefined || !isWait(wait.step) || outcome !== undefined || !hasActed) return;
     if (rest.length === 0 || rest.some((one) => !one.step.always || endsOff(one))) return;
     const note = "The gateway has started without the right time, so it cannot tell how long it was off.";
@@ -176,9 +171,11 @@ export class Run {
   }
 
   async #advance(one: StepRecord, dueForMs: number): Promise<number> {
-    const [{ step, state }, { outcome, hasActed, limits }, tries] = [one, this.record, this.#tries.get(one)];
+    const { step, state } = one;
+    const { outcome, hasActed, limits } = this.record;
+    const tries = this.#tries.get(one);
     const isKept = (step.always === true && hasActed) || (outcome === "done" && this.#switchesBackOff(one));
-    const isLate = dueForMs > 1000 * (limits.lateSeconds ?? DEFAULTS.lateSeconds);
+    const isLate = dueForMs > lateMsOf(limits);
     if (outcome !== undefined && !isKept && state !== "withdrawing") return this.#giveUp(one);
     if (isConditional(step) && one.verdict === undefined) await this.#decide(one);
     if (isLeftOut(one)) return this.#leaveOut(one);
@@ -191,15 +188,9 @@ export class Run {
       if (isLate && !tries && step.always)
         this.#report(one, "is late", `It is ${duration(dueForMs)} late, and runs now.`);
     } else if (isLate) {
-      const lateness =
-        state === "begun"
-          ? "Its node stopped, so it may or may not have run."
-          : `It would have been ${duration(dueForMs)} late.`;
-      this.#stop(
-        "failed",
-        this.#report(one, state === "begun" ? "has failed" : "was skipped", one.note ?? lateness),
-      );
-      return this.#giveUp(one);
+      const unsure = "Its node stopped, so it may or may not have run.";
+      if (state === "begun") return this.#abandon(one, "has failed", one.note ?? unsure);
+      return this.#abandon(one, "was skipped", one.note ?? `It would have been ${duration(dueForMs)} late.`);
     }
     if (isAboutRunners(step)) return this.#advanceAsking(one);
     if (tries !== undefined && this.ageMs < tries.nextMs) return tries.nextMs - this.ageMs;
@@ -219,19 +210,23 @@ export class Run {
   #advanceAsking(one: StepRecord): number {
     const { outcome } = this.record;
     // A run that has stopped itself must not wait for its own end.
-    return this.#actions.askRunners(one) || this.record.outcome !== outcome
-      ? this.#end(one, "done")
-      : RUNNERS_MS;
+    const isDone = this.#actions.askRunners(one) || this.record.outcome !== outcome;
+    return isDone ? this.#end(one, "done") : RUNNERS_MS;
+  }
+
+  #switchesOff({ step }: StepRecord): boolean {
+    return switchesOff(this.#actions.steps, step);
+  }
+
+  /** Returns the earlier steps whose states this one sets back. */
+  #startsOf(end: StepRecord, run: Steps = this.#actions.steps): readonly StepRecord[] {
+    const { steps } = this.record;
+    return startsOf(run, steps.indexOf(end)).map((at) => steps[at] as StepRecord);
   }
 
   /** In "off, wait until it is safe, on", the last step must not follow a timeout. */
   #switchesBackOff(one: StepRecord): boolean {
-    const { steps } = this.record;
-    const run = this.#actions.steps;
-    return (
-      switchesOff(run, one.step) &&
-      startsOf(run, steps.indexOf(one)).some((at) => steps[at]?.state === "done")
-    );
+    return this.#switchesOff(one) && this.#startsOf(one).some(({ state }) => state === "done");
   }
 
   /** Decides the branch of a step, and keeps the ends of the timed decisions in step with that. */
@@ -239,8 +234,6 @@ export class Run {
     const { steps, hasActed, outcome } = this.record;
     const at = steps.indexOf(one);
     const before = this.#actions.steps;
-    const startsFor = (end: StepRecord): readonly StepRecord[] =>
-      startsOf(before, steps.indexOf(end)).map((start) => steps[start] as StepRecord);
     let inputs: RunView["values"] = {};
     const chain = decideBranches(steps, at, (text) => {
       using formula = this.#actions.formulaOf(text, "truth");
@@ -248,10 +241,10 @@ export class Run {
       if (value === undefined) inputs = formula.liveInputs();
       return value;
     });
-    this.#parts.changed();
+    this.#runner.touch();
     const taken = steps.filter(({ verdict }) => verdict === true);
     for (const end of steps.slice(at)) {
-      const starts = startsFor(end).filter((start) => taken.includes(start));
+      const starts = this.#startsOf(end, before).filter((start) => taken.includes(start));
       // This run has other values for the states that the run before it would have set.
       const states = starts.flatMap(({ step }) => Object.keys(step.set ?? {}));
       if (end.step.set && Object.keys(end.step.set).every((state) => states.includes(state)))
@@ -262,16 +255,13 @@ export class Run {
     }
     if (outcome === undefined) await this.#addEnds(before, at);
     for (const end of chain.filter(isLeftOut)) {
-      const starts = startsFor(end).filter(({ state }) => state === "done");
+      const starts = this.#startsOf(end, before).filter(({ state }) => state === "done");
+      const report = ({ message }: Error) =>
+        this.#report(end, "may apply although its condition is false", message);
       if (end.verdict === "unknown" && (starts.length > 0 || (end.step.always && hasActed)))
         end.isOwed = true;
       else if (outcome === undefined)
-        for (const start of starts)
-          await this.#actions
-            .prolong(start, at)
-            .catch((error: Error) =>
-              this.#report(end, "may apply although its condition is false", error.message),
-            );
+        for (const start of starts) await this.#actions.prolong(start, at).catch(report);
     }
     const unknown = chain.find(({ verdict }) => verdict === "unknown");
     if (unknown)
@@ -319,7 +309,7 @@ export class Run {
     const { forSeconds = 0, onTimeout = "fail" } = one.step;
     this.#awaited ??= {
       formula: this.#actions.formulaOf(text, "truth"),
-      held: new HeldFor(this.#parts.sources.time, () => 1000 * forSeconds),
+      held: new HeldFor(this.#runner.sources.time, () => 1000 * forSeconds),
     };
     const { formula, held } = this.#awaited;
     const holdMs = held.leftMs(formula.live() === true);
@@ -333,8 +323,8 @@ export class Run {
   /** The next steps may rely on this one, so they run only if it was to make something safe. */
   #overruled(one: StepRecord, { by, rank }: NonNullable<ActionResult["overruled"]>): number {
     const at = this.record.steps.indexOf(one);
-    const isEnd = statesEndedBy(this.#actions.steps, at).length > 0;
-    const isOff = switchesOff(this.#actions.steps, one.step);
+    const isEnd = this.#startsOf(one).length > 0;
+    const isOff = this.#switchesOff(one);
     const note = `It was overruled by ${rank === "override" ? `an override of ${by}` : by}.`;
     // Whoever has decided later, or has overridden the output, expects the automation to give way.
     const isExpected = rank === "ordinary" || isEnd || (rank === "override" && !isOff);
@@ -348,22 +338,21 @@ export class Run {
   }
 
   #retryLater(one: StepRecord, error: Error): number {
-    const [code, nowMs, note] = [codeOf(error), this.ageMs, error.message.slice(0, NOTE_CHARS_MAX)];
+    const code = codeOf(error);
+    const nowMs = this.ageMs;
+    const note = error.message.slice(0, NOTE_CHARS_MAX);
     // Setting a state again does no harm, and a device's adapter may only not be ready yet.
     const isFinal =
       FINAL.test(code) || (one.step.set === undefined && /^COMMAND_(REJECTED|OUTCOME_UNKNOWN)$/.test(code));
-    if (one.step.onFailure === "continue" && !one.step.always) {
-      if (one.state === "withdrawing" && code === "DEVICE_UNKNOWN") return this.#end(one, "failed");
-      if (one.state !== "withdrawing" && (isFinal || nowMs - (one.dueMs ?? 0) >= CONTINUE_MS)) {
-        this.#report(one, "has failed", note);
-        return one.state === "pending" ? this.#end(one, "failed") : this.#giveUp(one);
-      }
+    const goesOn = one.step.onFailure === "continue" && !one.step.always;
+    if (one.state === "withdrawing" && code === "DEVICE_UNKNOWN")
+      return goesOn ? this.#end(one, "failed") : this.#fail(one, note);
+    if (goesOn && one.state !== "withdrawing" && (isFinal || nowMs - (one.dueMs ?? 0) >= CONTINUE_MS)) {
+      this.#report(one, "has failed", note);
+      return one.state === "pending" ? this.#end(one, "failed") : this.#giveUp(one);
     }
-    if (isFinal || (one.state === "withdrawing" && code === "DEVICE_UNKNOWN")) {
-      if (one.state !== "begun" || one.step.always) return this.#fail(one, note);
-      this.#stop("failed", this.#report(one, "has failed", note));
-      return this.#giveUp(one);
-    }
+    if (isFinal && one.state === "begun" && !one.step.always) return this.#abandon(one, "has failed", note);
+    if (isFinal) return this.#fail(one, note);
     const tries = this.#tries.get(one) ?? { firstMs: nowMs, nextMs: 0, isStuck: false };
     const pauseMs = Math.min(Math.max(RETRY_MS.least, (nowMs - tries.firstMs) / 100), RETRY_MS.most);
     this.#tries.set(one, tries);
@@ -376,14 +365,19 @@ export class Run {
     return pauseMs;
   }
 
+  /** Fails the run, and gives up the step. */
+  #abandon(one: StepRecord, what: string, note: string): number {
+    this.#stop("failed", this.#report(one, what, note));
+    return this.#giveUp(one);
+  }
+
   #giveUp(one: StepRecord): number {
-    const isEnd = statesEndedBy(this.#actions.steps, this.record.steps.indexOf(one)).length > 0;
-    if (isEnd && switchesOff(this.#actions.steps, one.step))
+    if (this.#startsOf(one).length > 0 && this.#switchesOff(one))
       one.note = "What this run has switched on still goes off at its time.";
     if (one.state === "pending") return this.#end(one, "skipped");
     if (one.step.set === undefined) return this.#end(one, "failed");
     one.state = "withdrawing";
-    this.#parts.changed();
+    this.#runner.touch();
     return 0;
   }
 
@@ -406,19 +400,19 @@ export class Run {
 
   /** Raises the alert, and returns its text. */
   #report(one: StepRecord, what: string, note: string): string {
-    const step = `${this.record.steps.indexOf(one) + 1} (${stepText(one.step, this.#parts.device)}) ${what}`;
+    const step = `${this.record.steps.indexOf(one) + 1} (${stepText(one.step, this.#runner.device)}) ${what}`;
     one.note = note;
-    this.#parts.problem(`step ${step}`, note);
+    this.#runner.problem(`step ${step}`, note);
     return `Step ${step}.`;
   }
 
   #end(one: StepRecord, state: StepRecord["state"]): number {
     one.state = state;
-    one.endedMs = this.#parts.sources.host.clock.wallMs();
+    one.endedMs = this.#runner.sources.host.clock.wallMs();
     one.values = undefined;
     one.ticket = undefined;
     this.close();
-    this.#parts.changed();
+    this.#runner.touch();
     return 0;
   }
 }

@@ -3,50 +3,40 @@
  * and the memory that it was started are stored together.
  */
 
-import type { Audit } from "../../../../access/audit.ts";
 import type { Dispose } from "../../../../io/seams.ts";
 import { reportError } from "../../../../model/ports.ts";
 import { type Automation, DEFAULTS, type RunView } from "../../../../model/service/automations.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
+import type { Reserve } from "../../reserve.ts";
 import type { Moment } from "../../site-time.ts";
+import { lateMsOf } from "../short-forms.ts";
 import { triggersOf } from "../triggers/settings.ts";
-import type { Fired, Slot } from "../triggers/trigger.ts";
+import type { Fired, Slot, Trigger, Triggered } from "../triggers/trigger.ts";
 import { unknownText } from "../wording.ts";
-import { addNotice } from "./notices.ts";
 import { Pacing } from "./pacing.ts";
-import {
-  REPLACED,
-  type Records,
-  type RunAlert,
-  type RunRecord,
-  STATE_PREFIX,
-  type StateRecord,
-} from "./records.ts";
+import { REPLACED, type Records, type RunRecord, STATE_PREFIX, type StateRecord } from "./records.ts";
 import { Run, viewOf } from "./run.ts";
+import type { RunParts } from "./step-actions.ts";
 import { setsOnlyVariables, stepsToRun } from "./variable-steps.ts";
 
+/** What all runners of a term share. */
 export interface RunnerParts {
   readonly sources: Sources;
   readonly records: Records;
-  readonly audit: Pick<Audit, "add"> | undefined;
+  readonly reserve: Reserve;
   readonly isBrokerUp: () => boolean;
-  /** Returns the runners of all automations. */
-  readonly runners: () => Iterable<Runner>;
-  /** Resolves when what its triggers have seen is on disk. It never rejects. */
-  readonly keepInputs: (runner: Runner) => Promise<void>;
+  readonly runners: ReadonlyMap<string, Runner>;
   /** Takes the alerts that have just been stored. */
   readonly onAlerts: (runner: Runner, alerts: StateRecord["alerts"]) => void;
 }
 
 interface News {
-  slots: readonly Slot[];
-  /** The position of the only trigger whose slot has changed. */
+  readonly slots: readonly Slot[];
+  /** With this position, only one slot is stored. So no memory says that a trigger has fired before its run starts. */
   readonly at: number | undefined;
-  /** The slots without this news. */
-  former: readonly Slot[];
-  readonly firing?: (Fired & { readonly due: Moment }) | undefined;
+  readonly firing: (Fired & { readonly due: Moment }) | undefined;
 }
 
 /** Triggers beyond these raise an alert, and are not recorded one by one. */
@@ -60,17 +50,19 @@ const MISSED = {
 };
 export const PROBLEM = "problem";
 
-export class Runner {
+export class Runner implements Triggered, RunParts {
+  readonly sources: Sources;
   readonly name: string;
   readonly device: string;
   readonly record: StateRecord;
+  readonly shared: RunnerParts;
   /** It is undefined while the automation is paused, or after it was removed. */
   automation: Automation | undefined;
+  triggers: readonly Trigger[] = [];
   /** The newest memories of its triggers, which may not be stored yet. */
   slots: readonly Slot[];
   /** Its trigger on the gateway's start has yet to fire. */
   isStartDue = false;
-  readonly #parts: RunnerParts;
   readonly #queue: News[] = [];
   #run: Run | undefined;
   readonly #pacing: Pacing;
@@ -83,14 +75,15 @@ export class Runner {
   readonly #saves = { begun: 0, done: 0 };
   #stopAlarm: Dispose | undefined;
 
-  constructor(name: string, device: string, record: StateRecord, parts: RunnerParts) {
+  constructor(name: string, device: string, record: StateRecord, shared: RunnerParts) {
+    this.sources = shared.sources;
     this.name = name;
     this.device = device;
     this.record = record;
-    this.slots = [{ version: record.version, memory: record.memory }, ...(record.more ?? [])];
-    this.#parts = parts;
-    this.#run = record.run && this.#open(record.run, parts.sources.time.recall(record.run.savedMs));
-    this.#pacing = new Pacing(record, parts.sources.time);
+    this.shared = shared;
+    this.slots = slotsIn(record);
+    this.#run = record.run && new Run(record.run, this, this.sources.time.recall(record.run.savedMs));
+    this.#pacing = new Pacing(record, this.sources.time);
   }
 
   get key(): string {
@@ -105,43 +98,34 @@ export class Runner {
     return !this.#isWorking && this.#run === undefined && Object.keys(this.record.alerts).length === 0;
   }
 
-  tell(slots: readonly Slot[], at?: number, firing?: Fired): void {
-    const isFull = this.#queue.length >= QUEUE_MAX;
-    if (isFull && this.#queue.pop()?.firing)
-      this.#problem("a run was skipped", "Its triggers came faster than its runs could be stored.");
-    const isIgnored = firing === undefined || this.#isOutOfService(firing);
-    this.#enqueue({
-      slots,
-      at,
-      former: this.slots,
-      firing: isIgnored ? undefined : { ...firing, due: this.#parts.sources.time.at(firing.dueMs) },
-    });
+  /** Takes the triggers' new memories. With `at`, only that trigger's has changed, and it may have fired. */
+  tell(slots: readonly Slot[], at?: number, fired?: Fired): void {
+    const queue = this.#queue;
+    const isFull = queue.length >= QUEUE_MAX;
+    if (isFull && queue.pop()?.firing)
+      this.problem("a run was skipped", "Its triggers came faster than its runs could be stored.");
+    const counts = fired !== undefined && !this.#isOutOfService(fired);
+    const firing = counts ? { ...fired, due: this.sources.time.at(fired.dueMs) } : undefined;
+    // After an outage the triggers look one after another, but "on" and "off" must run in their true order.
+    const own = queue.findLastIndex((one) => isFull || (one.at ?? at) === at);
+    const isLater = (one: News): boolean =>
+      counts && one.firing !== undefined && one.firing.dueMs > fired.dueMs;
+    const place = queue.findIndex((one, index) => index > own && isLater(one));
+    // News that replaces dropped news must store the dropped slot too.
+    queue.splice(place < 0 ? queue.length : place, 0, { slots, at: isFull ? undefined : at, firing });
     this.slots = slots;
     this.wake();
   }
 
-  /** After an outage the triggers look one after another, but "on" and "off" must run in their true order. */
-  #enqueue(news: News): void {
-    const { at = 0, slots, firing } = news;
-    const queue = this.#queue;
-    const own = queue.findLastIndex((one) => (one.at ?? at) === at);
-    const place = queue.findIndex(
-      (one, index) => index > own && firing && one.firing && one.firing.dueMs > firing.dueMs,
-    );
-    const later = place < 0 ? [] : queue.splice(place);
-    const slot = slots[at] as Slot;
-    // No stored memory may say that a trigger has fired whose run has not started.
-    const former = later[0]?.former;
-    for (const one of later) {
-      one.former = one.former.with(at, slot);
-      one.slots = one.slots.with(at, slot);
-    }
-    queue.push(former ? { ...news, former, slots: former.with(at, slot) } : news, ...later);
-  }
-
-  reportTrigger(cause: string): void {
-    this.#problem("a trigger does not work", cause);
-    this.wake();
+  /** Raises the alert AUTOMATION_FAILED. */
+  problem(what: string, cause: string): void {
+    const { severity = "error" } = this.automation ?? this.#run?.record.limits ?? {};
+    const summary = `In the automation ${this.name}${this.device && ` of ${this.device}`}, ${what}`;
+    const timeMs = this.sources.host.clock.wallMs();
+    const count = (this.record.alerts[PROBLEM]?.count ?? 0) + 1;
+    this.record.alerts[PROBLEM] = { summary, cause, severity, isOver: false, timeMs, count };
+    this.#hasProblem = true;
+    this.touch();
   }
 
   /** If it `isMeant` to leave steps out, they raise no alert. */
@@ -168,9 +152,22 @@ export class Runner {
     Promise.resolve()
       .then(() => this.#work())
       .catch((error: unknown) => {
-        if (error !== REPLACED) reportError(this.#parts.sources.host.monitor, "automations", error);
-        this.#parts.records.end();
+        if (error !== REPLACED) reportError(this.sources.host.monitor, "automations", error);
+        this.shared.records.end();
       });
+  }
+
+  async save(): Promise<void> {
+    const { records, onAlerts } = this.shared;
+    const savedMs = this.sources.host.clock.wallMs();
+    this.#isDirty = false;
+    this.record.run = this.#run && Object.assign(this.#run.record, { ageMs: this.#run.ageMs, savedMs });
+    this.#pacing.writeTimes();
+    const alerts = { ...this.record.alerts };
+    this.#saves.begun += 1;
+    await records.write(this.key, this.record);
+    this.#saves.done = this.#saves.begun;
+    onAlerts(this, alerts);
   }
 
   close(): void {
@@ -180,11 +177,10 @@ export class Runner {
 
   async #work(): Promise<void> {
     for (;;) {
-      this.#parts.records.mustLead();
+      this.shared.records.mustLead();
       this.#isWoken = false;
       const run = this.#run;
-      const limitMs = 1000 * (this.automation?.lateSeconds ?? DEFAULTS.lateSeconds) + CHECKPOINT_MS;
-      this.#pacing.ageQueued(limitMs, run?.isWaiting === true);
+      this.#pacing.ageQueued(lateMsOf(this.automation ?? {}) + CHECKPOINT_MS, run?.isWaiting === true);
       const pauseMs = await run?.advance();
       if (this.#unaudited) this.#audit("automation start", this.#unaudited);
       this.#unaudited = undefined;
@@ -192,39 +188,32 @@ export class Runner {
       if (run !== undefined && pauseMs === undefined) await this.#finish(run);
       else if (run === undefined && this.record.queued?.length) await this.#takeQueued();
       else if (this.#queue.length > 0) await this.#take(this.#queue.shift() as News);
-      else if (this.#isDirty || (run && run.ageMs - run.record.ageMs >= CHECKPOINT_MS)) await this.#save();
+      else if (this.#isDirty || (run && run.ageMs - run.record.ageMs >= CHECKPOINT_MS)) await this.save();
       else if (!this.#isWoken) return this.#sleep(pauseMs);
     }
   }
 
   #sleep(pauseMs: number | undefined): void {
+    const { clock } = this.sources.host;
     this.#isWorking = false;
-    if (pauseMs !== undefined)
-      this.#stopAlarm = this.#parts.sources.host.clock.alarm(
-        Math.min(pauseMs, CHECKPOINT_MS),
-        () => this.wake(),
-        { background: true },
-      );
+    if (pauseMs === undefined) return;
+    this.#stopAlarm = clock.alarm(Math.min(pauseMs, CHECKPOINT_MS), () => this.wake(), { background: true });
   }
 
-  async #save(): Promise<void> {
-    const { records, sources, onAlerts } = this.#parts;
-    this.#isDirty = false;
-    this.record.run =
-      this.#run &&
-      Object.assign(this.#run.record, { ageMs: this.#run.ageMs, savedMs: sources.host.clock.wallMs() });
-    this.#pacing.writeTimes();
-    const alerts = { ...this.record.alerts };
-    this.#saves.begun += 1;
-    await records.write(this.key, this.record);
-    this.#saves.done = this.#saves.begun;
-    onAlerts(this, alerts);
+  /** Waits until what the triggers have seen is on disk. Otherwise a restart could take the value before for news. */
+  async #keepInputs(): Promise<void> {
+    const { log, appender, flush } = this.sources.host;
+    const { reserve } = this.shared;
+    const inputs = this.triggers.flatMap(({ formulas }) => formulas).flatMap(({ sources }) => sources);
+    for (const { device } of inputs) flush(device);
+    if (inputs.length > 0 && (appender.lastOwnOffset >= log.syncedEnd || reserve.isInUse))
+      await reserve.keep(() => log.durable(appender.lastOwnOffset)).catch(() => undefined);
   }
 
-  async #take({ slots: [first, ...more], firing }: News): Promise<void> {
-    // Otherwise a restart could find the value before, and take it for a change.
-    await this.#parts.keepInputs(this);
+  async #take({ slots, at, firing }: News): Promise<void> {
+    await this.#keepInputs();
     const { automation, record, run: before } = this;
+    const [first, ...more] = at === undefined ? slots : slotsIn(record).with(at, slots[at] as Slot);
     Object.assign(record, first);
     record.more = more.length > 0 ? more : undefined;
     this.#isDirty = true;
@@ -236,14 +225,10 @@ export class Runner {
     const [guard, values] = this.#guard(automation, firing);
     if (guard === false) return;
     const fired = { ...given, values: shortened({ ...firing.values, ...values }) };
-    const obstacle = firing.isMissed
-      ? MISSED.late
-      : guard === undefined
-        ? unknownText("onlyIf", values)
-        : undefined;
-    if (obstacle || !before || automation.whileRunning !== "queue")
-      await this.#start(automation, fired, ageMs, obstacle);
-    else if (!this.#pacing.addQueued(fired)) await this.#start(automation, fired, ageMs, MISSED.full);
+    if (firing.isMissed) return this.#start(automation, fired, ageMs, MISSED.late);
+    if (guard === undefined) return this.#start(automation, fired, ageMs, unknownText("onlyIf", values));
+    if (!before || automation.whileRunning !== "queue") return this.#start(automation, fired, ageMs);
+    if (!this.#pacing.addQueued(fired)) return this.#start(automation, fired, ageMs, MISSED.full);
   }
 
   async #takeQueued(): Promise<void> {
@@ -254,14 +239,14 @@ export class Runner {
   }
 
   #isOutOfService({ device }: Fired): boolean {
-    const { row } = this.#parts.sources.host;
+    const { row } = this.sources.host;
     return [this.device, device].some((id) => row(id)?.isOutOfService);
   }
 
   /** Starts a run, or records why it was skipped. */
   async #start(automation: Automation, firing: Fired, ageMs: number, obstacle?: string): Promise<void> {
     const { steps: given, triggers: _, ...limits } = automation;
-    const { host } = this.#parts.sources;
+    const { host, time } = this.sources;
     const { record } = this;
     const before = this.#run;
     const steps = stepsToRun(host, given, this.device);
@@ -281,34 +266,27 @@ export class Runner {
     const reason = obstacle ?? this.#refusal({ ...automation, steps });
     if (reason !== undefined) {
       const what = `a run was skipped${reason.includes("runsPerHour") ? " because of runsPerHour" : ""}`;
-      this.#problem(what, reason);
+      this.problem(what, reason);
       return this.#archive({ ...viewOf(run, this.device), outcome: "skipped", reason, steps: [] });
     }
     // The new run may take another branch, and must still undo what the old one has done.
     for (const [at, one] of run.steps.entries()) if (before?.owes(at)) one.isOwed = true;
     before?.close();
-    this.#run = this.#open(run);
+    this.#run = new Run(run, this, time.at(run.savedMs));
     this.#pacing.started(limits.cooldownSeconds ? run.savedMs - ageMs : undefined);
     this.#hasProblem = false;
     this.#unaudited = viewOf(run, this.device);
-    if (before)
-      await this.#archive({
-        ...viewOf(before.record, this.device),
-        outcome: "cancelled",
-        reason: "A new run took its place.",
-      });
+    if (before === undefined) return;
+    const replaced = viewOf(before.record, this.device);
+    await this.#archive({ ...replaced, outcome: "cancelled", reason: "A new run took its place." });
   }
 
-  #guard(
-    { onlyIf, maxAgeSeconds }: Automation,
-    { isMissed, dueMs, scope }: Fired,
-  ): readonly [unknown, RunView["values"]] {
+  /** Returns the result of `onlyIf`, and its inputs. */
+  #guard({ onlyIf, maxAgeSeconds }: Automation, firing: Fired): readonly [unknown, RunView["values"]] {
     if (onlyIf === undefined) return [true, {}];
-    using formula = new Formula(this.#parts.sources, compile(onlyIf, "truth"), {
-      ...scope,
-      device: this.device,
-      maxAgeSeconds,
-    });
+    const { isMissed, dueMs, scope } = firing;
+    const options = { ...scope, device: this.device, maxAgeSeconds };
+    using formula = new Formula(this.sources, compile(onlyIf, "truth"), options);
     return isMissed ? [formula.at(dueMs), formula.inputsAt(dueMs)] : [formula.live(), formula.liveInputs()];
   }
 
@@ -331,13 +309,14 @@ export class Runner {
     const isFrequent =
       automation.whileRunning === "restart" ||
       starts.some(({ change }) => change) ||
-      automation.steps.some((step) => setsOnlyVariables(this.#parts.sources.host, step, this.device));
+      automation.steps.some((step) => setsOnlyVariables(this.sources.host, step, this.device));
     return isFrequent ? DEFAULTS.frequentRunsPerHour : DEFAULTS.runsPerHour * starts.length;
   }
 
   async #finish(run: Run): Promise<void> {
-    const [view, problem] = [viewOf(run.record, this.device), this.record.alerts[PROBLEM]];
-    await this.#save();
+    const view = viewOf(run.record, this.device);
+    const problem = this.record.alerts[PROBLEM];
+    await this.save();
     await this.#archive(view);
     if (view.outcome === "done" && problem && !this.#hasProblem)
       this.record.alerts[PROBLEM] = { ...problem, isOver: true };
@@ -346,66 +325,26 @@ export class Runner {
   }
 
   async #archive(view: RunView): Promise<void> {
-    await this.#parts.records.archive(view);
-    this.#parts.sources.host.meter.count("tardigrade_automation_runs_total", { outcome: view.outcome });
+    await this.shared.records.archive(view);
+    this.sources.host.meter.count("tardigrade_automation_runs_total", { outcome: view.outcome });
     this.#audit("automation end", view);
   }
 
   #audit(action: string, { number, cause, values, outcome, reason, steps }: RunView): void {
-    this.#parts.audit?.add({
+    const states = steps.map(({ summary, state }) => `${summary}: ${state}`);
+    this.sources.host.audit?.add({
       who: `automation ${this.name}`,
       via: "automation",
       action,
       target: this.device || this.name,
-      args: {
-        number,
-        cause,
-        values,
-        reason,
-        steps: steps.map(({ summary, state }) => `${summary}: ${state}`),
-      },
+      args: { number, cause, values, reason, steps: states },
       outcome: outcome === "running" || outcome === "done" ? "ok" : outcome,
     });
   }
+}
 
-  #open(record: RunRecord, saved = this.#parts.sources.time.at(record.savedMs)): Run {
-    return new Run(
-      record,
-      {
-        ...this.#parts,
-        device: this.device,
-        save: () => this.#save(),
-        changed: () => {
-          this.#isDirty = true;
-        },
-        problem: (what, cause) => this.#problem(what, cause),
-        notify: (step, notice) => {
-          this.#isDirty = true;
-          if (!addNotice(this.record.alerts, step, notice, this.#parts.sources.host.clock.wallMs()))
-            this.#problem("a notice was dropped", "Its notices came faster than they could be stored.");
-        },
-        wake: () => this.wake(),
-      },
-      saved,
-    );
-  }
-
-  #problem(what: string, cause: string): void {
-    const { severity = "error" } = this.automation ?? this.#run?.record.limits ?? {};
-    this.#hasProblem = true;
-    this.#raise(PROBLEM, {
-      summary: `In the automation ${this.name}${this.device && ` of ${this.device}`}, ${what}`,
-      cause,
-      severity,
-      isOver: false,
-    });
-  }
-
-  #raise(key: string, alert: Omit<RunAlert, "timeMs" | "count">): void {
-    const count = (this.record.alerts[key]?.count ?? 0) + 1;
-    this.record.alerts[key] = { ...alert, timeMs: this.#parts.sources.host.clock.wallMs(), count };
-    this.#isDirty = true;
-  }
+function slotsIn({ version, memory, more = [] }: StateRecord): readonly Slot[] {
+  return [{ version, memory }, ...more];
 }
 
 /** A device's text can be long, and a record's size is limited. */

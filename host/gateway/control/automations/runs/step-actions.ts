@@ -9,25 +9,26 @@ import {
   type Action,
   type ActionResult,
   DEFAULTS,
+  type End,
   type Step,
   type StepDecision,
   type Values,
 } from "../../../../model/service/automations.ts";
 import type { CommandTicket } from "../../../../model/service/commands.ts";
+import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
-import { Formula } from "../../expressions/formula.ts";
-import type { Sources } from "../../expressions/sources.ts";
-import { VIRTUAL_APP } from "../../expressions/sources.ts";
+import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
+import { type Sources, VIRTUAL_APP } from "../../expressions/sources.ts";
 import type { ValueType } from "../../expressions/translation.ts";
 import { isLock } from "../../outputs/device-terms.ts";
 import { splitVariables, type VariableStore } from "../../shadows/variable-store.ts";
 import { WEEK_SECONDS } from "../config.ts";
 import { ACT, ATTEMPT_MS, TICKET } from "../operations.ts";
-import { presentSeconds } from "../short-forms.ts";
+import { lateMsOf, presentSeconds } from "../short-forms.ts";
 import { filled, filledPayload, templatesIn } from "../templates.ts";
 import { writerText } from "../wording.ts";
 import { isAboutNotes, writeNotes } from "./note-steps.ts";
-import { type Notice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
+import { addNotice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
 import {
   type IsSettled,
   isAboutRunners,
@@ -39,18 +40,14 @@ import type { RunRecord, StepRecord } from "./records.ts";
 import { endsOf, isWait, LEFT_OUT, type Steps, startsOf, statesEndedBy, switchesOff } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
-export interface RunParts {
+/** What a run needs of its runner (runner.ts). */
+export interface RunParts extends OtherRunner {
   readonly sources: Sources;
-  readonly device: string;
-  readonly isBrokerUp: () => boolean;
-  readonly runners: () => Iterable<OtherRunner>;
+  readonly shared: { readonly isBrokerUp: () => boolean; readonly runners: ReadonlyMap<string, OtherRunner> };
   /** Resolves when the run is stored. Rejects with REPLACED. */
-  readonly save: () => Promise<void>;
-  /** The run is stored before it waits. */
-  readonly changed: () => void;
-  readonly problem: (what: string, cause: string) => void;
-  readonly notify: (step: number, notice: Notice) => void;
-  readonly wake: () => void;
+  save(): Promise<void>;
+  problem(what: string, cause: string): void;
+  wake(): void;
 }
 
 /** A step with `always` is tried for this long. */
@@ -61,39 +58,31 @@ export const NOTE_CHARS_MAX = 200;
 
 export class StepActions {
   readonly #record: RunRecord;
-  readonly #parts: RunParts;
+  readonly #runner: RunParts;
+  readonly #host: GatewayHost;
   readonly #ageMs: () => number;
   /** The wait at whose start the ends of the earlier steps were last stated. */
   #timedAt: StepRecord | undefined;
   readonly #asked = new Map<StepRecord, IsSettled>();
 
-  constructor(record: RunRecord, parts: RunParts, ageMs: () => number) {
+  constructor(record: RunRecord, runner: RunParts, ageMs: () => number) {
     this.#record = record;
-    this.#parts = parts;
+    this.#runner = runner;
+    this.#host = runner.sources.host;
     this.#ageMs = ageMs;
   }
 
   async perform(one: StepRecord): Promise<ActionResult | undefined> {
-    const { set, command, args, publish, notify, always = false, device = this.#parts.device } = one.step;
+    const { set, command, args, publish, notify, always = false, device = this.#runner.device } = one.step;
     if (publish !== undefined) return void (await this.#publish(one, publish));
     if (isAboutNotes(one.step)) return void (await this.#writeNotes(one, device));
-    if (notify !== undefined) {
-      // A notice with a key stands, so a step with `always` must get to withdraw it.
-      this.#record.hasActed ||= one.step.key !== undefined;
-      const notice = noticeOf(one.step, (text) => this.#valueIfKnown(text));
-      return void this.#parts.notify(this.#record.steps.indexOf(one) + 1, notice);
-    }
+    if (notify !== undefined) return void this.#notify(one);
     const isRepeated = one.state !== "pending";
-    const { variables, others } = splitVariables(
-      set && this.#parts.sources.host.row(device),
-      set ?? args ?? {},
-    );
+    const row = this.#host.row(device);
+    const { variables, others } = splitVariables(set && row, set ?? args ?? {});
     if (!isRepeated) {
       if (set && others) {
-        if (
-          device === DEFAULTS.virtualDevice &&
-          (this.#parts.sources.host.row(device)?.app ?? VIRTUAL_APP) === VIRTUAL_APP
-        )
+        if (device === DEFAULTS.virtualDevice && (row?.app ?? VIRTUAL_APP) === VIRTUAL_APP)
           throw new TardigradeError("NOT_FOUND", `The site has no variable ${Object.keys(others)[0]}.`);
         this.#computeWaitsAfter(one);
       }
@@ -104,15 +93,8 @@ export class StepActions {
     if (variables !== undefined && one.state === "begun") await this.#setVariables(one, device, variables);
     if (others === undefined) return undefined;
     const kind = command !== undefined ? "command" : one.state === "withdrawing" ? "withdraw" : "set";
-    const action: Action = {
-      device,
-      kind,
-      command,
-      values: one.values ?? {},
-      ticket: one.ticket,
-      mayWait: always,
-      isRepeated,
-    };
+    const { values = {}, ticket } = one;
+    const action: Action = { device, kind, command, values, ticket, mayWait: always, isRepeated };
     if (kind === "command") return this.#act(action);
     return this.#act({ ...action, decision: this.#decisionOf(one, isRepeated) }).catch((error: unknown) =>
       // A node of version 0.4.0 refuses the field.
@@ -122,38 +104,30 @@ export class StepActions {
 
   /** Takes a step `withdraw` or `stop` at the first call. Returns whether it has had its whole effect. */
   askRunners(one: StepRecord): boolean {
-    const { runners, device, sources } = this.#parts;
     const { withdraw } = one.step;
+    const runners = this.#runner.shared.runners.values();
+    const by = { limits: this.#record.limits, device: this.#runner.device };
     const isSettled =
       this.#asked.get(one) ??
       (withdraw === undefined
-        ? stopRuns(runners(), one.step, { limits: this.#record.limits, device }, () =>
-            sources.host.clock.monotonicMs(),
-          )
-        : withdrawEverywhere(
-            runners(),
-            noticeKeyOf(withdraw, (text) => this.#valueIfKnown(text)),
-          ));
+        ? stopRuns(runners, one.step, by, () => this.#host.clock.monotonicMs())
+        : withdrawEverywhere(runners, noticeKeyOf(withdraw, this.#valueIfKnown)));
     this.#asked.set(one, isSettled);
     return isSettled();
   }
 
   /** Returns the length of a wait, which is computed only once. Throws REQUEST_INVALID. */
   secondsOf(one: StepRecord): number {
-    const { sources, device } = this.#parts;
-    const { scope, limits } = this.#record;
     const given = one.step.waitSeconds ?? one.step.timeoutSeconds;
     if (typeof given === "number") return given;
-    const seconds =
-      one.seconds ??
-      presentSeconds(given, sources, { ...scope, device, maxAgeSeconds: limits.maxAgeSeconds });
-    if (seconds === undefined || seconds > WEEK_SECONDS)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `The duration ${given} is ${seconds ? "longer than a week" : "unknown"}.`,
-      );
-    if (one.seconds === undefined) this.#parts.changed();
+    if (one.seconds !== undefined) return one.seconds;
+    const seconds = presentSeconds(given, this.#runner.sources, this.#options);
+    if (seconds === undefined || seconds > WEEK_SECONDS) {
+      const flaw = seconds ? "longer than a week" : "unknown";
+      throw new TardigradeError("REQUEST_INVALID", `The duration ${given} is ${flaw}.`);
+    }
     one.seconds = seconds;
+    this.#runner.touch();
     return seconds;
   }
 
@@ -169,16 +143,35 @@ export class StepActions {
 
   /** States the ends of a step again, because the branch of the step at `from` has been decided. */
   async prolong(one: StepRecord, from: number): Promise<void> {
-    if (this.#setsOnlyVariables(one)) return;
-    const { device = this.#parts.device, set: values = {} } = one.step;
+    if (setsOnlyVariables(this.#host, one.step, this.#runner.device)) return;
     this.#computeWaitsAfter(one);
-    const ends = endsOf(this.steps, this.#record.steps.indexOf(one), from);
-    await this.#act({ device, kind: "prolong", values, decision: { ...this.#decisionOf(one, true), ends } });
+    await this.#restate("prolong", one, endsOf(this.steps, this.#record.steps.indexOf(one), from));
+  }
+
+  /** The steps since an earlier `set` have taken less than their longest time, so its end comes sooner. */
+  retime(wait: StepRecord, dueForMs: number): void {
+    if (this.#timedAt === wait) return;
+    this.#timedAt = wait;
+    const from = this.#record.steps.indexOf(wait);
+    const sooner = (end: End): End => ({ ...end, inMs: Math.max(Math.round(end.inMs - dueForMs), 0) });
+    for (const [at, one] of this.#record.steps.slice(0, from).entries()) {
+      if (at === from - 1 && one.step.list === undefined) continue;
+      const ends = endsOf(this.steps, at, from).map(sooner);
+      if (ends.length === 0 || setsOnlyVariables(this.#host, one.step, this.#runner.device)) continue;
+      // If this is lost, the run still takes its last step in time, and the device keeps the later end.
+      this.#restate("retime", one, ends).catch(() => undefined);
+    }
+  }
+
+  #restate(kind: "prolong" | "retime", one: StepRecord, ends: readonly End[]): Promise<ActionResult> {
+    const { device = this.#runner.device, set = {} } = one.step;
+    const values = kind === "prolong" ? set : {};
+    return this.#act({ device, kind, values, decision: { ...this.#decisionOf(one, true), ends } });
   }
 
   /** Each attempt computes the values again, and the owner applies a step once, so counters are exact. */
   async #setVariables(one: StepRecord, device: string, templates: Values): Promise<void> {
-    const { host } = this.#parts.sources;
+    const host = this.#host;
     const store = host.serviceOf("shadows") as VariableStore;
     const id = `${this.#record.startedMs.toString(36)}.${crc32(new TextEncoder().encode(this.#idOf(one))).toString(36)}`;
     const isApplied = (): boolean => host.row(device)?.variables?.steps.includes(id) === true;
@@ -187,26 +180,18 @@ export class StepActions {
       const read = Object.entries(host.row(device)?.reported.entries ?? {}).filter(
         ([name]) => templatesIn(templates[name]).length > 0,
       );
-      await this.#act({
-        device,
-        kind: "variables",
-        values: this.#filled(templates),
-        step: { id, expected: Object.fromEntries(read) },
-      });
+      const step = { id, expected: Object.fromEntries(read) };
+      await this.#act({ device, kind: "variables", values: this.#filled(templates), step });
       // The next step reads this node's row.
       await store.until(isApplied);
     });
     one.hasSetVariables = true;
-    this.#parts.changed();
-  }
-
-  #setsOnlyVariables({ step }: StepRecord): boolean {
-    return setsOnlyVariables(this.#parts.sources.host, step, this.#parts.device);
+    this.#runner.touch();
   }
 
   #idOf(one: StepRecord): string {
     const { limits, number, startedMs, steps } = this.#record;
-    return `step ${limits.name}/${this.#parts.device} ${number}.${steps.indexOf(one)} ${startedMs.toString(36)}`;
+    return `step ${limits.name}/${this.#runner.device} ${number}.${steps.indexOf(one)} ${startedMs.toString(36)}`;
   }
 
   async #act(action: Action): Promise<ActionResult> {
@@ -217,61 +202,40 @@ export class StepActions {
     return {
       ...this.#record.limits,
       steps: this.#record.steps.map(decidedStep),
-      device: this.#parts.device,
-      isLock: (device, state) => isLock(this.#parts.sources.host, device, state),
+      device: this.#runner.device,
+      isLock: (device, state) => isLock(this.#host, device, state),
     };
   }
 
   #decisionOf(one: StepRecord, isRepeated: boolean): StepDecision {
     const { limits, steps } = this.#record;
-    const { device, sources } = this.#parts;
+    const { always, list } = one.step;
+    const run = this.steps;
     const at = steps.indexOf(one);
     const dueForMs = this.#ageMs() - (one.dueMs ?? 0);
-    const limitMs = one.step.always ? ALWAYS_MS : 1000 * (limits.lateSeconds ?? DEFAULTS.lateSeconds);
     // A device that goes ahead of another in its list must not reach its end while the run waits for that.
-    const { list } = one.step;
-    const isAhead =
-      list !== undefined &&
-      steps.slice(0, at).some(({ step, endedMs }) => step.list === list && endedMs === undefined);
-    const aheadMs = isAhead ? 1000 * (limits.lateSeconds ?? DEFAULTS.lateSeconds) : 0;
+    const isAwaited = ({ step, endedMs }: StepRecord): boolean => step.list === list && endedMs === undefined;
+    const aheadMs = list !== undefined && steps.slice(0, at).some(isAwaited) ? lateMsOf(limits) : 0;
     return {
       id: this.#idOf(one),
-      by: writerText(limits, device),
-      atMs: Math.max(Math.round(sources.host.clock.wallMs() - dueForMs), 0),
-      leftMs: Math.max(Math.round(limitMs - dueForMs), ATTEMPT_MS),
-      lasts: one.step.always
-        ? "always"
-        : (one.step.always ?? limits.lateSeconds) === undefined
-          ? "if-off"
-          : "never",
-      ends: endsOf(this.steps, at).map((end) => ({ ...end, inMs: end.inMs + aheadMs })),
-      isLast: this.steps.steps.slice(at + 1).every((step) => step.notify !== undefined || step === LEFT_OUT),
-      setsBack: statesEndedBy(this.steps, at),
-      ...(switchesOff(this.steps, one.step) && { answerMs: isRepeated ? 0 : OFF_ANSWER_MS }),
+      by: writerText(limits, run.device),
+      atMs: Math.max(Math.round(this.#host.clock.wallMs() - dueForMs), 0),
+      leftMs: Math.max(Math.round((always ? ALWAYS_MS : lateMsOf(limits)) - dueForMs), ATTEMPT_MS),
+      lasts: always ? "always" : (always ?? limits.lateSeconds) === undefined ? "if-off" : "never",
+      ends: endsOf(run, at).map((end) => ({ ...end, inMs: end.inMs + aheadMs })),
+      isLast: run.steps.slice(at + 1).every((step) => step.notify !== undefined || step === LEFT_OUT),
+      setsBack: statesEndedBy(run, at),
+      ...(switchesOff(run, one.step) && { answerMs: isRepeated ? 0 : OFF_ANSWER_MS }),
     };
   }
 
-  /** The steps since an earlier `set` have taken less than their longest time, so its end comes sooner. */
-  retime(wait: StepRecord, dueForMs: number): void {
-    if (this.#timedAt === wait) return;
-    this.#timedAt = wait;
-    const from = this.#record.steps.indexOf(wait);
-    for (const [at, one] of this.#record.steps.slice(0, from).entries()) {
-      if (at === from - 1 && one.step.list === undefined) continue;
-      const ends = endsOf(this.steps, at, from).map((end) => ({
-        ...end,
-        inMs: Math.max(Math.round(end.inMs - dueForMs), 0),
-      }));
-      if (ends.length === 0 || this.#setsOnlyVariables(one)) continue;
-      const { device = this.#parts.device } = one.step;
-      // If this is lost, the run still takes its last step in time, and the device keeps the later end.
-      this.#act({
-        device,
-        kind: "retime",
-        values: {},
-        decision: { ...this.#decisionOf(one, true), ends },
-      }).catch(() => undefined);
-    }
+  #notify(one: StepRecord): void {
+    // A notice with a key stands, so a step with `always` must get to withdraw it.
+    this.#record.hasActed ||= one.step.key !== undefined;
+    const number = this.#record.steps.indexOf(one) + 1;
+    const notice = noticeOf(one.step, this.#valueIfKnown);
+    if (!addNotice(this.#runner.record.alerts, number, notice, this.#host.clock.wallMs()))
+      this.#runner.problem("a notice was dropped", "Its notices came faster than they could be stored.");
   }
 
   async #publish(one: StepRecord, topic: string): Promise<void> {
@@ -280,16 +244,16 @@ export class StepActions {
         "COMMAND_OUTCOME_UNKNOWN",
         "Its node stopped, so the message may or may not have been published.",
       );
-    if (!this.#parts.isBrokerUp())
+    if (!this.#runner.shared.isBrokerUp())
       throw new TardigradeError("LINK_DOWN", "The MQTT broker cannot be reached.");
-    const payload = filledPayload(one.step.payload ?? "", (text) => this.#valueOf(text));
+    const payload = filledPayload(one.step.payload ?? "", this.#valueOf);
     await this.#begin(one);
-    this.#parts.sources.host.broker.publish(topic, payload, { qos: 1, retain: one.step.retain === true });
+    this.#host.broker.publish(topic, payload, { qos: 1, retain: one.step.retain === true });
   }
 
   /** A note has the time at which its step was due, however long the attempts take. */
   async #writeNotes(one: StepRecord, device: string): Promise<void> {
-    const { host } = this.#parts.sources;
+    const host = this.#host;
     if (!host.time.isSet) throw new TardigradeError("CLOCK_DRIFT", "The gateway's clock is not set.");
     if (one.state === "pending") await this.#begin(one);
     await writeNotes(host.serviceOf("notes") as NoteService, one.step, {
@@ -297,49 +261,47 @@ export class StepActions {
       stepId: this.#idOf(one),
       by: `automation ${this.#record.limits.name}`,
       timeMs: Math.round(host.clock.wallMs() - this.#ageMs() + (one.dueMs ?? 0)),
-      fill: (template, charsMax) => textOf(template, (text) => this.#valueIfKnown(text), charsMax),
+      fill: (template, charsMax) => textOf(template, this.#valueIfKnown, charsMax),
     });
   }
 
   #begin(one: StepRecord): Promise<void> {
     one.state = "begun";
     this.#record.hasActed = true;
-    return this.#parts.save();
+    return this.#runner.save();
   }
 
   #call(operation: typeof ACT | typeof TICKET, input: Readonly<Record<string, unknown>>): unknown {
     const by = `automation ${this.#record.limits.name}`;
-    return this.#parts.sources.host.operations.run({ ...operation, feature: "automations" }, input, { by });
+    return this.#host.operations.run({ ...operation, feature: "automations" }, input, { by });
   }
 
   #filled(templates: Values): Values {
     return Object.fromEntries(
-      Object.entries(templates).map(([name, one]) => [name, filled(one, (text) => this.#valueOf(text))]),
+      Object.entries(templates).map(([name, one]) => [name, filled(one, this.#valueOf)]),
     );
   }
 
-  #valueOf(text: string): Value {
+  readonly #valueOf = (text: string): Value => {
     const value = this.#valueIfKnown(text);
-    if (value === undefined)
-      throw new TardigradeError("NOT_FOUND", `The value of ${text.trim()} is unknown.`);
-    return value;
-  }
+    if (value !== undefined) return value;
+    throw new TardigradeError("NOT_FOUND", `The value of ${text.trim()} is unknown.`);
+  };
 
-  #valueIfKnown(text: string): Value | undefined {
+  readonly #valueIfKnown = (text: string): Value | undefined => {
     using formula = this.formulaOf(text, "any");
     const value = formula.live();
     return typeof value === "number" ? Number(value.toPrecision(12)) : value;
+  };
+
+  get #options(): FormulaOptions {
+    const { scope, limits } = this.#record;
+    return { ...scope, device: this.#runner.device, maxAgeSeconds: limits.maxAgeSeconds };
   }
 
   formulaOf(text: string, type: ValueType): Formula {
-    const { sources, device, wake } = this.#parts;
-    const onNews = (): void => void (formula.stepMs === 1 && wake());
-    const formula: Formula = new Formula(sources, compile(text, type), {
-      ...this.#record.scope,
-      device,
-      maxAgeSeconds: this.#record.limits.maxAgeSeconds,
-      onNews,
-    });
+    const onNews = (): void => void (formula.stepMs === 1 && this.#runner.wake());
+    const formula = new Formula(this.#runner.sources, compile(text, type), { ...this.#options, onNews });
     return formula;
   }
 }

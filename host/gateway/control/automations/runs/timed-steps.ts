@@ -2,11 +2,11 @@
 
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { isOff } from "../../../../model/arbiter/arbiter.ts";
-import { type Automation, DEFAULTS, type End, type Step } from "../../../../model/service/automations.ts";
+import type { Automation, End, Step } from "../../../../model/service/automations.ts";
 import { isSameValue } from "../../../../model/value-words.ts";
 import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { keyOfName } from "../../expressions/translation.ts";
-import { fixedSeconds } from "../short-forms.ts";
+import { fixedSeconds, lateMsOf } from "../short-forms.ts";
 import { isConditional, isSameBranch } from "./branches.ts";
 
 /** A run that is going well takes each of its last steps within this time, and so keeps their order. */
@@ -25,14 +25,9 @@ export function isWait({ waitSeconds, waitUntil }: Step): boolean {
   return waitSeconds !== undefined || waitUntil !== undefined;
 }
 
-export function switchesOff(
-  { device: own, isLock }: Omit<Steps, "steps">,
-  { set, device = own }: Step,
-): boolean {
-  return (
-    set !== undefined &&
-    Object.entries(set).every(([state, value]) => isOff(value) && !isLock?.(device, state))
-  );
+export function switchesOff(run: Omit<Steps, "steps">, { set, device = run.device }: Step): boolean {
+  if (set === undefined) return false;
+  return Object.entries(set).every(([state, value]) => isOff(value) && !run.isLock?.(device, state));
 }
 
 /** Returns the ends of the states that the step `at` sets, counted from the start of the step `from`. */
@@ -40,31 +35,24 @@ export function endsOf(run: Steps, at: number, from: number = at + 1): readonly 
   return Object.keys(run.steps[at]?.set ?? {}).flatMap((state): End | [] => {
     const end = lastStepOf(run, at, state);
     if (end === undefined || end.at < from) return [];
-    return {
-      state,
-      value: end.value,
-      isAlways: run.steps[end.at]?.always === true,
-      inMs: longestMs(run, from, end.at),
-    };
+    return { state, value: end.value, isAlways: end.always === true, inMs: longestMs(run, from, end.at) };
   });
 }
 
 /** Returns the states that the step `at` sets back. */
 export function statesEndedBy(run: Steps, at: number): readonly string[] {
-  return run.steps
-    .slice(0, at)
-    .flatMap(({ set = {} }, earlier) =>
-      Object.keys(set).filter((state) => lastStepOf(run, earlier, state)?.at === at),
-    );
+  return startsOf(run, at).flatMap((start) => statesBetween(run, start, at));
 }
 
 /** Returns the positions of the steps whose states the step `at` sets back. */
 export function startsOf(run: Steps, at: number): readonly number[] {
-  return run.steps
-    .slice(0, at)
-    .flatMap(({ set = {} }, earlier) =>
-      Object.keys(set).some((state) => lastStepOf(run, earlier, state)?.at === at) ? earlier : [],
-    );
+  return [...run.steps.keys()].filter((start) => start < at && statesBetween(run, start, at).length > 0);
+}
+
+function statesBetween(run: Steps, start: number, end: number): readonly string[] {
+  return Object.keys(run.steps[start]?.set ?? {}).filter(
+    (state) => lastStepOf(run, start, state)?.at === end,
+  );
 }
 
 /** Returns whether one of the automations gives a device's state this value for a time. */
@@ -77,33 +65,31 @@ export function isTimedValue(
   return automations.some(({ steps, device = id }) =>
     steps.some((step, at) => {
       const given = (step.device ?? device) === id ? valueIn(step, state) : undefined;
-      return (
-        given !== undefined &&
-        isSameValue(given, value) &&
-        lastStepOf({ steps, device }, at, state) !== undefined
-      );
+      if (given === undefined || !isSameValue(given, value)) return false;
+      return lastStepOf({ steps, device }, at, state) !== undefined;
     }),
   );
 }
 
-function lastStepOf(
-  { steps, device: own, isLock }: Steps,
-  first: number,
-  state: string,
-): { readonly at: number; readonly value: Value } | undefined {
+/** A later step that sets the same state of the same device. */
+interface Later {
+  readonly at: number;
+  readonly value: Value;
+  readonly always: boolean | undefined;
+}
+
+function lastStepOf({ steps, device: own, isLock }: Steps, first: number, state: string): Later | undefined {
   const start = steps[first] as Step;
-  const later = steps.flatMap((step, at) => {
-    const value =
-      at > first && (step.device ?? own) === (start.device ?? own) ? valueIn(step, state) : undefined;
-    return value === undefined || isAlternative(steps.slice(first, at), step)
-      ? []
-      : { at, value, always: step.always };
+  const { device = own } = start;
+  const later = steps.flatMap((step, at): Later | [] => {
+    const value = at > first && (step.device ?? own) === device ? valueIn(step, state) : undefined;
+    if (value === undefined || isAlternative(steps.slice(first, at), step)) return [];
+    return { at, value, always: step.always };
   });
   const end = later.find(({ value, always }) => always ?? isOff(value)) ?? later.at(-1);
   if (end === undefined || end.value === valueIn(start, state) || String(end.value).includes("{{"))
     return undefined;
-  const isImplied =
-    !isLock?.(start.device ?? own, state) && !followsOtherDevice(steps.slice(first, end.at), own);
+  const isImplied = !isLock?.(device, state) && !followsOtherDevice(steps.slice(first, end.at), own);
   return (end.always ?? isImplied) ? end : undefined;
 }
 
@@ -116,11 +102,9 @@ function isAlternative([start = {}, ...between]: readonly Step[], step: Step): b
 /** In "fan on, wait, heater off, wait, fan off", the fan must keep running if the heater does not go off. */
 function followsOtherDevice(between: readonly Step[], own: string): boolean {
   const device = between[0]?.device ?? own;
-  return between
-    .slice(between.findIndex(isWait), between.findLastIndex(isWait))
-    .some(
-      (step) => step.command !== undefined || (step.set !== undefined && (step.device ?? own) !== device),
-    );
+  const isOther = (step: Step): boolean =>
+    step.command !== undefined || (step.set !== undefined && (step.device ?? own) !== device);
+  return between.slice(between.findIndex(isWait), between.findLastIndex(isWait)).some(isOther);
 }
 
 function valueIn({ set = {} }: Step, state: string): Value | undefined {
@@ -129,12 +113,11 @@ function valueIn({ set = {} }: Step, state: string): Value | undefined {
 
 /** A valve must not close by itself while the run is still trying to start the pump. */
 function longestMs(run: Steps, from: number, to: number): number {
-  const { steps, lateSeconds = DEFAULTS.lateSeconds } = run;
-  return steps.slice(from, to).reduce((sumMs, step, at, all) => {
+  return run.steps.slice(from, to).reduce((sumMs, step, at, all) => {
     if (isWait(step)) return sumMs + 1000 * fixedSeconds(step.waitSeconds ?? step.timeoutSeconds);
     if (step.notify !== undefined || step === LEFT_OUT) return sumMs;
     const isLast =
       (step.always || switchesOff(run, step) || step.publish !== undefined) && !all.slice(at).some(isWait);
-    return sumMs + (isLast ? STEP_MS : 1000 * lateSeconds);
+    return sumMs + (isLast ? STEP_MS : lateMsOf(run));
   }, STEP_MS);
 }

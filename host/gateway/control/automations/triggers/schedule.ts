@@ -6,41 +6,35 @@ import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import { SETTLE_MS } from "../../site-time.ts";
 import { msOfValue, timesAfter } from "./schedule-times.ts";
-import { readTime } from "./settings.ts";
-import { type Trigger, type TriggerParts, withId } from "./trigger.ts";
+import { expressionsOfTimes } from "./settings.ts";
+import { Trigger, withId } from "./trigger.ts";
 
 /** A trigger looks back this far for the times that it has missed. */
 const SPAN_MS = 8 * 86_400_000;
 
-export class ScheduleTrigger implements Trigger {
-  readonly formulas: readonly Formula[];
-  readonly #parts: TriggerParts;
-  readonly #expressions: readonly string[];
+export class ScheduleTrigger extends Trigger {
+  readonly #expressions = expressionsOfTimes(this.settings);
+  readonly formulas: readonly Formula[] = this.#expressions.map(
+    (text) => new Formula(this.sources, compile(text, "any"), { ...this.options, onlyNews: false }),
+  );
   readonly #values = new Map<string, Value | undefined>();
   #plan: { readonly edition: number; readonly times: Generator<number, never>; nextMs: number } | undefined;
 
-  constructor(parts: TriggerParts) {
-    const { sources, settings, options } = parts;
-    this.#parts = parts;
-    this.#expressions = settings.at?.flatMap((text) => readTime(text).expression ?? []) ?? [];
-    this.formulas = this.#expressions.map(
-      (text) => new Formula(sources, compile(text, "any"), { ...options, onlyNews: false }),
-    );
+  constructor(...given: ConstructorParameters<typeof Trigger>) {
+    super(...given);
     this.#readValues();
   }
 
-  look(): number {
-    const { sources, settings, memory, lateMs } = this.#parts;
-    const { time, host } = sources;
+  protected fireIfDue(): number {
+    const { settings, memory, lateMs } = this;
+    const { time } = this.sources;
+    const { clock, timeZone, location } = this.sources.host;
     if (!time.hasDate) return SETTLE_MS;
-    const nowMs = host.clock.wallMs();
+    const nowMs = clock.wallMs();
     if (this.#plan?.edition !== time.edition) {
       const isUsable = isSetTime(memory.markMs) && memory.markMs <= nowMs;
       const afterMs = isUsable ? Math.max(memory.markMs, nowMs - SPAN_MS) : nowMs - 2 * SETTLE_MS;
-      const times = timesAfter(settings, host.timeZone, afterMs, {
-        location: host.location,
-        values: this.#values,
-      });
+      const times = timesAfter(settings, timeZone, afterMs, { location, values: this.#values });
       this.#plan = { edition: time.edition, times, nextMs: times.next().value };
     }
     const plan = this.#plan;
@@ -51,11 +45,11 @@ export class ScheduleTrigger implements Trigger {
     for (const dueMs of due.slice(-2)) {
       const isMissed = dueMs !== due.at(-1) || nowMs - dueMs > lateMs;
       const ids = isMissed ? {} : withId(memory, String(dueMs));
-      this.#parts.remember({ ...ids, markMs: dueMs }, { dueMs, isMissed, values: {} });
+      this.remember({ ...ids, markMs: dueMs }, { dueMs, isMissed, values: {} });
     }
     if (!this.#readValues()) return plan.nextMs - nowMs;
     // A time that is moved into the past has not been missed.
-    this.#parts.remember({ markMs: nowMs });
+    this.remember({ markMs: nowMs });
     this.#plan = undefined;
     return 0;
   }
@@ -69,7 +63,7 @@ export class ScheduleTrigger implements Trigger {
       hasChanged = true;
       this.#values.set(text, value);
       if (value !== undefined && Number.isNaN(msOfValue(value)))
-        this.#parts.problem(`The value of ${text} is not a time of day such as 06:30.`);
+        this.problem(`The value of ${text} is not a time of day such as 06:30.`);
     }
     return hasChanged;
   }

@@ -24,6 +24,10 @@ export function triggersOf<One = Start>(
   return settings.triggers ?? [settings];
 }
 
+export function isSchedule({ at, everyMinutes }: Start): boolean {
+  return (at ?? everyMinutes) !== undefined;
+}
+
 /** Returns the names that can follow `trigger.` in this automation. */
 export function triggerNamesOf(settings: WrittenTriggers): readonly string[] {
   const names = triggersOf(settings).flatMap(({ change, goes, event }) =>
@@ -49,6 +53,11 @@ export function readTime(given: string): DayTime {
   const offsetMs = sign === undefined ? 0 : Math.round(secondsOf(length) * (sign === "-" ? -1000 : 1000));
   const sun = (["sunrise", "sunset"] as const).find((one) => one === first.toLowerCase().replace("()", ""));
   return sun ? { sun, offsetMs } : { expression: first, offsetMs };
+}
+
+/** Returns the expressions in `at`, such as `site.wake`. */
+export function expressionsOfTimes({ at = [] }: Start): readonly string[] {
+  return at.flatMap((text) => readTime(text).expression ?? []);
 }
 
 /** Returns the time since midnight of a string such as `06:30`, or NaN. */

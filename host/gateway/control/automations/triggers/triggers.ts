@@ -1,12 +1,15 @@
 /** The armed triggers of a site. */
 
 import type { Dispose } from "../../../../io/seams.ts";
+import type { Start } from "../../../../model/service/automations.ts";
 import type { Applied } from "../../../data/state/apply-message.ts";
-import type { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
 import type { Moment } from "../../site-time.ts";
-import { ArmedTrigger, type Arming, slotsFor } from "./armed-trigger.ts";
-import { LOOK_BACK_MS_MAX, type Triggered } from "./trigger.ts";
+import { EventTrigger, StartTrigger } from "./event.ts";
+import { ScheduleTrigger } from "./schedule.ts";
+import { isSchedule, triggersOf } from "./settings.ts";
+import { LOOK_BACK_MS_MAX, slotsFor, type Trigger, type Triggered } from "./trigger.ts";
+import { ChangeTrigger, ConditionTrigger } from "./values.ts";
 
 /** Triggers rest for this long after a start or an outage of the broker, which delivers old messages then. */
 export const REST_MS = 5000;
@@ -15,15 +18,14 @@ const MARGIN_MS = 1000;
 
 export class Triggers {
   readonly #sources: Sources;
-  readonly #runners: () => Iterable<Triggered>;
-  readonly #armed = new Map<Triggered, readonly ArmedTrigger[]>();
+  readonly #runners: ReadonlyMap<string, Triggered>;
   /** The triggers that watch the events or the presence of each device. */
-  readonly #ofDevices = new Map<string, Set<ArmedTrigger>>();
+  readonly #ofDevices = new Map<string, Set<Trigger>>();
   /** With this edition of the time, some triggers could not find the data that nobody had looked at. */
   #blindEdition: number | undefined;
   #rest: { readonly since: Moment; readonly stop: Dispose } | undefined;
 
-  constructor(sources: Sources, runners: () => Iterable<Triggered>) {
+  constructor(sources: Sources, runners: ReadonlyMap<string, Triggered>) {
     this.#sources = sources;
     this.#runners = runners;
   }
@@ -32,24 +34,24 @@ export class Triggers {
     return this.#rest !== undefined;
   }
 
-  formulasOf(runner: Triggered): readonly Formula[] {
-    return this.#armed.get(runner)?.flatMap(({ formulas }) => formulas) ?? [];
-  }
-
-  /** Gives a runner the triggers of its present settings, or none. They first look at the next tick(). */
-  arm(runner: Triggered, { fromMs, armedMs }: Arming): void {
+  /**
+   * Gives a runner the triggers of its present settings, or none. They first look at the next tick(). Nobody has
+   * looked at the data since `fromMs`, and a trigger that is new, was edited or was paused counts from `armedMs`.
+   */
+  arm(runner: Triggered, fromMs: number, armedMs: number): void {
     const { automation } = runner;
     const { time } = this.#sources;
     this.#disarm(runner);
     if (automation === undefined) return;
     const before = runner.slots;
-    const slots = slotsFor(automation, before, time.at(armedMs), time);
+    const slots = slotsFor(automation, before, armedMs, time);
     if (slots.length !== before.length || slots.some((one, at) => one !== before[at])) runner.tell(slots);
-    const all = slots.map((_slot, at) => new ArmedTrigger(runner, automation, at, fromMs, this.#sources));
-    this.#armed.set(runner, all);
+    runner.triggers = triggersOf(automation).map(
+      (start, at) => new (kindOf(start))(runner, automation, at, fromMs),
+    );
     if (!time.hasDate) this.#blindEdition = -1;
-    else if (all.some(({ isOutageUnknown }) => isOutageUnknown)) this.#blindEdition ??= time.edition;
-    for (const armed of all) {
+    else if (runner.triggers.some((one) => one.isOutageUnknown)) this.#blindEdition ??= time.edition;
+    for (const armed of runner.triggers) {
       const { device } = armed.options;
       armed.isResting = this.isResting;
       if (armed.settings.event ?? armed.settings.goes)
@@ -64,12 +66,14 @@ export class Triggers {
 
   applied(applied: readonly Applied[]): void {
     for (const one of this.#ofDevices.size > 0 ? applied : [])
-      if (one.type === "event") for (const armed of this.#ofDevices.get(one.row.id) ?? []) armed.event(one);
+      if (one.type === "event")
+        for (const armed of this.#ofDevices.get(one.row.id) ?? [])
+          if (armed instanceof EventTrigger) armed.stored(one);
   }
 
   tick(): void {
     const { watchers, time, host } = this.#sources;
-    watchers.lookInSlices([...this.#armed.values()].flat());
+    watchers.lookInSlices([...this.#runners.values()].flatMap(({ triggers }) => triggers));
     if ((this.#blindEdition ?? time.edition) !== time.edition && time.hasDate && !this.isResting)
       this.#armAgain(host.clock.wallMs() - LOOK_BACK_MS_MAX);
   }
@@ -81,26 +85,33 @@ export class Triggers {
     const resume = (): void => this.#armAgain(Math.floor(since.wallMs()));
     this.#rest?.stop();
     this.#rest = { since, stop: host.clock.alarm(REST_MS, resume, { background: true }) };
-    for (const armed of [...this.#armed.values()].flat()) armed.isResting = true;
+    for (const { triggers } of this.#runners.values()) for (const armed of triggers) armed.isResting = true;
   }
 
   close(): void {
     this.#rest?.stop();
-    for (const runner of this.#armed.keys()) this.#disarm(runner);
+    for (const runner of this.#runners.values()) this.#disarm(runner);
   }
 
   #armAgain(fromMs: number): void {
     this.#rest = undefined;
     this.#blindEdition = undefined;
-    for (const runner of this.#runners()) this.arm(runner, { fromMs, armedMs: fromMs });
+    for (const runner of this.#runners.values()) this.arm(runner, fromMs, fromMs);
     this.tick();
   }
 
   #disarm(runner: Triggered): void {
-    for (const armed of this.#armed.get(runner) ?? []) {
+    for (const armed of runner.triggers) {
       this.#sources.watchers.close(armed);
       this.#ofDevices.get(armed.options.device)?.delete(armed);
     }
-    this.#armed.delete(runner);
+    runner.triggers = [];
   }
+}
+
+function kindOf(start: Start): new (...given: ConstructorParameters<typeof Trigger>) => Trigger {
+  if (start.gateway !== undefined) return StartTrigger;
+  if (isSchedule(start)) return ScheduleTrigger;
+  if (start.when !== undefined) return ConditionTrigger;
+  return start.event === undefined ? ChangeTrigger : EventTrigger;
 }

@@ -13,14 +13,7 @@ import { HeldFor } from "../../site-time.ts";
 import { DAY_SECONDS } from "../config.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { isWantedChange, type Spell, spellsOf } from "./spells.ts";
-import {
-  type Firing,
-  LOOK_BACK_MS_MAX,
-  type Memory,
-  oldestSince,
-  type Trigger,
-  type TriggerParts,
-} from "./trigger.ts";
+import { type Firing, LOOK_BACK_MS_MAX, type Memory, oldestSince, Trigger } from "./trigger.ts";
 
 /** For this long, a node that has just taken over may lack the data that the memory comes from. */
 const DOUBT_MS = 30_000;
@@ -29,25 +22,18 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** A review gives the new memory, and one firing that stands for all that were missed. */
 type Review = readonly [Memory, Firing | undefined];
 
-abstract class ValueTrigger implements Trigger {
-  readonly formulas: readonly Formula[];
-  protected readonly parts: TriggerParts;
+abstract class ValueTrigger extends Trigger {
+  readonly formulas: readonly Formula[] = this.#open();
+  readonly #rows = this.formulas.flatMap(({ sources }) => sources.map(({ series }) => series?.row));
   /** The history from the wall time `fromMs` on is reviewed at the site time `atMs`. */
-  #unseen: { readonly fromMs: number; readonly atMs: number };
+  #unseen = {
+    fromMs: wasPaused(this.memory) ? 0 : oldestSince(this.fromMs, this.#rows),
+    atMs: this.sources.time.nowMs(),
+  };
   #last: Value | undefined;
-  /** It is a site time. */
-  #doubtMs: number;
-
-  constructor(parts: TriggerParts) {
-    const { sources, options, settings, memory, fromMs } = parts;
-    const { when, change = when } = settings;
-    const atMs = sources.time.nowMs();
-    this.parts = parts;
-    this.formulas = change ? [new Formula(sources, compile(change, when ? "truth" : "any"), options)] : [];
-    const rows = this.formulas[0]?.sources.map(({ series }) => series?.row) ?? [];
-    this.#unseen = { fromMs: wasPaused(memory) ? 0 : oldestSince(fromMs, rows), atMs };
-    this.#doubtMs = memory.markMs > memory.armedMs && rows.length > 0 ? atMs + DOUBT_MS : 0;
-  }
+  /** Until this site time, a value that is older than the memory is no news. */
+  #doubtMs =
+    this.memory.markMs > this.memory.armedMs && this.#rows.length > 0 ? this.#unseen.atMs + DOUBT_MS : 0;
 
   /** Returns whether the memory knows nothing of this value yet. */
   protected abstract isNews(value: Value): boolean;
@@ -58,9 +44,9 @@ abstract class ValueTrigger implements Trigger {
   /** Takes the spells that the table may have missed. The first began at an unknown time. */
   protected abstract review(spells: readonly Spell[], present: Value | undefined, nowMs: number): Review;
 
-  look(): number {
-    const { host, time } = this.parts.sources;
-    const { device } = this.parts.options;
+  protected fireIfDue(): number {
+    const { host, time } = this.sources;
+    const { device } = this.options;
     const [formula] = this.formulas;
     const nowMs = host.clock.wallMs();
     if (formula === undefined) {
@@ -79,7 +65,7 @@ abstract class ValueTrigger implements Trigger {
     this.#last = value;
     if (time.nowMs() >= this.#unseen.atMs) this.#review(formula, value, nowMs);
     if (time.nowMs() < this.#doubtMs && value !== undefined) {
-      const isBehind = this.isNews(value) && formula.newestMs(nowMs) < this.parts.memory.markMs;
+      const isBehind = this.isNews(value) && formula.newestMs(nowMs) < this.memory.markMs;
       if (isBehind) return this.#doubtMs - time.nowMs();
       this.#doubtMs = 0;
     }
@@ -88,8 +74,23 @@ abstract class ValueTrigger implements Trigger {
     return Math.min(this.judge(value, nowMs), this.#unseen.atMs - time.nowMs(), turnMs - nowMs);
   }
 
+  /** Returns the present length of `forSeconds`. An unknown one counts as a day, and raises an alert. */
+  protected forMs(): number {
+    const { forSeconds } = this.settings;
+    const seconds = presentSeconds(forSeconds, this.sources, { ...this.options, onlyNews: false }) ?? NEVER;
+    if (seconds > DAY_SECONDS)
+      this.problem(`The duration ${forSeconds} is unknown or too long, so it counts as a day.`);
+    return 1000 * Math.min(seconds, DAY_SECONDS);
+  }
+
+  /** A trigger `goes` has no formula. */
+  #open(): readonly Formula[] {
+    const { when, change = when } = this.settings;
+    return change ? [new Formula(this.sources, compile(change, when ? "truth" : "any"), this.options)] : [];
+  }
+
   #review(formula: Formula, present: Value | undefined, nowMs: number): void {
-    const { sources, settings, options, memory } = this.parts;
+    const { sources, settings, options, memory } = this;
     const forMs = 1000 * Math.min(presentSeconds(settings.forSeconds, sources, options) ?? 0, DAY_SECONDS);
     const fromMs = Math.min(Math.max(this.#unseen.fromMs, memory.markMs, nowMs - LOOK_BACK_MS_MAX), nowMs);
     const { samples, isCut } = finish(formula.samples(Math.floor(fromMs) - forMs - 1, formula.presentMs()));
@@ -100,50 +101,50 @@ abstract class ValueTrigger implements Trigger {
     const leftMs = value === present ? 0 : sinceMs + forMs - nowMs;
     this.#unseen =
       leftMs > 0 ? { fromMs: sinceMs, atMs: sources.time.nowMs() + leftMs } : { fromMs: NEVER, atMs: NEVER };
-    if (next !== memory) this.parts.remember(next, missed);
+    if (next !== memory) this.remember(next, missed);
     // A pause that is too long to look through has ended the condition. A deaf automation is the greater danger.
     const latch = isCut || fromMs > memory.markMs ? undefined : next.latch;
-    if (wasPaused(next)) this.parts.remember({ latch, markMs: next.armedMs });
+    if (wasPaused(next)) this.remember({ latch, markMs: next.armedMs });
   }
 }
 
 /** Fires once when an expression has been true for long enough, and again only after it has been false. */
 export class ConditionTrigger extends ValueTrigger {
   readonly #formula = this.formulas[0] as Formula;
-  readonly #held = new HeldFor(this.parts.sources.time, () => this.parts.forMs());
+  readonly #held = new HeldFor(this.sources.time, () => this.forMs());
   /** Each new sample that leaves the condition true shows that it still is. */
-  #sampled = this.parts.sources.time.recall(this.#formula.newestMs(this.parts.sources.host.clock.wallMs()));
+  #sampled = this.sources.time.recall(this.#formula.newestMs(this.sources.host.clock.wallMs()));
 
   protected isNews(value: Value): boolean {
-    return value === (this.parts.memory.latch === undefined);
+    return value === (this.memory.latch === undefined);
   }
 
   protected judge(value: Value | undefined, nowMs: number): number {
-    const { memory, lateMs, sources } = this.parts;
+    const { memory, lateMs, sources } = this;
     const newestMs = this.#formula.newestMs(nowMs);
     const markMs = Math.max(nowMs, newestMs);
     const leftMs = this.#held.leftMs(value === true);
     if (this.#formula.takeChanged() <= newestMs) this.#sampled = sources.time.at(Math.min(newestMs, nowMs));
-    if (value === false && memory.latch) this.parts.remember({ latch: undefined, markMs });
+    if (value === false && memory.latch) this.remember({ latch: undefined, markMs });
     if (leftMs > 0) return leftMs;
     const dueMs = Math.max(nowMs + leftMs, this.#sampled.wallMs());
     const isEarlier = dueMs < memory.armedMs;
     const isMissed = isEarlier || nowMs - dueMs > lateMs;
-    if ((isEarlier && !this.parts.isOutageUnknown) || memory.latch === "fired" || (isMissed && memory.latch))
+    if ((isEarlier && !this.isOutageUnknown) || memory.latch === "fired" || (isMissed && memory.latch))
       return NEVER;
     const firing = { dueMs, isMissed, values: this.#formula.liveInputs() };
-    this.parts.remember({ latch: isMissed ? "missed" : "fired", markMs }, firing);
+    this.remember({ latch: isMissed ? "missed" : "fired", markMs }, firing);
     return NEVER;
   }
 
   protected review(spells: readonly Spell[], present: Value | undefined, nowMs: number): Review {
-    const known = this.parts.memory;
+    const known = this.memory;
     let [memory, missed]: Review = [known, undefined];
     for (const [at, { value, sinceMs, untilMs }] of spells.entries()) {
       if (value === false && memory.latch && sinceMs >= memory.markMs)
         memory = { ...memory, latch: undefined, markMs: sinceMs };
       const isPresent = value === true && present === true && untilMs === NEVER;
-      const dueMs = value === true && at > 0 ? sinceMs + this.parts.forMs() : -NEVER;
+      const dueMs = value === true && at > 0 ? sinceMs + this.forMs() : -NEVER;
       if (isPresent) this.#held.assume(dueMs < memory.armedMs ? NEVER : nowMs - sinceMs);
       // If only the history says that the condition has ended since its last run, that is too little for another.
       if (memory.latch || (isPresent && known.latch !== "fired")) continue;
@@ -158,23 +159,23 @@ export class ConditionTrigger extends ValueTrigger {
 /** Fires when a value has changed, or when a device has gone offline or online. */
 export class ChangeTrigger extends ValueTrigger {
   protected isNews(value: Value): boolean {
-    return value !== this.parts.memory.value;
+    return value !== this.memory.value;
   }
 
   protected judge(value: Value | undefined, nowMs: number): number {
-    const memory = this.#withValue(this.parts.memory, value, nowMs);
+    const memory = this.#withValue(this.memory, value, nowMs);
     const firing = firingOf(memory);
     if (firing !== undefined && firing.dueMs <= nowMs) {
-      const isMissed = value === undefined || nowMs - firing.dueMs > this.parts.lateMs;
-      this.parts.remember({ ...memory, pending: undefined }, { ...firing, isMissed });
+      const isMissed = value === undefined || nowMs - firing.dueMs > this.lateMs;
+      this.remember({ ...memory, pending: undefined }, { ...firing, isMissed });
       return NEVER;
     }
-    if (memory !== this.parts.memory) this.parts.remember(memory);
+    if (memory !== this.memory) this.remember(memory);
     return (firing?.dueMs ?? NEVER) - nowMs;
   }
 
   protected review(spells: readonly Spell[], present: Value | undefined, nowMs: number): Review {
-    const known = this.parts.memory;
+    const known = this.memory;
     let [memory, missed]: Review = [known, undefined];
     for (const { value, sinceMs, untilMs } of spells) {
       if (untilMs <= known.markMs) continue;
@@ -194,9 +195,9 @@ export class ChangeTrigger extends ValueTrigger {
   #withValue(memory: Memory, value: Value | undefined, markMs: number): Memory {
     const from = memory.value;
     if (value === undefined || value === from) return memory;
-    const isWanted = isWantedChange(this.parts.settings, [from, value], this.formulas[0]?.words(0) ?? {});
+    const isWanted = isWantedChange(this.settings, [from, value], this.formulas[0]?.words(0) ?? {});
     const seconds = Math.max(Math.round((markMs - memory.markMs) / 1000), 0);
-    const pending = isWanted ? { from: from as Value, forMs: this.parts.forMs(), seconds } : undefined;
+    const pending = isWanted ? { from: from as Value, forMs: this.forMs(), seconds } : undefined;
     return { ...memory, value, markMs, pending };
   }
 }

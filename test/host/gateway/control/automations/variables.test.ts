@@ -2,6 +2,7 @@
 /** Variables on a simulated gateway or site. */
 import { expect, test } from "vitest";
 import type { AlertParts } from "../../../../../host/gateway/control/alert-parts.ts";
+import type { Slot, Triggered } from "../../../../../host/gateway/control/automations/triggers/trigger.ts";
 import { ChangeTrigger } from "../../../../../host/gateway/control/automations/triggers/values.ts";
 import { found } from "../../../../../host/simulation/tools/site/membership.ts";
 import type { SimulatedNode } from "../../../../../host/simulation/tools/site/node.ts";
@@ -68,22 +69,23 @@ test("a node that lacks the last change does not take the older value for a chan
   const parts = site.node.host?.serviceOf("alerts") as AlertParts;
   const { sources } = parts;
   const fired: unknown[] = [];
-  const triggerParts = {
+  const automation = { name: "a", change: "count", steps: [] };
+  const runner: Triggered & { slots: readonly Slot[] } = {
     sources,
-    settings: { change: "count" },
-    options: { device: "computed" },
-    idPrefix: "",
-    lateMs: 60_000,
-    fromMs: 0,
-    memory: { armedMs: 0, markMs: sources.host.clock.wallMs(), value: 1 },
-    forMs: () => 0,
+    device: "computed",
+    automation,
+    slots: [{ version: "1", memory: { armedMs: 0, markMs: sources.host.clock.wallMs(), value: 1 } }],
+    triggers: [],
+    isStartDue: false,
     problem: () => undefined,
-    remember: (change: object, firing?: { details?: object }) => {
-      triggerParts.memory = { ...triggerParts.memory, ...change };
+    tell: (slots, _at, firing) => {
+      runner.slots = slots;
       if (firing) fired.push(firing.details);
     },
   };
-  const trigger = new ChangeTrigger(triggerParts);
+  // The trigger looks only when this test says so.
+  sources.watchers.wake = () => undefined;
+  const trigger = new ChangeTrigger(runner, automation, 0, 0);
   for (const count of [1, 2]) {
     trigger.look();
     await site.settle(site.request("shadow/set", { device: "computed", desired: { count } }));
