@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 import { TOOLCHAIN_DIGEST } from "../boards/toolchain/own-digest.ts";
 import { embedCore } from "./embed-core.ts";
@@ -60,6 +60,10 @@ export async function bundle(
     plugins: [embedCore(), fixedDigest],
     ...overrides,
   });
+  // For each import between chunks, Node.js parses the exports of the nearest package.json. With ours, that
+  // was a fifth of a gateway's start.
+  const chunks = resolve(ROOT, folder, "chunks");
+  if (existsSync(chunks)) writeFileSync(join(chunks, "package.json"), '{ "type": "module" }\n');
   return metafile;
 }
 
@@ -79,7 +83,7 @@ export async function buildPrograms(folder: string): Promise<void> {
   if (!existsSync(page)) symlinkSync("../ui", page, "junction");
   writeFileSync(stamp, hash);
   // Programs of a test run that began before load their chunks, whose names have their hash, as they go.
-  for (const path of globSync(join(folder, "chunks/*")))
+  for (const path of globSync(join(folder, "chunks/*.{js,map}")))
     if (
       !(relative(ROOT, path).replaceAll("\\", "/") in outputs) &&
       Date.now() - statSync(path).mtimeMs > OLD_MS
