@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What control does about the reports that it may have missed, with devices that are as rude as real ones. */
 import { describe, expect, test } from "vitest";
 import { SimulatedBroker } from "../../../../host/simulation/machine/broker.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi test` with scenarios for a site, including the examples of the manual. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag hunt
 /** Simulated sites with kills, partitions, steps of clocks and a change of daylight saving time. */
 import { expect, test } from "vitest";
 import { playSite } from "../../../../support/automations/ledger.ts";

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Units, windows, since() and values that do not apply, on a simulated gateway. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -126,16 +126,18 @@ test("since() and online() start runs while the device is quiet", () =>
     - expect-actions: publish gone`,
   ));
 
-test("a value that does not apply raises no alert in the rules that read it, but an unknown one does", () =>
-  passes(
-    `computed:
+test.runIf(IS_HUNT)(
+  "a value that does not apply raises no alert in the rules that read it, but an unknown one does",
+  () =>
+    passes(
+      `computed:
     - { name: abv, tag: tank, formula: 'full ? gravity : null' }
     - { name: total, formula: sum(tag("tank").abv) }
 alerts: { rules: [{ name: strong, tag: tank, when: abv > 5 and t > 0 }] }`,
-    `a: { tags: [tank], metrics: { t: 9, gravity: 2 }, states: { full: true } },
+      `a: { tags: [tank], metrics: { t: 9, gravity: 2 }, states: { full: true } },
      b: { tags: [tank], metrics: { t: 9, gravity: 7 }, states: { full: true } },
      c: { tags: [tank], metrics: { t: 9 }, states: { full: false } }`,
-    `
+      `
     - delay: 30m
     - expect-alert: strong
     - report: { b: { full: false } }
@@ -148,7 +150,8 @@ alerts: { rules: [{ name: strong, tag: tank, when: abv > 5 and t > 0 }] }`,
     - report: { c: { full: true } }
     - delay: 15m
     - expect-alert: VALUE_UNKNOWN`,
-  ));
+    ),
+);
 
 test("an input that was not evaluated is not blamed", () =>
   passes(
@@ -312,16 +315,19 @@ test("a bare name that only the step's device has gets advice", async () => {
   expect(warnings?.join()).toContain("gateway: starts");
 });
 
-test("a window is full when it has what a sleeping device usually sends, but not after an outage", async () => {
-  const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
-  const device = "solar: { metrics: { power: 900 }, every: 30m }";
-  const away = (hours: number) => [
-    "offline: solar",
-    `delay: ${hours}h`,
-    "report: { solar: { power: 0 } }",
-    "online: solar",
-    "delay: 2h",
-  ];
-  await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
-  await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
-});
+test.runIf(IS_HUNT)(
+  "a window is full when it has what a sleeping device usually sends, but not after an outage",
+  async () => {
+    const site = `alerts: { rules: [{ name: idle, device: solar, when: 'movingMax(power, "6h") < 100', forSeconds: 0 }] }`;
+    const device = "solar: { metrics: { power: 900 }, every: 30m }";
+    const away = (hours: number) => [
+      "offline: solar",
+      `delay: ${hours}h`,
+      "report: { solar: { power: 0 } }",
+      "online: solar",
+      "delay: 2h",
+    ];
+    await passes(site, device, listed("delay: 2h", ...away(22), "expect-alert: CONDITION"));
+    await passes(site, device, listed("delay: 24h", ...away(7), "expect-no-alert: CONDITION"));
+  },
+);
