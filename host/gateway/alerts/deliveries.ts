@@ -33,6 +33,8 @@ export interface Pending {
   readonly alert: KeptAlert;
   readonly step: KeptStep;
   readonly serial: number;
+  /** A message shows its alert as it is now, so it also delivers the alert's updates up to this serial. */
+  lastSerial: number;
 }
 
 /** The result of one attempt for one recipient. */
@@ -66,7 +68,10 @@ export function queueOf(
     for (const step of alert.history) {
       const { serial = 0, to } = step;
       const isDue = (serial > upTo || overtaken.has(serial)) && to?.includes(recipient.receiver);
-      if (isDue && (!isOver || step.step === "resolved")) queue.push({ alert, step, serial });
+      if (!isDue || (isOver && step.step !== "resolved")) continue;
+      const before = queue.at(-1);
+      if (before?.alert === alert && step.update && step.update !== "worsened") before.lastSerial = serial;
+      else queue.push({ alert, step, serial, lastSerial: serial });
     }
   }
   return queue.sort((a, b) => a.serial - b.serial);
@@ -137,7 +142,8 @@ function deliveryAfter(records: Stored, recipient: Recipient, outcomes: readonly
   const before = deliveryOf(records, recipient);
   if (outcomes.length === 0) return before;
   const serials = new Set(outcomes.flatMap(({ done }) => done.map(({ serial }) => serial)));
-  const upTo = Math.max(before.upTo, ...serials);
+  const taken = outcomes.flatMap(({ done, reason }) => (reason ? [] : done));
+  const upTo = Math.max(before.upTo, ...serials, ...taken.map(({ lastSerial }) => lastSerial));
   const dropped = outcomes
     .flatMap(({ done, reason }) =>
       reason ? done.map((one) => undeliveredOf(recipient, one, "dropped", reason)) : [],

@@ -44,8 +44,10 @@ export interface NotifierParts {
   readonly originOf: (alertId: string, raisedMs?: number) => Origin;
 }
 
+/** Times are monotonic. */
 export interface Failure {
-  /** Monotonic. */
+  /** When the recipient last took a message. The trouble began between this and `sinceMs`. */
+  readonly workedMs: number;
   readonly sinceMs: number;
   readonly count: number;
   readonly reason: string;
@@ -54,6 +56,7 @@ export interface Failure {
 /** What this node knows of one recipient. */
 interface Line extends Recipient {
   readonly order: SendOrder;
+  workedMs: number;
   pause?: { readonly untilMs: number; readonly stop: Dispose } | undefined;
   failure?: Failure | undefined;
   /** The recipient has refused everything since then. A change of the settings makes another receiver. */
@@ -147,6 +150,7 @@ export class Notifier {
       (recipient) =>
         channel.lines.find(({ key }) => key === recipient.key) ?? {
           ...recipient,
+          workedMs: Number.NEGATIVE_INFINITY,
           order: new SendOrder(({ id }) => this.#parts.originOf(id).site),
         },
     );
@@ -215,6 +219,7 @@ export class Notifier {
       meter.count("tardigrade_notifications_total", { receiver: line.receiver, outcome: "sent" });
       line.refusing = undefined;
       line.failure = undefined;
+      line.workedMs = nowMs;
       line.order.taken(done, queue, nowMs);
       return { key: line.key, done };
     });
@@ -244,12 +249,12 @@ export class Notifier {
 
   #retryLater(line: Line, error: unknown, nowMs: number): void {
     const { clock, logger, meter } = this.#parts;
-    const { receiver } = line;
+    const { receiver, workedMs } = line;
     const reason = reasonOf(error);
     const { sinceMs = nowMs, count = 0 } = line.failure ?? {};
     if (reason !== line.failure?.reason)
       logger.warn("sending an alert notification failed and will be retried", { receiver, reason });
-    line.failure = { sinceMs, count: count + 1, reason };
+    line.failure = { workedMs, sinceMs, count: count + 1, reason };
     meter.count("tardigrade_notifications_total", { receiver, outcome: "failed" });
     if (this.#isClosed) return;
     const askedMs = Math.min(Number(Object(error).retryAfterMs) || 0, RETRY_AFTER_MS_MAX);

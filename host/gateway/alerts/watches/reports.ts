@@ -7,7 +7,6 @@ import type { Finding } from "../../../model/alerts/records.ts";
 import type { Report } from "../../../model/ports.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import { nameOf } from "../../data/state/summary.ts";
-import { TOGETHER_MS } from "../grouping.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
 
@@ -142,13 +141,16 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       const failure = alerting.site.notifier.failureOf(name);
       return failure === undefined ? [] : { name, ...failure };
     });
-    for (const { name, sinceMs, reason } of failures) {
-      // Receivers that fail together have one cause, such as a lost uplink, and share one alert.
-      const together = failures.filter((one) => Math.abs(one.sinceMs - sinceMs) <= TOGETHER_MS);
-      if (together.every((one) => nowMs - one.sinceMs < RUN_MS)) continue;
+    const lasting = failures.filter(({ sinceMs }) => nowMs - sinceMs >= RUN_MS);
+    for (const { name, workedMs, sinceMs, reason } of lasting) {
+      // A failure shows only with the next message. So two receivers may have one cause, such as a lost uplink,
+      // unless one has worked while the other was failing. They share one alert.
+      const together = lasting.filter((one) => one.workedMs <= sinceMs && workedMs <= one.sinceMs);
+      const [first] = together.flatMap((one) => findings.conditions.get(`receiver ${one.name}`) ?? []);
       findings.ofSite(`receiver ${name}`, {
         code: "RECEIVER_FAILING",
         group: "receivers",
+        ...(first && { sinceMs: first.sinceMs }),
         summary: `Alerts cannot be delivered to ${together.map((one) => one.name).join(" and ")}`,
         cause: reason,
       });

@@ -119,6 +119,35 @@ test("receivers that fail together are one alert", async () => {
   ]);
 });
 
+test("a receiver that shows the same outage later joins the alert, and a waiting message covers the update", async () => {
+  const [mail, owner] = [pager("mail"), pager("owner", { afterMinutes: 10 })];
+  const { pot, pass, phone, open } = await withBoards({ receivers: [mail, owner] });
+  phone.isDown = owner.isDown = true;
+  await pot.die();
+  await pass(20 * MINUTE);
+  expect(open().map(({ id }) => id)).toEqual(["receiver phone", "silent pot"]);
+  phone.isDown = false;
+  await pass(2 * MINUTE);
+  const both = "firing Alerts cannot be delivered to phone and owner";
+  expect(mail.lines()).toEqual(["firing pot is silent", "firing Alerts cannot be delivered to phone", both]);
+  expect(phone.lines()).toEqual(["firing pot is silent", both]);
+});
+
+test("a receiver that has worked while another was failing gets an alert of its own", async () => {
+  const chat = pager("chat");
+  const { pot, pump, pass, phone, open } = await withBoards({ receivers: [chat] });
+  phone.isDown = true;
+  await pot.die();
+  await pass(10 * MINUTE);
+  chat.isDown = true;
+  await pump.die();
+  await pass(10 * MINUTE);
+  expect(open().flatMap(({ id, code }) => (code === "RECEIVER_FAILING" ? id : []))).toEqual([
+    "receiver chat",
+    "receiver phone",
+  ]);
+});
+
 test("a blip wakes nobody, what is ignored is no alert, and a full disk is told", async () => {
   const { world, pot, pass, phone } = await withBoards({ ignore: [{ device: "pot" }] });
   world.broker.setUp(false);
