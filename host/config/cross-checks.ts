@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { isTimeZone } from "../core/time-zone.ts";
-import { checkAutomationNeeds } from "../gateway/control/automations/site-checks.ts";
+import { checkAutomationNeeds } from "../gateway/control/automations/automation-checks.ts";
 import { checkClaims, claimsOf } from "../gateway/feature-api/claims.ts";
 import { checkLogin } from "../io/mqtt/login-config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";

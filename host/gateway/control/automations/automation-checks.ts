@@ -4,6 +4,7 @@ import { LIMITS } from "../../../../protocols/table.ts";
 import { hasSelector } from "../../../model/alerts/match.ts";
 import { problemOf } from "../../../model/outside-values.ts";
 import {
+  type AutomationSettings,
   type Seconds,
   STEP_KINDS,
   type Step,
@@ -13,10 +14,10 @@ import {
 } from "../../../model/service/automations.ts";
 import { expressionProblem } from "../expressions/expression.ts";
 import { AUTOMATION_NAME, DAY_SECONDS, WEEK_SECONDS } from "./config.ts";
-import { type Add, checkEach, type Report } from "./config-checks.ts";
+import { type Add, checkEach, type Report, reportIn } from "./config-checks.ts";
 import { isSameBranch } from "./runs/branches.ts";
 import { isAboutNotes } from "./runs/note-steps.ts";
-import { fixedSeconds, perDevice, withDevice, withSingleTriggers } from "./short-forms.ts";
+import { fixedSeconds, isSiteVariable, perDevice, withDevice, withSingleTriggers } from "./short-forms.ts";
 import { OFFSET_MS_MAX, readTime, triggerNamesOf, triggersOf } from "./triggers/settings.ts";
 import { startAdviceOf, usesOf } from "./uses.ts";
 
@@ -27,8 +28,10 @@ const PER_DEVICE_MAX = 64;
 /** An event or a schedule counts as this many triggers, because its last firings are stored. */
 const REMEMBERING_WEIGHT = 4;
 const NOTE_KINDS = ["note", "startPeriod", "endPeriod"];
+
 /** The keys that make sense only beside one of some others. */
-const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonly string[]>>>> = {
+type Needs = Readonly<Record<string, readonly string[]>>;
+const NEEDS: Readonly<Record<"trigger" | "step", Needs>> = {
   trigger: {
     forSeconds: ["when", "change", "goes"],
     from: ["change"],
@@ -56,66 +59,75 @@ const NEEDS: Readonly<Record<"trigger" | "step", Readonly<Record<string, readonl
   },
 };
 
+interface Site extends AutomationSettings {
+  readonly location?: unknown;
+  readonly alerts: { readonly receivers: readonly { readonly name: string }[] };
+}
+
 export function checkAutomations(all: readonly WrittenAutomation[], add: Add): void {
   checkEach("automations", all, add, (automation, report) => {
     report(["name"], nameProblem(automation.name));
     checkTriggers(automation, report);
     const groups = automation.steps.map(perDevice<Step>);
     const steps = groups.flat();
-    const bytes = Math.max(
-      ...[automation, steps].map((one) => new TextEncoder().encode(JSON.stringify(one)).length),
-    );
-    report([], bytes > AUTOMATION_BYTES_MAX && `has more than ${AUTOMATION_BYTES_MAX} bytes; split it`);
-    report(
-      ["steps"],
-      steps.length > PER_DEVICE_MAX &&
-        `has more than ${PER_DEVICE_MAX} steps, counted for each device; split it`,
-    );
+    const sizes = [automation, steps].map((one) => new TextEncoder().encode(JSON.stringify(one)).length);
+    if (Math.max(...sizes) > AUTOMATION_BYTES_MAX)
+      report([], `has more than ${AUTOMATION_BYTES_MAX} bytes; split it`);
+    if (steps.length > PER_DEVICE_MAX)
+      report(["steps"], `has more than ${PER_DEVICE_MAX} steps, counted for each device; split it`);
     for (const [at, [step = {}]] of groups.entries()) {
+      const inside: Report = (path, problem) => report(["steps", at, ...path], problem);
       const before = groups[at - 1]?.[0] ?? {};
-      report(
-        ["steps", at, "else"],
-        step.else &&
-          before.if === undefined &&
-          !isSameBranch(step, before) &&
-          "needs a step with if just before it",
-      );
-      checkStep(withDevice(step, automation), hasSelector(automation), (path, problem) =>
-        report(["steps", at, ...path], problem),
-      );
+      if (step.else && before.if === undefined && !isSameBranch(step, before))
+        inside(["else"], "needs a step with if just before it");
+      checkStep(withDevice(step, automation), hasSelector(automation), inside);
     }
   });
+}
+
+/** Finds what automations need from other sections of the settings. */
+export function checkAutomationNeeds(site: Site, add: Add): void {
+  const { automations = [], variables = [], location, alerts } = site;
+  const receivers = alerts.receivers.map(({ name }) => name);
+  const listed = receivers.join(", ") || "none";
+  for (const [index, automation] of automations.entries()) {
+    const report = reportIn(add, "automations", index);
+    const needsSun = triggersOf(automation).some(({ at }) => at?.some((text) => readTime(text).sun));
+    if (needsSun && location === undefined)
+      report(
+        [automation.triggers ? "triggers" : "at"],
+        "needs the setting location, with the site's latitude and longitude, to find sunrise and sunset",
+      );
+    for (const [at, { receiver, device, set = {} }] of automation.steps.entries()) {
+      const kinds = new Set(Object.keys(set).map((name) => isSiteVariable(name, automation, variables)));
+      if (device === undefined && kinds.size > 1)
+        report(
+          ["steps", at, "set"],
+          "needs a step of its own for the site's variables, each of which must be declared",
+        );
+      if (receiver !== undefined && !receivers.includes(receiver))
+        report(["steps", at, "receiver"], `is ${receiver}, but alerts.receivers has ${listed}`);
+    }
+  }
 }
 
 /** Checks the triggers, and all expressions. */
 export function checkTriggers(settings: WrittenTriggers, report: Report): void {
   const { triggers } = settings;
   checkKeys(settings, [...TRIGGER_KINDS, "triggers"], NEEDS.trigger, report);
-  const weight = triggersOf(withSingleTriggers(settings)).reduce(
-    (sum, { when, change, goes, gateway }) =>
-      sum + ((when ?? change ?? goes ?? gateway) ? 1 : REMEMBERING_WEIGHT),
-    0,
+  const weights = triggersOf(withSingleTriggers(settings)).map(({ when, change, goes, gateway }) =>
+    (when ?? change ?? goes ?? gateway) ? 1 : REMEMBERING_WEIGHT,
   );
-  report(
-    ["triggers"],
-    weight > PER_DEVICE_MAX &&
-      `has more than ${PER_DEVICE_MAX} triggers, counted for each device and ${REMEMBERING_WEIGHT} times for an event or a schedule; use a tag`,
-  );
+  const counted = `counted for each device and ${REMEMBERING_WEIGHT} times for an event or a schedule`;
+  if (weights.reduce((sum, weight) => sum + weight, 0) > PER_DEVICE_MAX)
+    report(["triggers"], `has more than ${PER_DEVICE_MAX} triggers, ${counted}; use a tag`);
   for (const [at, start] of triggersOf(settings).entries()) {
     const inside: Report = (path, problem) => report(triggers ? ["triggers", at, ...path] : path, problem);
     if (triggers) checkKeys(start, TRIGGER_KINDS, NEEDS.trigger, inside);
-    for (const key of ["event", "goes"])
-      inside(
-        [key],
-        key in start && !start.device && !hasSelector(settings) && "needs device or tag or place beside it",
-      );
+    for (const key of start.device || hasSelector(settings) ? [] : ["event", "goes"])
+      if (key in start) inside([key], "needs device or tag or place beside it");
     inside(["forSeconds"], durationProblem(start.forSeconds, 0, DAY_SECONDS));
-    for (const [index, text] of start.at?.entries() ?? [])
-      inside(
-        ["at", index],
-        !(Math.abs(readTime(text).offsetMs) <= (/^\d/.test(text) ? 1000 * DAY_SECONDS : OFFSET_MS_MAX)) &&
-          `must be a time from 00:00 to 24:00, or one such as sunset - 30m with an offset of up to 12h, not "${text}"`,
-      );
+    for (const [index, text] of start.at?.entries() ?? []) inside(["at", index], timeProblem(text));
   }
   // The devices of a list share their expressions.
   const uses = new Map(usesOf(settings).map((use) => [JSON.stringify({ ...use, device: "" }), use]));
@@ -129,76 +141,58 @@ export function checkTriggers(settings: WrittenTriggers, report: Report): void {
   }
 }
 
-function checkKeys(
-  entry: object,
-  kinds: readonly string[],
-  needs: (typeof NEEDS)["step"],
-  report: Report,
-): void {
-  report(
-    [],
-    kinds.filter((kind) => kind in entry).length !== 1 && `needs exactly one of ${kinds.join(", ")}`,
-  );
+function checkKeys(entry: object, kinds: readonly string[], needs: Needs, report: Report): void {
+  if (kinds.filter((kind) => kind in entry).length !== 1)
+    report([], `needs exactly one of ${kinds.join(", ")}`);
   for (const [key, others] of Object.entries(needs))
-    report(
-      [key],
-      key in entry && !others.some((other) => other in entry) && `needs ${others.join(" or ")} beside it`,
-    );
+    if (key in entry && !others.some((other) => other in entry))
+      report([key], `needs ${others.join(" or ")} beside it`);
 }
 
 function checkStep(step: Step, hasDevice: boolean, report: Report): void {
   const { set, command, device } = step;
   checkKeys(step, STEP_KINDS, NEEDS.step, report);
   const needsDevice = (set ?? command) !== undefined || isAboutNotes(step);
-  report(["endPeriod"], step.endPeriod === false && "must be true; remove the step to let the period go on");
-  report([], needsDevice && device === undefined && !hasDevice && "needs a device");
-  report(
-    ["onFailure"],
-    step.always &&
-      step.onFailure === "continue" &&
-      "cannot be continue beside always, which tries the step for a day; keep one",
-  );
+  if (step.endPeriod === false)
+    report(["endPeriod"], "must be true; remove the step to let the period go on");
+  if (needsDevice && device === undefined && !hasDevice) report([], "needs a device");
+  if (step.always && step.onFailure === "continue")
+    report(["onFailure"], "cannot be continue beside always, which tries the step for a day; keep one");
   for (const key of ["link", "picture"] as const)
-    report(
-      [key],
-      key in step &&
-        !/^(https?:\/\/|\{\{[^{}]*\}\}$)/i.test(step[key] ?? "") &&
-        "must begin with https:// or http://, or be one {{ expression }}",
-    );
-  report(["command"], command && problemOf(command, true));
+    if (key in step && !/^(https?:\/\/|\{\{[^{}]*\}\}$)/i.test(step[key] ?? ""))
+      report([key], "must begin with https:// or http://, or be one {{ expression }}");
+  if (command) report(["command"], problemOf(command, true));
   for (const key of ["waitSeconds", "timeoutSeconds"] as const)
     report([key], durationProblem(step[key], 1, WEEK_SECONDS));
-  report(
-    ["payload"],
-    hasBareTemplate(step.payload) && 'needs quotes around an expression, as in "{{ level }}"',
-  );
-  report(
-    ["forSeconds"],
-    Number(step.forSeconds) >= fixedSeconds(step.timeoutSeconds) && "must be shorter than timeoutSeconds",
-  );
-  report(["set"], set && Object.keys(set).length === 0 && "needs a state, such as { power: false }");
+  if (hasBareTemplate(step.payload))
+    report(["payload"], 'needs quotes around an expression, as in "{{ level }}"');
+  if (Number(step.forSeconds) >= fixedSeconds(step.timeoutSeconds))
+    report(["forSeconds"], "must be shorter than timeoutSeconds");
+  if (set && Object.keys(set).length === 0) report(["set"], "needs a state, such as { power: false }");
   for (const key of ["set", "args"] as const) {
     const entries = Object.entries(step[key] ?? {});
-    report(
-      [key],
-      entries.length > LIMITS.COMMAND_ARGS_MAX && `can have at most ${LIMITS.COMMAND_ARGS_MAX} values`,
-    );
+    if (entries.length > LIMITS.COMMAND_ARGS_MAX)
+      report([key], `can have at most ${LIMITS.COMMAND_ARGS_MAX} values`);
     for (const [name, value] of entries)
       report([key, name], problemOf(name, String(value).includes("{{") || value));
   }
 }
 
-function durationProblem(given: Seconds | undefined, least: number, most: number): string | false {
+function durationProblem(given: Seconds | undefined, least: number, most: number): string | undefined {
   const seconds = fixedSeconds(given ?? least);
   if (/^\d+:\d+$/.test(String(given))) return "could be hours or minutes; write it like 1h30m or 90s";
-  return (
-    (seconds < least || seconds > most || seconds % 1 > 0) &&
-    `must be a whole number of seconds from ${least} to ${most}, not ${given}`
-  );
+  const isWrong = seconds < least || seconds > most || seconds % 1 > 0;
+  return isWrong ? `must be a whole number of seconds from ${least} to ${most}, not ${given}` : undefined;
 }
 
-function nameProblem(name: string): string | false {
-  if (new RegExp(AUTOMATION_NAME.pattern).test(name)) return false;
+function timeProblem(text: string): string | undefined {
+  const mostMs = /^\d/.test(text) ? 1000 * DAY_SECONDS : OFFSET_MS_MAX;
+  if (Math.abs(readTime(text).offsetMs) <= mostMs) return undefined;
+  return `must be a time from 00:00 to 24:00, or one such as sunset - 30m with an offset of up to 12h, not "${text}"`;
+}
+
+function nameProblem(name: string): string | undefined {
+  if (new RegExp(AUTOMATION_NAME.pattern).test(name)) return undefined;
   const words = name
     .normalize("NFD")
     .replace(/\p{M}/gu, "")

@@ -16,22 +16,22 @@ import { declarationOf } from "./variables/config.ts";
 
 export type Add = (path: Path, message: string) => void;
 /** Takes a path inside an entry, and words that follow it. It ignores an absent problem. */
-export type Report = (path: Path, problem: string | false | undefined) => void;
+export type Report = (path: Path, problem: string | undefined) => void;
+
+const ONLY_VIRTUAL =
+  "cannot be combined with device, tag or place; a real device gets only metrics, in which true is 1";
 
 export function checkVariables(all: readonly Variable[], add: Add): void {
   checkEach("variables", all, add, (variable, report) => {
     const { name, initial, step = 1 } = variable;
     const declared = declarationOf(variable);
     const twin = all.find((one) => keyOfName(one.name) === keyOfName(name))?.name;
-    report(["name"], twin !== name && `is the same as ${twin} in expressions; choose another name`);
-    report(["name"], name in {} && "is reserved; choose another name");
-    report(["initial"], acceptedValue(declared, initial) === undefined && misfitText(declared, initial));
-    report(["step"], step <= 0 && "must be above 0");
-    for (const key of ["min", "max", "step", "unit"])
-      report(
-        [key],
-        key in variable && declared.type !== "number" && "needs a number as initial, such as 21.5",
-      );
+    if (twin !== name) report(["name"], `is the same as ${twin} in expressions; choose another name`);
+    if (name in {}) report(["name"], "is reserved; choose another name");
+    if (acceptedValue(declared, initial) === undefined) report(["initial"], misfitText(declared, initial));
+    if (step <= 0) report(["step"], "must be above 0");
+    for (const key of declared.type === "number" ? [] : ["min", "max", "step", "unit"])
+      if (key in variable) report([key], "needs a number as initial, such as 21.5");
   });
 }
 
@@ -45,83 +45,59 @@ export function checkFollowers(all: readonly Follower[], add: Add): void {
     const { device, tag, place, state, value = true, otherwise } = entry;
     const isTruth = (one: Value): boolean => typeof one === "boolean" || /^(on|off)$/i.test(String(one));
     checkCondition(entry, report);
-    report(
-      [],
-      otherwise === undefined && !isTruth(value) && "needs otherwise, because its value is not true or false",
-    );
+    if (otherwise === undefined && !isTruth(value))
+      report([], "needs otherwise, because its value is not true or false");
     for (const key of ["otherwise", "ifUnknown"] as const) {
       const other = entry[key] ?? value;
       const isAlike = typeof other === typeof value || (isTruth(other) && isTruth(value));
       report([key], isAlike ? problemOf("state", other) : `must be a value of the output, such as ${value}`);
     }
     const output = JSON.stringify([device, tag, place, keyOfName(state)]);
-    report(
-      [],
-      outputs.has(output) &&
-        `sets ${state} on the same devices as an earlier entry; join the conditions with ||`,
-    );
+    if (outputs.has(output))
+      report([], `sets ${state} on the same devices as an earlier entry; join the conditions with ||`);
     outputs.add(output);
   });
 }
 
 function checkCondition(entry: Follower | Interlock, report: Report): void {
   const { state, value = true } = entry;
-  report([], !hasSelector(entry) && "needs device, tag or place, to say whose state it sets");
+  if (!hasSelector(entry)) report([], "needs device, tag or place, to say whose state it sets");
   report(["state"], problemOf(state, true));
-  report(
-    ["value"],
-    isToggle(value) || String(value).includes("{{") ? "must be a fixed value" : problemOf("state", value),
-  );
+  const isFixed = !isToggle(value) && !String(value).includes("{{");
+  report(["value"], isFixed ? problemOf("state", value) : "must be a fixed value");
   for (const key of ["while", "until"] as const)
     report([key], entry[key] && expressionProblem(entry[key], "truth", true));
 }
 
 export function checkComputed(all: readonly Computed[], add: Add): void {
   const outputs = new Set<string>();
-  let [isValid, states] = [true, 0];
+  let isValid = true;
+  let states = 0;
   checkEach("computed", all, add, (entry, report) => {
+    const { device = virtualDeviceOf(entry), tag, place } = entry;
+    const name = outputOf(entry);
     const problem = expressionProblem(entry.formula, typeOf(entry), hasSelector(entry));
     isValid &&= problem === undefined;
-    report(
-      ["formula"],
-      problem ?? (inputsOf(entry).length === 0 && "is a constant; it needs a value of a device"),
-    );
-    for (const key of ["virtualDevice", "state"])
-      report(
-        [key],
-        key in entry &&
-          hasSelector(entry) &&
-          "cannot be combined with device, tag or place; a real device gets only metrics, in which true is 1",
-      );
+    if (problem !== undefined) report(["formula"], problem);
+    else if (inputsOf(entry).length === 0) report(["formula"], "is a constant; it needs a value of a device");
+    for (const key of hasSelector(entry) ? ["virtualDevice", "state"] : [])
+      if (key in entry) report([key], ONLY_VIRTUAL);
     for (const key of ["metric", "scale", "offset", "integrateOver", "everySeconds"])
-      report([key], key in entry && "state" in entry && "is only for a metric, and this entry is a state");
-    report(
-      ["name"],
-      outputOf(entry).length > LIMITS.METRIC_NAME_BYTES_MAX &&
-        `is too long for a metric; add metric, with at most ${LIMITS.METRIC_NAME_BYTES_MAX} characters`,
-    );
-    report(
-      [],
-      "state" in entry &&
-        ++states > MODEL_VALUES_MAX &&
-        `is beyond the limit of ${MODEL_VALUES_MAX} computed states`,
-    );
-    const output = JSON.stringify([
-      keyOfName(outputOf(entry)),
-      entry.device ?? virtualDeviceOf(entry),
-      entry.tag,
-      entry.place,
-    ]);
-    report([], outputs.has(output) && `computes ${outputOf(entry)} for the same devices as an earlier entry`);
+      if (key in entry && "state" in entry) report([key], "is only for a metric, and this entry is a state");
+    const most = LIMITS.METRIC_NAME_BYTES_MAX;
+    if (name.length > most)
+      report(["name"], `is too long for a metric; add metric, with at most ${most} characters`);
+    if ("state" in entry && ++states > MODEL_VALUES_MAX)
+      report([], `is beyond the limit of ${MODEL_VALUES_MAX} computed states`);
+    const output = JSON.stringify([keyOfName(name), device, tag, place]);
+    if (outputs.has(output)) report([], `computes ${name} for the same devices as an earlier entry`);
     outputs.add(output);
   });
   const cycle = isValid ? findCycle(all) : undefined;
   if (cycle?.[0] === undefined) return;
-  const [path, names] = [["computed", all.indexOf(cycle[0]), "formula"], cycle.map(({ name }) => name)];
-  add(
-    path,
-    `${dotted(path)} has a cycle: ${names.join(" needs ")}; give the result another name than its inputs`,
-  );
+  const report = reportIn(add, "computed", all.indexOf(cycle[0]));
+  const names = cycle.map(({ name }) => name).join(" needs ");
+  report(["formula"], `has a cycle: ${names}; give the result another name than its inputs`);
 }
 
 export function checkEach<Entry extends { readonly name: string }>(
@@ -132,13 +108,18 @@ export function checkEach<Entry extends { readonly name: string }>(
 ): void {
   const names = new Set<string>();
   for (const [at, entry] of all.entries()) {
-    const report: Report = (inside, problem) => {
-      if (problem) add([section, at, ...inside], `${dotted([section, at, ...inside])} ${problem}`);
-    };
-    report([], names.has(entry.name) && "has the same name as another entry; names must be unique");
+    const report = reportIn(add, section, at);
+    if (names.has(entry.name)) report([], "has the same name as another entry; names must be unique");
     names.add(entry.name);
     check(entry, report);
   }
+}
+
+/** Returns the function that reports the problems of one entry. */
+export function reportIn(add: Add, section: string, at: number): Report {
+  return (inside, problem) => {
+    if (problem) add([section, at, ...inside], `${dotted([section, at, ...inside])} ${problem}`);
+  };
 }
 
 function inputsOf(entry: Computed): readonly Input[] {
@@ -155,7 +136,8 @@ function mayFeed(writer: Computed, input: Input, reader: Computed): boolean {
 
 function findCycle(all: readonly Computed[]): readonly Computed[] | undefined {
   const writers = Map.groupBy(all, (entry) => keyOfName(outputOf(entry)));
-  const [path, done] = [[] as Computed[], new Set<Computed>()];
+  const path: Computed[] = [];
+  const done = new Set<Computed>();
   const visit = (entry: Computed): boolean => {
     if (done.has(entry)) return false;
     const isRepeated = path.includes(entry);
