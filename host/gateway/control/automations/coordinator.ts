@@ -151,11 +151,7 @@ export class Coordinator {
       );
     let stored = "[]";
     await this.#pauses.change((text) => {
-      stored = pausesOf(text, this.automations, (names) => {
-        for (const one of names) if (!this.automations.some(({ name }) => name === one)) names.delete(one);
-        if (isPaused) names.add(name);
-        else names.delete(name);
-      }).text;
+      stored = pausesOf(text, this.automations, { name, isPaused }).text;
       return stored;
     });
     await this.#beginning;

@@ -16,11 +16,11 @@ export interface Pauses {
   readonly text: string;
 }
 
-/** Reads the record. `edit` may then change the names. */
+/** Reads the record. A `change` by a person also drops the pauses of automations that no longer exist. */
 export function pausesOf(
   text: string | undefined,
   automations: readonly Automation[],
-  edit: (names: Set<string>) => void = () => undefined,
+  change?: { readonly name: string; readonly isPaused: boolean },
 ): Pauses {
   const entries: readonly string[] = JSON.parse(text ?? "[]");
   const stored = entries.find((entry) => entry.startsWith(`${TARGETS}[`));
@@ -30,7 +30,9 @@ export function pausesOf(
   const left = [...names].flatMap((name) => (now.has(name) ? [] : (before.get(name) ?? [])));
   for (const [name, targets] of now)
     if (!before.has(name) && targets.some((target) => left.includes(target))) names.add(name);
-  edit(names);
+  for (const name of change ? names : []) if (!now.has(name)) names.delete(name);
+  if (change?.isPaused) names.add(change.name);
+  else if (change) names.delete(change.name);
   const targets = [...now].map(([name, all]) => [name, names.has(name) ? all : []]);
   return {
     names,

@@ -20,7 +20,7 @@ import { DAY_SECONDS } from "./config.ts";
 import { presentSeconds, withSingleTriggers } from "./short-forms.ts";
 import { isWanted } from "./triggers/event.ts";
 import { timesAfter } from "./triggers/schedule-times.ts";
-import { readTime, scopeOf, triggersOf } from "./triggers/settings.ts";
+import { expressionsOfTimes, scopeOf, triggersOf } from "./triggers/settings.ts";
 import { isWantedChange, spellsOf } from "./triggers/spells.ts";
 import { triggerText } from "./wording.ts";
 
@@ -29,8 +29,6 @@ interface Past {
   readonly start: Start;
   readonly sources: Sources;
   readonly watched: FormulaOptions;
-  readonly samples: readonly Sample[];
-  readonly words: Worded;
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -40,21 +38,21 @@ type Found = { readonly dueMs: number } & Readonly<Record<string, Value | undefi
 
 export function* previewTrigger(written: WrittenTriggers, sources: Sources): Steps<RulePreview> {
   const settings = withSingleTriggers(written);
-  checkTriggers(written, (path, problem) => {
-    if (problem) throw new TardigradeError("REQUEST_INVALID", `${["body", ...path].join("/")} ${problem}`);
-  });
+  const refuse = (message: string): never => {
+    throw new TardigradeError("REQUEST_INVALID", message);
+  };
+  checkTriggers(written, (path, problem) => problem && refuse(`${["body", ...path].join("/")} ${problem}`));
   if (triggersOf(settings).some(({ goes }) => goes))
-    throw new TardigradeError(
-      "REQUEST_INVALID",
-      "The gateway has no history of when devices were offline, so goes has no preview.",
-    );
+    refuse("The gateway has no history of when devices were offline, so goes has no preview.");
   if (triggersOf(settings).some(({ gateway }) => gateway))
-    throw new TardigradeError("REQUEST_INVALID", "A trigger on the gateway's start has no preview.");
-  const [{ clock }, all] = [sources.host, sources.devicesOf(settings)];
+    refuse("A trigger on the gateway's start has no preview.");
+  const { clock } = sources.host;
+  const all = sources.devicesOf(settings);
   const enoughMs = clock.monotonicMs() + ENOUGH_MS;
   let checked = 0;
   const firings: Firing[] = [];
-  let [count, fromMs] = [0, Math.floor(clock.wallMs()) - SPAN_MS];
+  let count = 0;
+  let fromMs = Math.floor(clock.wallMs()) - SPAN_MS;
   for (const device of all.toSorted().slice(0, DEVICES_MAX)) {
     for (const start of triggersOf(settings)) {
       const options = { device, maxAgeSeconds: settings.maxAgeSeconds };
@@ -71,18 +69,10 @@ export function* previewTrigger(written: WrittenTriggers, sources: Sources): Ste
       if (guard) fromMs = (yield* guard.samples(fromMs, clock.wallMs())).samples[0]?.timeMs ?? fromMs;
       const samples = formula ? (yield* formula.samples(fromMs, clock.wallMs())).samples : [];
       fromMs = samples[0]?.timeMs ?? fromMs;
-      const past = {
-        start,
-        sources,
-        watched,
-        samples,
-        fromMs,
-        toMs: clock.wallMs(),
-        words: formula?.words(0) ?? {},
-      };
-      const find = formula ? findSpells : start.event ? findEvents : findTimes;
+      const past = { start, sources, watched, fromMs, toMs: clock.wallMs() };
+      const find = start.event ? findEvents : findTimes;
       const started: Found[] = [];
-      for (const one of yield* find(past)) {
+      for (const one of yield* formula ? findSpells(past, samples, formula.words(0)) : find(past)) {
         Object.assign(trigger, one);
         if (guard === undefined || guard.at(one.dueMs) === true) started.push(one);
         yield;
@@ -90,28 +80,20 @@ export function* previewTrigger(written: WrittenTriggers, sources: Sources): Ste
       count += started.length;
       for (const { dueMs: sinceMs, ...details } of started.slice(-LISTED_MAX)) {
         Object.assign(trigger, details);
-        firings.push({
-          device,
-          sinceMs,
-          summary:
-            shownInputs({ ...formula?.inputsAt(sinceMs), ...guard?.inputsAt(sinceMs) }) || triggerText(start),
-        });
+        const inputs = shownInputs({ ...formula?.inputsAt(sinceMs), ...guard?.inputsAt(sinceMs) });
+        firings.push({ device, sinceMs, summary: inputs || triggerText(start) });
       }
     }
     checked += 1;
     if (clock.monotonicMs() >= enoughMs) break;
     yield;
   }
-  return {
-    devices: all.length,
-    checked,
-    fromMs,
-    count,
-    newest: firings.sort((a, b) => b.sinceMs - a.sinceMs).slice(0, LISTED_MAX),
-  };
+  const newest = firings.sort((a, b) => b.sinceMs - a.sinceMs).slice(0, LISTED_MAX);
+  return { devices: all.length, checked, fromMs, count, newest };
 }
 
-function* findSpells({ start, sources, watched, samples, words, toMs }: Past): Steps<Found[]> {
+function* findSpells(past: Past, samples: readonly Sample[], words: Worded): Steps<Found[]> {
+  const { start, sources, watched, toMs } = past;
   const found: Found[] = [];
   const forMs = 1000 * (presentSeconds(start.forSeconds, sources, watched) ?? DAY_SECONDS);
   const spells = spellsOf(samples, start);
@@ -130,13 +112,11 @@ function* findEvents({ start, sources: { host }, watched, fromMs, toMs }: Past):
   const row = host.row(watched.device);
   const given = start.event?.toLowerCase() ?? "";
   if (row === undefined) return found;
-  for (const name of new Set([given, given.replaceAll("_", "-"), given.replaceAll("-", "_")]))
-    for (const { timeMs, value } of (yield* readStoredSamples(
-      host,
-      { row, subject: "event", name },
-      { fromMs, toMs },
-    )).samples)
+  for (const name of new Set([given, given.replaceAll("_", "-"), given.replaceAll("-", "_")])) {
+    const { samples } = yield* readStoredSamples(host, { row, subject: "event", name }, { fromMs, toMs });
+    for (const { timeMs, value } of samples)
       if (isWanted(start, { name, value })) found.push({ dueMs: timeMs, value });
+  }
   return found;
 }
 
@@ -145,7 +125,7 @@ function* findTimes({ start, sources, watched, fromMs, toMs }: Past): Steps<Foun
   const found: Found[] = [];
   const { timeZone, location } = sources.host;
   const values = new Map<string, Value | undefined>();
-  for (const text of start.at?.flatMap((one) => readTime(one).expression ?? []) ?? []) {
+  for (const text of expressionsOfTimes(start)) {
     using formula = new Formula(sources, compile(text, "any"), watched);
     values.set(text, formula.live());
   }

@@ -36,6 +36,6 @@ export async function writeNotes(
   await notes.save({ device, note: id, text, fromMs: timeMs, ...(isPeriod && { isPeriod }) }, by, "fromMs");
 }
 
-function digestOf(text: string): string {
+export function digestOf(text: string): string {
   return crc32(new TextEncoder().encode(text)).toString(36);
 }

@@ -93,6 +93,6 @@ function urlOf(template: string, evaluate: Evaluate): string | undefined {
   return url && /^https?:$/.test(url.protocol) && url.href.length <= CHARS_MAX.url ? url.href : undefined;
 }
 
-function bytesOf(value: unknown): number {
+export function bytesOf(value: unknown): number {
   return new TextEncoder().encode(JSON.stringify(value)).length;
 }

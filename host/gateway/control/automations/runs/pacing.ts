@@ -2,6 +2,7 @@
 
 import type { Moment, SiteTime } from "../../site-time.ts";
 import type { Fired } from "../triggers/trigger.ts";
+import { bytesOf } from "./notices.ts";
 import type { Queued, StateRecord } from "./records.ts";
 
 /** A record's size is limited. */
@@ -51,8 +52,7 @@ export class Pacing {
   addQueued(firing: Fired): boolean {
     const one = { ...firing, seenMs: firing.dueMs };
     const queued = [...(this.#record.queued ?? []), one];
-    const bytes = new TextEncoder().encode(JSON.stringify(queued)).length;
-    if (queued.length > QUEUED_MAX.triggers || bytes > QUEUED_MAX.bytes) return false;
+    if (queued.length > QUEUED_MAX.triggers || bytesOf(queued) > QUEUED_MAX.bytes) return false;
     this.#seen.set(one, this.#time.at(one.seenMs));
     this.#record.queued = queued;
     return true;

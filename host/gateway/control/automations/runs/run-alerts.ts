@@ -51,10 +51,8 @@ export class RunAlerts {
   }
 
   look(): void {
-    const {
-      host: { clock },
-      findings,
-    } = this.#parts;
+    const { findings } = this.#parts;
+    const { clock } = this.#parts.host;
     for (const [id, shown] of this.#shown) {
       const { runner, key, alert, shownMs } = shown;
       const ageMs = clock.monotonicMs() - shownMs;

@@ -19,7 +19,7 @@ import { decideBranches, hasSameCondition, isConditional } from "./branches.ts";
 import { isAboutNotes } from "./note-steps.ts";
 import { isAboutRunners } from "./other-runners.ts";
 import { REPLACED, type RunRecord, type StepRecord } from "./records.ts";
-import { ALWAYS_MS, NOTE_CHARS_MAX, type RunParts, StepActions } from "./step-actions.ts";
+import { ALWAYS_MS, type RunParts, StepActions } from "./step-actions.ts";
 import { endsOf, isWait, type Steps, startsOf, switchesOff } from "./timed-steps.ts";
 import { setsOnlyVariables } from "./variable-steps.ts";
 
@@ -31,6 +31,7 @@ const STUCK_MS = 30_000;
 const CONTINUE_MS = 3000;
 const RETRY_MS = { least: 1000, most: 30_000 };
 const LOOK_MS = 10_000;
+const NOTE_CHARS_MAX = 200;
 /** A step that waits for other runners looks at them this often. */
 const RUNNERS_MS = 50;
 /** Another attempt would end in the same way. */

@@ -1,6 +1,6 @@
 /**
- * One automation for one device. It takes its trigger's news in order, and alone writes its record, so a run
- * and the memory that it was started are stored together.
+ * One automation for one device. It takes its triggers' news in order, and only it writes its record. So a run is
+ * stored together with the trigger's memory of having started it.
  */
 
 import type { Dispose } from "../../../../io/seams.ts";
@@ -58,13 +58,13 @@ export class Runner implements Triggered, RunParts {
   readonly shared: RunnerParts;
   /** It is undefined while the automation is paused, or after it was removed. */
   automation: Automation | undefined;
+  run: Run | undefined;
   triggers: readonly Trigger[] = [];
   /** The newest memories of its triggers, which may not be stored yet. */
   slots: readonly Slot[];
   /** Its trigger on the gateway's start has yet to fire. */
   isStartDue = false;
   readonly #queue: News[] = [];
-  #run: Run | undefined;
   readonly #pacing: Pacing;
   /** A start is audited after the first attempt at a step, which the audit's own sync would slow down. */
   #unaudited: RunView | undefined;
@@ -82,7 +82,7 @@ export class Runner implements Triggered, RunParts {
     this.record = record;
     this.shared = shared;
     this.slots = slotsIn(record);
-    this.#run = record.run && new Run(record.run, this, this.sources.time.recall(record.run.savedMs));
+    this.run = record.run && new Run(record.run, this, this.sources.time.recall(record.run.savedMs));
     this.#pacing = new Pacing(record, this.sources.time);
   }
 
@@ -90,12 +90,8 @@ export class Runner implements Triggered, RunParts {
     return `${STATE_PREFIX}${this.name}/${this.device}`;
   }
 
-  get run(): Run | undefined {
-    return this.#run;
-  }
-
   get isIdle(): boolean {
-    return !this.#isWorking && this.#run === undefined && Object.keys(this.record.alerts).length === 0;
+    return !this.#isWorking && this.run === undefined && Object.keys(this.record.alerts).length === 0;
   }
 
   /** Takes the triggers' new memories. With `at`, only that trigger's has changed, and it may have fired. */
@@ -119,7 +115,7 @@ export class Runner implements Triggered, RunParts {
 
   /** Raises the alert AUTOMATION_FAILED. */
   problem(what: string, cause: string): void {
-    const { severity = "error" } = this.automation ?? this.#run?.record.limits ?? {};
+    const { severity = "error" } = this.automation ?? this.run?.record.limits ?? {};
     const summary = `In the automation ${this.name}${this.device && ` of ${this.device}`}, ${what}`;
     const timeMs = this.sources.host.clock.wallMs();
     const count = (this.record.alerts[PROBLEM]?.count ?? 0) + 1;
@@ -131,7 +127,7 @@ export class Runner implements Triggered, RunParts {
   /** If it `isMeant` to leave steps out, they raise no alert. */
   cancel(reason: string, isMeant = false): void {
     if (this.record.queued?.splice(0).length) this.#isDirty = true;
-    this.#run?.cancel(reason, isMeant ? Number.POSITIVE_INFINITY : 0);
+    this.run?.cancel(reason, isMeant ? Number.POSITIVE_INFINITY : 0);
     this.wake();
   }
 
@@ -161,7 +157,7 @@ export class Runner implements Triggered, RunParts {
     const { records, onAlerts } = this.shared;
     const savedMs = this.sources.host.clock.wallMs();
     this.#isDirty = false;
-    this.record.run = this.#run && Object.assign(this.#run.record, { ageMs: this.#run.ageMs, savedMs });
+    this.record.run = this.run && Object.assign(this.run.record, { ageMs: this.run.ageMs, savedMs });
     this.#pacing.writeTimes();
     const alerts = { ...this.record.alerts };
     this.#saves.begun += 1;
@@ -172,14 +168,14 @@ export class Runner implements Triggered, RunParts {
 
   close(): void {
     this.#stopAlarm?.();
-    this.#run?.close();
+    this.run?.close();
   }
 
   async #work(): Promise<void> {
     for (;;) {
       this.shared.records.mustLead();
       this.#isWoken = false;
-      const run = this.#run;
+      const { run } = this;
       this.#pacing.ageQueued(lateMsOf(this.automation ?? {}) + CHECKPOINT_MS, run?.isWaiting === true);
       const pauseMs = await run?.advance();
       if (this.#unaudited) this.#audit("automation start", this.#unaudited);
@@ -247,8 +243,7 @@ export class Runner implements Triggered, RunParts {
   async #start(automation: Automation, firing: Fired, ageMs: number, obstacle?: string): Promise<void> {
     const { steps: given, triggers: _, ...limits } = automation;
     const { host, time } = this.sources;
-    const { record } = this;
-    const before = this.#run;
+    const { record, run: before } = this;
     const steps = stepsToRun(host, given, this.device);
     record.runs += 1;
     const run: RunRecord = {
@@ -272,7 +267,7 @@ export class Runner implements Triggered, RunParts {
     // The new run may take another branch, and must still undo what the old one has done.
     for (const [at, one] of run.steps.entries()) if (before?.owes(at)) one.isOwed = true;
     before?.close();
-    this.#run = new Run(run, this, time.at(run.savedMs));
+    this.run = new Run(run, this, time.at(run.savedMs));
     this.#pacing.started(limits.cooldownSeconds ? run.savedMs - ageMs : undefined);
     this.#hasProblem = false;
     this.#unaudited = viewOf(run, this.device);
@@ -293,7 +288,7 @@ export class Runner implements Triggered, RunParts {
   /** Returns why no run can start now. Otherwise it counts the run. */
   #refusal(automation: Automation): string | undefined {
     const { whileRunning, steps, runsPerHour = this.#usualRunsPerHour(automation) } = automation;
-    const run = this.#run;
+    const { run } = this;
     // After an edit, the new steps may not switch off what the old ones have switched on.
     const isSame = JSON.stringify(run?.record.steps.map(({ step }) => step)) === JSON.stringify(steps);
     if (run && !(whileRunning === "restart" && run.isReplaceable && isSame))
@@ -320,7 +315,7 @@ export class Runner implements Triggered, RunParts {
     await this.#archive(view);
     if (view.outcome === "done" && problem && !this.#hasProblem)
       this.record.alerts[PROBLEM] = { ...problem, isOver: true };
-    this.#run = undefined;
+    this.run = undefined;
     this.#isDirty = true;
   }
 

@@ -1,6 +1,5 @@
 /** Makes one attempt at a step of a run. run.ts decides when, and what follows from the result. */
 
-import { crc32 } from "../../../../../protocols/crc.ts";
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { codeOf } from "../../../../model/ports.ts";
@@ -27,7 +26,7 @@ import { ACT, ATTEMPT_MS, TICKET } from "../operations.ts";
 import { lateMsOf, presentSeconds } from "../short-forms.ts";
 import { filled, filledPayload, templatesIn } from "../templates.ts";
 import { writerText } from "../wording.ts";
-import { isAboutNotes, writeNotes } from "./note-steps.ts";
+import { digestOf, isAboutNotes, writeNotes } from "./note-steps.ts";
 import { addNotice, noticeKeyOf, noticeOf, textOf } from "./notices.ts";
 import {
   type IsSettled,
@@ -54,7 +53,6 @@ export interface RunParts extends OtherRunner {
 export const ALWAYS_MS = 86_400_000;
 /** A device that does not confirm "off" holds up the next safe steps for this long. */
 const OFF_ANSWER_MS = 1500;
-export const NOTE_CHARS_MAX = 200;
 
 export class StepActions {
   readonly #record: RunRecord;
@@ -173,7 +171,7 @@ export class StepActions {
   async #setVariables(one: StepRecord, device: string, templates: Values): Promise<void> {
     const host = this.#host;
     const store = host.serviceOf("shadows") as VariableStore;
-    const id = `${this.#record.startedMs.toString(36)}.${crc32(new TextEncoder().encode(this.#idOf(one))).toString(36)}`;
+    const id = `${this.#record.startedMs.toString(36)}.${digestOf(this.#idOf(one))}`;
     const isApplied = (): boolean => host.row(device)?.variables?.steps.includes(id) === true;
     if (one.hasSetVariables || isApplied()) return;
     await store.inTurn(`steps of ${device}`, async () => {

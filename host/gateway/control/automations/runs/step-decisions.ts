@@ -133,14 +133,8 @@ export class StepDecisions {
     const { id, by, atMs, leftMs, lasts, ends = [], setsBack = [] } = this.#step;
     const off = isOff(value) ? this.#device.offsWithoutRun.get(`${by} ${state}`) : undefined;
     const madeMs = off !== undefined && host.clock.monotonicMs() < off.untilMs ? off.atMs : atMs;
-    const plain = {
-      id,
-      by,
-      value,
-      source: "automation",
-      rank: "ordinary",
-      atMs: Math.min(madeMs, nowMs),
-    } as const;
+    const decision = { id, by, value, source: "automation", rank: "ordinary" } as const;
+    const plain = { ...decision, atMs: Math.min(madeMs, nowMs) };
     const giveUpMs = nowMs + leftMs;
     const reported = this.#device.reported(state);
     if (!isBoard(host, row) && isAction(state, value, reported))
@@ -168,11 +162,8 @@ export class StepDecisions {
       if (pending === undefined) return results.find((one) => one?.overruled) ?? {};
       if (host.isGone(device.id)) throw new TardigradeError("LINK_DOWN", `${device.id} is offline.`);
       const leftMs = endMs - host.clock.monotonicMs();
-      if (leftMs < 1)
-        throw new TardigradeError(
-          "TIMED_OUT",
-          differenceOf(device, pending, this.#reconciler.book.get(device.id, pending)),
-        );
+      const output = this.#reconciler.book.get(device.id, pending);
+      if (leftMs < 1) throw new TardigradeError("TIMED_OUT", differenceOf(device, pending, output));
       const { promise, resolve } = Promise.withResolvers<void>();
       const stop = host.clock.alarm(leftMs, resolve, { background: true });
       device.listeners.add(resolve);
@@ -201,19 +192,12 @@ export class StepDecisions {
   }
 
   /** The value of a run's last step waits below the higher rank. Any other is given up with its run. */
-  #overruled(
-    state: string,
-    own: Decision | undefined,
-    { by, rank, giveUpMs }: Decision,
-  ): ActionResult | undefined {
+  #overruled(state: string, own: Decision | undefined, winner: Decision): ActionResult | undefined {
+    const { by, rank } = winner;
+    const isPending = own?.giveUpMs !== undefined;
     // The later decision may still be given up.
-    if (giveUpMs !== undefined && own?.giveUpMs !== undefined) return undefined;
-    if (
-      own?.giveUpMs !== undefined &&
-      this.#step.isLast &&
-      own.delivery === undefined &&
-      rank !== "ordinary"
-    ) {
+    if (isPending && winner.giveUpMs !== undefined) return undefined;
+    if (isPending && this.#step.isLast && own.delivery === undefined && rank !== "ordinary") {
       this.#device.change(state, (output, nowMs) => amend(output, own, { giveUpMs: undefined }, nowMs));
       this.#device.passSoon();
     }

@@ -10,7 +10,7 @@ const on = (name: string, device: string): Automation => ({
   steps: [{ device, set: { power: true } }, { notify: "Done" }],
 });
 const BEFORE = [on("water", "pump"), on("flush", "pump"), on("light", "lamp")];
-const RECORD = pausesOf(undefined, BEFORE, (names) => names.add("water")).text;
+const RECORD = pausesOf(undefined, BEFORE, { name: "water", isPaused: true }).text;
 const pausedAmong = (record: string, automations: readonly Automation[]) =>
   automations.map(({ name }) => name).filter((name) => pausesOf(record, automations).names.has(name));
 
@@ -30,7 +30,7 @@ test("an automation that is added long after the removal of a paused one runs", 
 
 test("a record of version 0.5.0 keeps its pauses, and a record without pauses is empty", () => {
   expect(pausedAmong('["water"]', BEFORE)).toEqual(["water"]);
-  expect(pausesOf(RECORD, BEFORE, (names) => names.clear()).text).toBe("[]");
+  expect(pausesOf(RECORD, BEFORE, { name: "water", isPaused: false }).text).toBe("[]");
 });
 
 test("a renamed automation starts no pump, also after a restart, until it is resumed", async () => {
