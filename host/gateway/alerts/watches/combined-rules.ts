@@ -71,7 +71,8 @@ class CombinedRulesWatch implements Watch {
       if (!ids.has(id)) findings.clear(id);
     }
     this.#blindSpots.look(
-      () => rules.map((rule) => [rule.name, missingValueOf(sources, rule, expressionsOf(rule))]),
+      rules,
+      (rule) => missingValueOf(sources, rule, expressionsOf(rule)),
       () =>
         all.map(({ rule, combined: { row, formula } }) => ({
           name: rule.name,

@@ -4,7 +4,6 @@
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { hasSelector } from "../../../model/alerts/match.ts";
 import {
   type Automation,
   type AutomationService,
@@ -21,7 +20,7 @@ import { findSeries } from "../expressions/source.ts";
 import type { Sources } from "../expressions/sources.ts";
 import type { Gaps } from "../gaps.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
-import { BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
+import { type Advise, BlindSpots, COORDINATOR, missingValueOf, type Watched } from "./blind-spots.ts";
 import { ComputedValues } from "./computed/computed-values.ts";
 import { Conditions } from "./conditions/conditions.ts";
 import { Coordinator } from "./coordinator.ts";
@@ -57,17 +56,23 @@ export function openAutomations({
     const declarations = new Declarations(parts);
     const presence = (device: string): void => coordinator.term?.triggers.presence(device);
     const blindSpots = new BlindSpots(parts, "automation");
-    let [known, knownMs]: [AutomationSettings | undefined, number] = [undefined, host.clock.monotonicMs()];
+    let known: AutomationSettings | undefined;
+    let knownMs = host.clock.monotonicMs();
+    let generation = -1;
     let isClosed = false;
+    /** These three follow the settings, the devices' tags and places, and the ownership. */
+    const plan = (): void => {
+      if (known === undefined || isClosed) return;
+      declarations.plan(known.variables ?? []);
+      computed.plan(known);
+      conditions.plan(known, coordinator.automations);
+      generation = parts.sources.generation;
+    };
     const followSettings = (): void => {
       if (known !== settings() && !isClosed) {
         known = settings();
-        const automations = automationsOf(known);
-        coordinator.configure(automations, knownMs);
-        declarations.plan(known.variables ?? []);
-        computed.hasSiteVariables = known.variables?.some((one) => !hasSelector(one)) ?? false;
-        computed.plan(known.computed ?? []);
-        conditions.plan({ ...known, automations });
+        coordinator.configure(automationsOf(known), knownMs);
+        plan();
       }
       knownMs = host.clock.monotonicMs();
     };
@@ -91,20 +96,20 @@ export function openAutomations({
       ownershipGained: () => {
         followSettings();
         coordinator.lead();
-        computed.plan();
-        declarations.plan();
-        conditions.lookAtAll();
+        plan();
       },
       tick: () => {
         followSettings();
         coordinator.tick();
+        if (generation !== parts.sources.generation) plan();
         computed.tick();
         declarations.tick();
         conditions.tick();
         if (coordinator.term?.triggers.isResting || (!coordinator.term && coordinator.automations.length > 0))
           return;
         blindSpots.look(
-          () => coordinator.automations.map((one) => [one.name, problemOf(one, parts.sources, coordinator)]),
+          coordinator.automations,
+          (one) => problemOf(one, parts.sources, coordinator),
           () => watchedBy(coordinator),
         );
       },
@@ -135,7 +140,8 @@ function serviceOf(
   return {
     list: async () => {
       followSettings();
-      const [paused, { term }] = [await coordinator.paused(), coordinator];
+      const paused = await coordinator.paused();
+      const { term } = coordinator;
       const byName = Map.groupBy(term?.runners.values() ?? [], ({ name }) => name);
       return coordinator.automations.map((automation) => {
         const { name, device = "the device", steps } = automation;
@@ -154,11 +160,11 @@ function serviceOf(
     },
     runs: async (name) => {
       mustExist(name);
-      const ended = (await readRuns(coordinator.store, name)).map(([, text]): RunView => JSON.parse(text));
+      const ended = await readRuns(coordinator.store, name);
       const running = [...(coordinator.term?.runners.values() ?? [])]
         .flatMap(({ record: { run }, device }) => (run?.limits.name === name ? viewOf(run, device) : []))
         .filter(({ outcome }) => outcome === "running");
-      return [...running.slice(0, RUNS_KEPT), ...ended];
+      return [...running.slice(0, RUNS_KEPT), ...ended.map(([, text]): RunView => JSON.parse(text))];
     },
     pause: async (name, isPaused) => {
       mustExist(name);
@@ -183,11 +189,10 @@ function problemOf(automation: Automation, sources: Sources, { term }: Coordinat
   const { host } = sources;
   if (term?.beyondLimit.has(name))
     return `A site can have at most ${INSTANCES_MAX} automations, counted for each device.`;
-  if (
-    host.ownership.isShared &&
-    !host.copies &&
-    triggersOf(automation).some((one) => one.when ?? one.event ?? one.change ?? one.goes)
-  )
+  const watchesDevices = triggersOf(automation).some(
+    (one) => one.when ?? one.event ?? one.change ?? one.goes,
+  );
+  if (watchesDevices && host.ownership.isShared && !host.copies)
     return "The nodes keep no replicas, so none sees all devices. Turn cluster.copies on.";
   const own = sources.devicesOf(automation);
   if (own.length === 0) return "No device has its tag or place.";
@@ -203,14 +208,10 @@ function problemOf(automation: Automation, sources: Sources, { term }: Coordinat
     const { device, expression, type, path } = use;
     const conditions = path[0] === "steps" ? [automation.onlyIf, steps[Number(path[1])]?.if] : [];
     const guards = conditions.flatMap((text) => (text ? compile(text, "truth") : []));
-    const missing = missingValueOf(
-      sources,
-      device ? { device } : automation,
-      [compile(expression, type)],
-      guards,
-      (input) =>
-        bareNameAdviceOf(automation, use, input, (id) => findSeries(host.row(id), input.key) !== undefined),
-    );
+    const advise: Advise = (input) =>
+      bareNameAdviceOf(automation, use, input, (id) => findSeries(host.row(id), input.key) !== undefined);
+    const match = device ? { device } : automation;
+    const missing = missingValueOf(sources, match, [compile(expression, type)], guards, advise);
     if (missing !== undefined) return missing;
   }
   return undefined;

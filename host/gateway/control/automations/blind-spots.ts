@@ -92,12 +92,15 @@ export class BlindSpots {
     this.#dueMs = parts.host.clock.monotonicMs() + MINUTE_MS;
   }
 
-  /** Does its work once a minute. `problems` returns the name of each setting, and what it lacks. */
-  look(
-    problems: () => readonly (readonly [string, string | undefined])[],
-    watched: () => Iterable<Watched>,
+  /** Does its work once a minute. `problemOf` says what an entry of the settings lacks. */
+  look<Entry extends { readonly name: string }>(
+    entries: readonly Entry[],
+    problemOf: (entry: Entry) => string | undefined,
+    watched: () => Iterable<Watched> = () => [],
   ): void {
-    const [{ host, findings, alerting, sources }, kind, before] = [this.#parts, this.#kind, this.#spots];
+    const { host, findings, alerting, sources } = this.#parts;
+    const kind = this.#kind;
+    const before = this.#spots;
     const nowMs = host.clock.monotonicMs();
     if (nowMs < this.#dueMs || !alerting.site.records.isLoaded) return;
     this.#dueMs = nowMs + MINUTE_MS;
@@ -109,14 +112,12 @@ export class BlindSpots {
       // If an awaited device has only just reported, its results may not be computed yet.
       if (nowMs - sinceMs >= Math.max(patienceMs, earlierMs)) findings.ofSite(id, finding);
     };
-    for (const [name, cause] of host.ownership.isSpokesman ? problems() : [])
-      if (cause !== undefined)
-        found(idleId(name), {
-          code: "RULE_IDLE",
-          summary: `The ${kind} ${name} cannot work`,
-          cause,
-          advice: `Correct or remove the ${kind}.`,
-        });
+    const advice = `Correct or remove the ${kind}.`;
+    for (const entry of host.ownership.isSpokesman ? entries : []) {
+      const cause = problemOf(entry);
+      const summary = `The ${kind} ${entry.name} cannot work`;
+      if (cause !== undefined) found(idleId(entry.name), { code: "RULE_IDLE", summary, cause, advice });
+    }
     for (const { name, gives, owner, device, formula } of watched()) {
       if (host.row(device)?.isOutOfService) continue;
       const presentMs = formula.presentMs();
@@ -130,17 +131,10 @@ export class BlindSpots {
       } as const;
       const id = `blind ${owner} ${kind} ${name} of ${device}`;
       const { windowMs } = formula;
-      if (
-        missing.length === 0 &&
-        windowMs > 0 &&
-        formula.resultAt(presentMs) === undefined &&
-        formula.isFilling(presentMs)
-      )
-        found(
-          `${id} window`,
-          { ...blind, cause: "Its window has too few readings, and does not fill up." },
-          PATIENCE_MS + 2 * windowMs,
-        );
+      const isWaiting = missing.length === 0 && windowMs > 0 && formula.resultAt(presentMs) === undefined;
+      const unfilled = { ...blind, cause: "Its window has too few readings, and does not fill up." };
+      if (isWaiting && formula.isFilling(presentMs))
+        found(`${id} window`, unfilled, PATIENCE_MS + 2 * windowMs);
       if (missing.length === 0) continue;
       // A tag may include devices that have nothing to do with the rule.
       const own = formula.sources.filter((one) => one.device === device);
@@ -152,20 +146,12 @@ export class BlindSpots {
         ...(sources.computed?.inputsOf(one.device, one.name) ?? []),
       ]);
       const patienceMs = Math.max(PATIENCE_MS, ...causes.map((one) => this.#arrivalMsOf(one.device)));
-      found(
-        id,
-        {
-          ...blind,
-          cause:
-            formula.describeAmbiguity() ??
-            `These values are missing or too old: ${unknown.map((one) => `${one.name} of ${one.device}`).join(", ")}.`,
-          follows: [idleId(name), ...new Set(causes.slice(0, CAUSES_MAX).flatMap(causeKeysOf))].filter(
-            (key) => key !== `unknown ${device} ${gives}`,
-          ),
-          ...(gives && { explains: [`unknown ${device} ${gives}`] }),
-        },
-        patienceMs,
-      );
+      const listed = unknown.map((one) => `${one.name} of ${one.device}`).join(", ");
+      const cause = formula.describeAmbiguity() ?? `These values are missing or too old: ${listed}.`;
+      const ownKey = `unknown ${device} ${gives}`;
+      const causeKeys = new Set(causes.slice(0, CAUSES_MAX).flatMap(causeKeysOf));
+      const follows = [idleId(name), ...causeKeys].filter((key) => key !== ownKey);
+      found(id, { ...blind, cause, follows, ...(gives && { explains: [ownKey] }) }, patienceMs);
     }
     for (const id of findings.conditions.all().keys()) {
       const [, owner = ""] = id.split(" ", 2);

@@ -8,6 +8,7 @@
 
 import type { Steps } from "../../../../core/steps.ts";
 import type { Computed, Formulas } from "../../../../model/service/automations.ts";
+import { MINUTE_MS } from "../../../../store/history/streams.ts";
 import { isOld } from "../../../data/old-values.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../../data/state/device-row.ts";
 import { editsOf } from "../../../data/state/edited-series.ts";
@@ -19,7 +20,7 @@ import type { Source } from "../../expressions/source.ts";
 import { outputOf } from "./entry.ts";
 import { computePage, cursorBefore, oldestResultMs } from "./past-pages.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
-import { alignCursor, type Correction, ResultStore } from "./result-store.ts";
+import { type Correction, ResultStore } from "./result-store.ts";
 import { type Cursor, dueMsOf, isOnline, Results } from "./results.ts";
 
 /**
@@ -29,7 +30,6 @@ import { type Cursor, dueMsOf, isOnline, Results } from "./results.ts";
 const WAIT_MS = { always: 2000, overdue: 45_000, silent: 180_000 };
 /** One update reads its sources about this often. */
 const READS_MAX = 5000;
-const MINUTE_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** With "soon" it waits for something, and with "more" it has only paused so that devices are served. */
@@ -51,6 +51,7 @@ interface Change {
 const NO_CHANGE: Change = { fromMs: NEVER, newsFromMs: NEVER };
 
 export class ComputedMetric {
+  readonly device: string;
   readonly entry: Computed;
   readonly formula: Formula;
   readonly #host: GatewayHost;
@@ -79,13 +80,14 @@ export class ComputedMetric {
   #gapMs = 0;
 
   constructor(entry: Computed, formula: Formula, row: DeviceRow, parts: MetricParts) {
+    this.device = row.id;
     this.entry = entry;
     this.formula = formula;
     this.#row = row;
     this.#name = outputOf(entry);
     this.#host = parts.host;
     this.#entries = parts.entries;
-    this.#store = new ResultStore(parts, row, this.#name, () => this.#unit());
+    this.#store = new ResultStore(parts.host, parts.writer, row, this.#name, () => this.#unit());
   }
 
   get isRecomputing(): boolean {
@@ -170,7 +172,7 @@ export class ComputedMetric {
     }
     const timeMs = Math.max(Math.floor(stored.timeMs), oldestResultMs(this.#host));
     const cursor = { timeMs, isKnown: Number.isFinite(stored.value), total };
-    if (timeMs <= stored.timeMs) alignCursor(cursor, this.#results(), this.formula, nowMs);
+    if (timeMs <= stored.timeMs) this.#results().align(cursor, nowMs);
     return cursor;
   }
 
@@ -181,10 +183,8 @@ export class ComputedMetric {
     const inputs = this.formula.sources.flatMap(({ series }) => series ?? []);
     for (const { row, name } of [...inputs, { row: this.#row, name: this.#name }]) {
       const newsFromMs = oldestOf(row.late ?? []);
-      this.#noteLate({
-        fromMs: Math.min(newsFromMs, oldestOf([editsOf(row, name) ?? []].flat())),
-        newsFromMs,
-      });
+      const editedFromMs = oldestOf([editsOf(row, name) ?? []].flat());
+      this.#noteLate({ fromMs: Math.min(newsFromMs, editedFromMs), newsFromMs });
     }
   }
 
@@ -225,14 +225,9 @@ export class ComputedMetric {
   }
 
   *#recompute({ fromMs, newsFromMs }: Change, live: Cursor): Steps<void> {
+    const { device } = this;
     const host = this.#host;
-    const parts = {
-      host,
-      device: this.#row.id,
-      metric: this.#name,
-      periods: this.#periods,
-      entries: this.#entries(),
-    };
+    const parts = { host, device, metric: this.#name, periods: this.#periods, entries: this.#entries() };
     let cursor = yield* cursorBefore(parts, Math.min(fromMs, live.timeMs + 1));
     for (let isLast = false; !isLast; ) {
       yield;
@@ -247,9 +242,8 @@ export class ComputedMetric {
       if (isLast && cursor.timeMs < live.timeMs) {
         // The first cursor has gone on during this page.
         const results = this.#results();
-        points.push(
-          ...results.times(cursor.timeMs, live.timeMs).flatMap((ms) => results.next(cursor, ms) ?? []),
-        );
+        const times = results.times(cursor.timeMs, live.timeMs);
+        points.push(...times.flatMap((timeMs) => results.next(cursor, timeMs) ?? []));
       }
       const isNews = cursor.timeMs >= newsFromMs || !host.appender.format.isNewest();
       this.#correct({ range: { fromMs: startMs, toMs: cursor.timeMs + 1 }, points, isNews });
@@ -299,12 +293,8 @@ export class ComputedMetric {
   #awaits(source: Source, dueMs: number, nowMs: number): boolean {
     if (nowMs - dueMs < WAIT_MS.overdue) return true;
     const { model, lastSeenMs = 0 } = source.series?.row ?? {};
-    return (
-      nowMs - dueMs < WAIT_MS.silent &&
-      model === undefined &&
-      lastSeenMs < dueMs &&
-      isOnline(this.#host, source)
-    );
+    const isSilentBoard = model === undefined && lastSeenMs < dueMs;
+    return isSilentBoard && nowMs - dueMs < WAIT_MS.silent && isOnline(this.#host, source);
   }
 
   /** A board sends a current reading first, and then fills the gap before it from its flash. */
@@ -324,10 +314,8 @@ export class ComputedMetric {
   #unit(): string {
     const { unit, formula, scale, integrateOver } = this.entry;
     if (unit !== undefined) return unit;
-    const series =
-      (scale ?? integrateOver) === undefined && /^\w+$/.test(formula)
-        ? this.formula.sources[0]?.series
-        : undefined;
+    const isCopy = (scale ?? integrateOver) === undefined && /^\w+$/.test(formula);
+    const series = isCopy ? this.formula.sources[0]?.series : undefined;
     return series?.row.values[series.name]?.unit ?? "";
   }
 }

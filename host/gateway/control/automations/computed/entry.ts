@@ -1,6 +1,7 @@
 /** What follows from the settings of a computed value. */
 
 import { hasSelector } from "../../../../model/alerts/match.ts";
+import type { DeviceMatch } from "../../../../model/service/alerts.ts";
 import { type Computed, DEFAULTS, INTEGRAL_MS } from "../../../../model/service/automations.ts";
 import { ucumOf } from "../../../../model/units.ts";
 import { compile } from "../../expressions/expression.ts";
@@ -17,6 +18,12 @@ export function typeOf({ state }: Computed): ValueType {
 /** Returns undefined for a value that belongs to real devices. */
 export function virtualDeviceOf(entry: Computed): string | undefined {
   return hasSelector(entry) ? undefined : (entry.virtualDevice ?? DEFAULTS.virtualDevice);
+}
+
+/** Returns which devices get the value. */
+export function ownersOf(entry: Computed): DeviceMatch {
+  const device = virtualDeviceOf(entry);
+  return device === undefined ? entry : { device };
 }
 
 /**

@@ -9,7 +9,7 @@ import { Formula } from "../../expressions/formula.ts";
 import type { Source } from "../../expressions/source.ts";
 import type { ComputedFacts, Sources } from "../../expressions/sources.ts";
 import { keyOfName } from "../../expressions/translation.ts";
-import { outputOf, typeOf, virtualDeviceOf } from "./entry.ts";
+import { outputOf, ownersOf, typeOf } from "./entry.ts";
 
 export class NullResults implements ComputedFacts {
   readonly #sources: Sources;
@@ -31,7 +31,7 @@ export class NullResults implements ComputedFacts {
   }
 
   has(device: string, key: string): boolean {
-    return this.#entries.get(key)?.some((one) => this.#isOn(one, device)) === true;
+    return this.#entryOf(device, key) !== undefined;
   }
 
   inputsOf(device: string, key: string): readonly Source[] {
@@ -63,7 +63,7 @@ export class NullResults implements ComputedFacts {
   }
 
   #test(question: string, device: string, key: string, holds: (formula: Formula) => boolean): boolean {
-    const entry = this.#entries.get(key)?.find((one) => this.#isOn(one, device));
+    const entry = this.#entryOf(device, key);
     if (entry === undefined) return false;
     const id = `${device} ${key}`;
     const known = this.#formulas.get(id);
@@ -84,9 +84,8 @@ export class NullResults implements ComputedFacts {
     }
   }
 
-  #isOn(entry: Computed, device: string): boolean {
+  #entryOf(device: string, key: string): Computed | undefined {
     const { tags = [], place = "" } = this.#sources.host.row(device) ?? {};
-    const virtual = virtualDeviceOf(entry);
-    return virtual === undefined ? matches(entry, { device, tags, place }) : virtual === device;
+    return this.#entries.get(key)?.find((entry) => matches(ownersOf(entry), { device, tags, place }));
   }
 }

@@ -66,12 +66,8 @@ export function* cursorBefore(parts: PastParts, changedMs: number): Steps<PastCu
   const continues =
     entry.integrateOver !== undefined &&
     fromMs - lastMs <= formula.maxAgeMs + 1000 * (entry.everySeconds ?? 0);
-  return {
-    timeMs: continues ? lastMs : fromMs - 1,
-    isKnown: value !== null,
-    total: value ?? 0,
-    completeMs: fromMs,
-  };
+  const timeMs = continues ? lastMs : fromMs - 1;
+  return { timeMs, isKnown: value !== null, total: value ?? 0, completeMs: fromMs };
 }
 
 /**
@@ -120,17 +116,13 @@ function* endOfPage({ history, state }: GatewayHost, stretch: Stretch, fromMs: n
     if (nextMs !== undefined) toMs = Math.min(toMs, startOf(nextMs, MINUTE_MS) + MINUTE_MS);
     // A tag leaves out a member that has no such value yet.
     if (stretch.hasTags && entryBefore(state, seriesKey(device, metric), fromMs + 1) === undefined) {
-      if (!declaresItself(source.series.row)) source.series = undefined;
+      // A board has no model. It names its metrics in its hello, so they exist before their first readings.
+      if (source.series.row.model !== undefined) source.series = undefined;
       toMs = Math.min(toMs, Math.floor(points[0]?.timeMs ?? toMs));
     }
     yield;
   }
   return Math.max(toMs, fromMs + 1);
-}
-
-/** A board names its metrics in its hello, so they exist before their first readings. */
-function declaresItself({ model }: DeviceRow): boolean {
-  return model === undefined;
 }
 
 /** Returns the first time from `fromMs` on after which the settings and all single readings are known. */
@@ -159,10 +151,8 @@ function* completeFromMs(parts: PastParts, fromMs: number, keptMs: number): Step
 }
 
 function stretchAt({ host, device, periods, entries }: PastParts, fromMs: number): Stretch {
-  const at = Math.max(
-    0,
-    periods.findLastIndex(({ sinceMs }) => sinceMs <= fromMs),
-  );
+  const found = periods.findLastIndex(({ sinceMs }) => sinceMs <= fromMs);
+  const at = Math.max(found, 0);
   const { entry } = periods[at] as Formulas["periods"][number];
   const row = (id: string): DeviceRow | undefined => {
     const present = host.row(id);
@@ -174,10 +164,8 @@ function stretchAt({ host, device, periods, entries }: PastParts, fromMs: number
   const { inputs } = compile(entry.formula, typeOf(entry));
   const tags = inputs.flatMap(({ tag }) => tag ?? []);
   const hasTag = (one: Pick<DeviceRow, "tags">): boolean => tags.some((tag) => one.tags?.includes(tag));
-  const members =
-    tags.length === 0
-      ? []
-      : [...host.projection.rows.values()].filter((one) => hasTag(one) || one.memberships?.some(hasTag));
+  const rows = tags.length === 0 ? [] : [...host.projection.rows.values()];
+  const members = rows.filter((one) => hasTag(one) || one.memberships?.some(hasTag));
   let toMs = periods[at + 1]?.sinceMs ?? Number.POSITIVE_INFINITY;
   let knownMs = 0;
   for (const { memberships = [] } of [

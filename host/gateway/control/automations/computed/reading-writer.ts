@@ -36,16 +36,12 @@ export class ReadingWriter {
         .slice(at, at + LIMITS.READINGS_MAX)
         .filter(({ timeMs }) => timeMs - startMs < MESSAGE_SPAN_MS)
         .map(({ timeMs, value }) => ({ metric: 0, offsetUs: (timeMs - startMs) * 1000, value }));
+      const { boot, seq } = numbers;
+      const message = { kind: "telemetry", boot, seq: seq + 1, uptimeUs: 0, readings } as const;
+      const origin = { life: COMPUTED_LIFE, originUs: startMs * 1000, names };
       offset = this.#host.appender.append(
-        {
-          type: "message",
-          message: { kind: "telemetry", boot: numbers.boot, seq: numbers.seq + 1, uptimeUs: 0, readings },
-        },
-        {
-          device,
-          mayWait: true,
-          context: (clock) => ({ life: COMPUTED_LIFE, clock, originUs: startMs * 1000, names }),
-        },
+        { type: "message", message },
+        { device, mayWait: true, context: (clock) => ({ ...origin, clock }) },
       );
       numbers.seq += 1;
       at += readings.length;
@@ -58,10 +54,8 @@ export class ReadingWriter {
     if (known !== undefined) return known;
     const { clock, random, row, slot } = this.#host;
     const highest = findLife(row(device), COMPUTED_LIFE)?.numbers.at(-1)?.boot ?? 0;
-    const numbers = {
-      boot: nextAdapterBoot(highest, { slot: slot(), wallMs: clock.wallMs(), random }),
-      seq: 0,
-    };
+    const boot = nextAdapterBoot(highest, { slot: slot(), wallMs: clock.wallMs(), random });
+    const numbers = { boot, seq: 0 };
     this.#numbers.set(device, numbers);
     return numbers;
   }

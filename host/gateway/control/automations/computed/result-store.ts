@@ -8,9 +8,7 @@ import type { DeviceRow } from "../../../data/state/device-row.ts";
 import { PAST_SETTINGS_MAX } from "../../../data/state/past-settings.ts";
 import { appendEdit, versionFor } from "../../../feature-api/append-edit.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
-import type { Formula } from "../../expressions/formula.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
-import type { Cursor, Results } from "./results.ts";
 
 /** Results have 12 digits. An integral that goes on from a stored one can differ in the last. */
 const ROUNDING = 2e-11;
@@ -32,14 +30,9 @@ export class ResultStore {
   /** The results that may still be on their way through the log. */
   #pending: { readonly offset: number; readonly points: readonly Point[] }[] = [];
 
-  constructor(
-    parts: { readonly host: GatewayHost; readonly writer: ReadingWriter },
-    row: DeviceRow,
-    metric: string,
-    unit: () => string,
-  ) {
-    this.#host = parts.host;
-    this.#writer = parts.writer;
+  constructor(host: GatewayHost, writer: ReadingWriter, row: DeviceRow, metric: string, unit: () => string) {
+    this.#host = host;
+    this.#writer = writer;
     this.#row = row;
     this.#metric = metric;
     this.#unit = unit;
@@ -73,7 +66,8 @@ export class ResultStore {
   add(points: readonly Point[]): void {
     if (points.length === 0) return;
     this.offset = this.#writer.write(this.#row.id, [{ name: this.#metric, unit: this.#unit() }], points);
-    this.#pending = [...this.#unapplied, { offset: this.offset, points }];
+    this.#pending = this.#pending.filter(({ offset }) => offset > this.#host.projection.applied);
+    this.#pending.push({ offset: this.offset, points });
   }
 
   /**
@@ -83,12 +77,9 @@ export class ResultStore {
   correct({ range, points: computed, isNews }: Correction, stepMs: number): boolean {
     const { state, clock, history, appender } = this.#host;
     const series = seriesKey(this.#row.id, this.#metric);
-    const stored = [
-      ...readEntries(state, series, range, clock.wallMs() - history.retentionMs.raw),
-      ...this.#unapplied.flatMap((one) =>
-        one.points.filter(({ timeMs }) => isIn(range, timeMs)).map(entryOf),
-      ),
-    ].sort(([a], [b]) => a - b);
+    const stored = readEntries(state, series, range, clock.wallMs() - history.retentionMs.raw)
+      .concat(this.#unappliedIn(range))
+      .sort(([a], [b]) => a - b);
     const points = atStoredTimes(computed, stored, stepMs);
     const lacked = new Map(points.map((point) => [point.timeMs, point]));
     const wrong = stored.filter((entry) => !(isSame(entry, lacked.get(entry[0])) && lacked.delete(entry[0])));
@@ -114,15 +105,14 @@ export class ResultStore {
   /** Adds the values whose times have no result, and leaves wrong results as they are. */
   fillGaps({ range, points }: Correction): void {
     const stored = readEntries(this.#host.state, seriesKey(this.#row.id, this.#metric), range);
-    const pending = this.#unapplied.flatMap((one) => one.points.map(entryOf));
-    const taken = new Set(
-      [...stored, ...pending].flatMap(([timeMs, value]) => (value === null ? [] : timeMs)),
-    );
+    const known = [...stored, ...this.#unappliedIn(range)].filter(([, value]) => value !== null);
+    const taken = new Set(known.map(([timeMs]) => timeMs));
     this.add(points.filter(({ timeMs, value }) => !taken.has(timeMs) && !Number.isNaN(value)));
   }
 
-  get #unapplied(): { readonly offset: number; readonly points: readonly Point[] }[] {
-    return this.#pending.filter(({ offset }) => offset > this.#host.projection.applied);
+  #unappliedIn(range: Span): readonly Entry[] {
+    const unapplied = this.#pending.filter(({ offset }) => offset > this.#host.projection.applied);
+    return unapplied.flatMap(({ points }) => points.map(entryOf)).filter(([timeMs]) => isIn(range, timeMs));
   }
 }
 
@@ -130,17 +120,7 @@ function entryOf({ timeMs, value }: Point): Entry {
   return [timeMs, Number.isFinite(value) ? value : null];
 }
 
-/**
- * A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. So the
- * cursor goes on to the next multiple without repeating the newest result there.
- */
-export function alignCursor(cursor: Cursor, results: Results, formula: Formula, nowMs: number): void {
-  const nextMs = results.stepMs * Math.ceil(cursor.timeMs / results.stepMs);
-  if (nextMs === cursor.timeMs || nextMs > nowMs) return;
-  if (formula.times(cursor.timeMs, nextMs, 1).length === 0) results.moveTo(cursor, nextMs);
-}
-
-/** For the same reason, a result that is computed again keeps its stored time. */
+/** A step of the clock moves results off the multiples of `stepMs`. One that is computed again keeps its time. */
 function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): readonly Point[] {
   const byTime = new Map(points.map((point) => [point.timeMs, point]));
   for (const entry of stored) {

@@ -62,16 +62,16 @@ export class Results {
 
   /** Returns the sources, among several devices, that should have sent another reading by that time. */
   overdueAt(timeMs: number): readonly Source[] {
-    return this.hasSeveralDevices
-      ? this.#formula.sources.filter((one) => dueMsOf(one, timeMs) <= timeMs)
-      : [];
+    if (!this.hasSeveralDevices) return [];
+    return this.#formula.sources.filter((one) => dueMsOf(one, timeMs) <= timeMs);
   }
 
   /** Moves the cursor to the next of the times, and returns the result if it is worth storing. */
   next(cursor: Cursor, timeMs: number): Point | undefined {
     const isIntegral = this.#entry.integrateOver !== undefined;
     this.moveTo(cursor, timeMs);
-    const value = isIntegral ? this.#totalAt(cursor) : this.#valueAt(timeMs, this.#awayAt(timeMs));
+    const away = isIntegral ? [] : this.overdueAt(timeMs).filter((source) => !isOnline(this.#host, source));
+    const value = isIntegral ? this.#totalAt(cursor) : this.#valueAt(timeMs, away);
     const saysNothing = Number.isNaN(value) && (isIntegral || !cursor.isKnown);
     cursor.isKnown = !Number.isNaN(value);
     cursor.rate = undefined;
@@ -97,21 +97,26 @@ export class Results {
     cursor.timeMs = untilMs;
   }
 
+  /**
+   * A step of the clock moves stored results off the multiples of `stepMs`, which does not make them wrong. So the
+   * cursor goes on to the next multiple without repeating the newest result there.
+   */
+  align(cursor: Cursor, nowMs: number): void {
+    const nextMs = this.stepMs * Math.ceil(cursor.timeMs / this.stepMs);
+    if (nextMs === cursor.timeMs || nextMs > nowMs) return;
+    if (this.#formula.times(cursor.timeMs, nextMs, 1).length === 0) this.moveTo(cursor, nextMs);
+  }
+
   #totalAt({ timeMs, total }: Cursor): number {
-    return Number.isNaN(this.#valueAt(timeMs)) && Number.isNaN(this.#valueAt(timeMs - 1))
-      ? Number.NaN
-      : total;
+    const isUnknown = Number.isNaN(this.#valueAt(timeMs)) && Number.isNaN(this.#valueAt(timeMs - 1));
+    return isUnknown ? Number.NaN : total;
   }
 
-  #awayAt(timeMs: number): ReadonlySet<Source> {
-    return new Set(this.overdueAt(timeMs).filter((source) => !isOnline(this.#host, source)));
-  }
-
-  #valueAt(timeMs: number, away?: ReadonlySet<Source>): number {
+  /** The `away` sources are overdue and offline, so they count as unknown. */
+  #valueAt(timeMs: number, away: readonly Source[] = []): number {
     const { scale = 1, offset = 0 } = this.#entry;
-    return (
-      Number(this.#formula.at(timeMs, away?.size ? (source) => away.has(source) : undefined)) * scale + offset
-    );
+    const ignored = away.length > 0 ? new Set(away) : undefined;
+    return Number(this.#formula.at(timeMs, ignored && ((source) => ignored.has(source)))) * scale + offset;
   }
 }
 

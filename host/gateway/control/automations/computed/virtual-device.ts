@@ -50,15 +50,17 @@ export class VirtualDevice {
 
 /** A state has the time of its report. So it ignores old readings, which would look like news in it. */
 export class ComputedState {
+  readonly device: string;
   readonly entry: Computed;
   readonly formula: Formula;
-  readonly #device: VirtualDevice;
+  readonly #virtual: VirtualDevice;
   #evaluatedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(entry: Computed, formula: Formula, device: VirtualDevice) {
+  constructor(entry: Computed, formula: Formula, device: string, virtual: VirtualDevice) {
+    this.device = device;
     this.entry = entry;
     this.formula = formula;
-    this.#device = device;
+    this.#virtual = virtual;
   }
 
   reset(): void {
@@ -70,7 +72,7 @@ export class ComputedState {
     const { stepMs } = this.formula;
     if (stepMs > 1 && nowMs - this.#evaluatedMs < stepMs) return "soon";
     this.#evaluatedMs = nowMs;
-    this.#device.set(outputOf(this.entry), this.formula.live());
+    this.#virtual.set(outputOf(this.entry), this.formula.live());
     return "done";
   }
 }

@@ -4,11 +4,10 @@
  */
 
 import { decide, isOff } from "../../../../model/arbiter/arbiter.ts";
-import type { Automation, Start, Step, Variable } from "../../../../model/service/automations.ts";
+import type { Automation, Start, Step } from "../../../../model/service/automations.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
-import { keyOfName } from "../../expressions/translation.ts";
 import { TICK_MS, type Watcher } from "../../expressions/watchers.ts";
 import type { OffWithoutRun } from "../../outputs/device-reconciler.ts";
 import { inDeviceTerms, isLock } from "../../outputs/device-terms.ts";
@@ -18,7 +17,7 @@ import { DAY_SECONDS } from "../config.ts";
 import { decideBranches, isConditional } from "../runs/branches.ts";
 import { isAboutNotes } from "../runs/note-steps.ts";
 import type { StepRecord } from "../runs/records.ts";
-import { endsOf, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.ts";
+import { endsOf, isWait, LEFT_OUT, type Steps, switchesOff } from "../runs/timed-steps.ts";
 import { presentSeconds } from "../short-forms.ts";
 import { scopeOf } from "../triggers/settings.ts";
 import { writerText } from "../wording.ts";
@@ -31,8 +30,8 @@ const NOTICE_MS = 60_000;
 function cutOffStepsOf(
   host: GatewayHost,
   automation: Automation,
-  device = "",
-  evaluate: (expression: string) => unknown = () => undefined,
+  device: string,
+  evaluate: (expression: string) => unknown,
 ): readonly Step[] {
   const records = automation.steps.map((step): StepRecord => ({ step, state: "pending" }));
   const own: Omit<Steps, "steps"> = { device, isLock: (id, state) => isLock(host, id, state) };
@@ -56,26 +55,18 @@ function withoutVariables(host: GatewayHost, step: Step, device: string): Step {
   return others ? { ...step, set: others } : LEFT_OUT;
 }
 
-/** Which branches are taken, and which names are variables of a device, is known only at the trigger. */
-export function mayCutOff(
-  host: GatewayHost,
-  automation: Automation,
-  variables: readonly Variable[] = [],
-): boolean {
-  const { steps, device = "" } = automation;
-  const values = steps.flatMap((step) => Object.entries(step.set ?? {}));
-  const keys = new Set(values.map(([name]) => keyOfName(name)));
-  return steps.some(isConditional) || variables.some(({ name }) => keys.has(keyOfName(name)))
-    ? values.some(([, value]) => isOff(value))
-    : cutOffStepsOf(host, automation, device).length > 0;
+/** Returns whether an "off" comes before the first wait that every run takes. Otherwise no CutOff is needed. */
+export function mayCutOff({ steps }: Automation): boolean {
+  const wait = steps.findIndex((step) => isWait(step) && !isConditional(step));
+  return steps.slice(0, wait < 0 ? undefined : wait).some(({ set = {} }) => Object.values(set).some(isOff));
 }
 
 export class CutOff implements Watcher {
   readonly formulas: readonly Formula[];
   readonly #automation: Automation;
   readonly #device: string;
+  readonly #watched: string;
   readonly #parts: ConditionParts;
-  readonly #isPaused: () => boolean;
   /** The formulas of `onlyIf` and of each `if`, by their expressions. */
   readonly #conditions: ReadonlyMap<string, Formula>;
   readonly #held: HeldFor;
@@ -85,35 +76,22 @@ export class CutOff implements Watcher {
   #firedMs = Number.NEGATIVE_INFINITY;
   #lastOff: OffWithoutRun | undefined;
 
-  constructor(
-    automation: Automation,
-    start: Start,
-    device: string,
-    parts: ConditionParts,
-    isPaused: () => boolean,
-  ) {
+  constructor(automation: Automation, start: Start, device: string, parts: ConditionParts) {
+    const { sources } = parts;
     const { onlyIf = "true", steps, maxAgeSeconds } = automation;
     const { when = "", device: watched = device, forSeconds } = start;
-    const options = {
-      ...scopeOf(start, watched),
-      device,
-      maxAgeSeconds,
-      onNews: () => parts.sources.watchers.wake(this),
-    };
-    const open = (text: string, id = device): Formula =>
-      new Formula(parts.sources, compile(text, "truth"), { ...options, device: id });
+    const options = { ...scopeOf(start, watched), maxAgeSeconds, onNews: () => sources.watchers.wake(this) };
+    const open = (text: string, id: string): Formula =>
+      new Formula(sources, compile(text, "truth"), { ...options, device: id });
+    const seconds = () => presentSeconds(forSeconds, sources, { device: watched, maxAgeSeconds });
     const texts = new Set([onlyIf, ...steps.flatMap((step) => step.if ?? [])]);
-    this.#conditions = new Map([...texts].map((text) => [text, open(text)]));
+    this.#conditions = new Map([...texts].map((text) => [text, open(text, device)]));
     this.formulas = [open(when, watched), ...this.#conditions.values()];
-    this.#held = new HeldFor(
-      parts.sources.time,
-      () =>
-        1000 * (presentSeconds(forSeconds, parts.sources, { device: watched, maxAgeSeconds }) ?? DAY_SECONDS),
-    );
+    this.#held = new HeldFor(sources.time, () => 1000 * (seconds() ?? DAY_SECONDS));
     this.#automation = automation;
     this.#device = device;
+    this.#watched = watched;
     this.#parts = parts;
-    this.#isPaused = isPaused;
   }
 
   look(): number | undefined {
@@ -127,35 +105,33 @@ export class CutOff implements Watcher {
     const leftMs = this.#held.leftMs(value === true && this.#isArmed);
     this.#isArmed = value === false || (this.#isArmed && leftMs > 0);
     if (leftMs <= 0 && this.#lastOff !== undefined) this.#lastOff.untilMs = 0;
-    if (leftMs <= 0 && !this.#isPaused() && onlyIf.live() === true) this.#firedMs = nowMs + leftMs;
+    if (leftMs <= 0 && this.#mayFire() && onlyIf.live() === true) this.#firedMs = nowMs + leftMs;
     if (hasNoRuns && nowMs - this.#firedMs <= NOTICE_MS + TICK_MS) this.#switchOff(nowMs - this.#firedMs);
     return leftMs > 0 ? leftMs : undefined;
   }
 
+  #mayFire(): boolean {
+    const { sources, isPaused } = this.#parts;
+    const isOutOfService = [this.#device, this.#watched].some((id) => sources.host.row(id)?.isOutOfService);
+    return !isOutOfService && !isPaused(this.#automation.name);
+  }
+
   #switchOff(agoMs: number): void {
     const { reconciler } = this.#parts;
-    const { clock } = reconciler.host;
+    const { host } = reconciler;
     const by = writerText(this.#automation, this.#device);
-    const off = { atMs: Math.floor(clock.wallMs() - agoMs), untilMs: clock.monotonicMs() + NOTICE_MS };
-    this.#lastOff = off;
+    const atMs = Math.floor(host.clock.wallMs() - agoMs);
+    const decision = { id: by, by, rank: "ordinary", source: "automation", atMs } as const;
+    const evaluate = (text: string): unknown => this.#conditions.get(text)?.live();
+    this.#lastOff = { atMs, untilMs: host.clock.monotonicMs() + NOTICE_MS };
     this.#firedMs = Number.NEGATIVE_INFINITY;
-    for (const { device: id = this.#device, set = {} } of cutOffStepsOf(
-      reconciler.host,
-      this.#automation,
-      this.#device,
-      (text) => this.#conditions.get(text)?.live(),
-    )) {
-      if (reconciler.host.row(id) === undefined || reconciler.roleFor(id) === "none") continue;
+    for (const step of cutOffStepsOf(host, this.#automation, this.#device, evaluate)) {
+      const { device: id = this.#device, set = {} } = step;
+      if (host.row(id) === undefined || reconciler.roleFor(id) === "none") continue;
       const device = reconciler.open(id);
-      for (const [state, value] of Object.entries(inDeviceTerms(reconciler.host, device.row, set))) {
-        device.offsWithoutRun.set(`${by} ${state}`, off);
-        device.change(state, (output, nowMs) =>
-          decide(
-            output,
-            { id: by, by, value, rank: "ordinary", source: "automation", atMs: off.atMs },
-            nowMs,
-          ),
-        );
+      for (const [state, value] of Object.entries(inDeviceTerms(host, device.row, set))) {
+        device.offsWithoutRun.set(`${by} ${state}`, this.#lastOff);
+        device.change(state, (output, nowMs) => decide(output, { ...decision, value }, nowMs));
       }
       device.passSoon();
     }

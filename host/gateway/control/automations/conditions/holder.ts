@@ -5,6 +5,7 @@ import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { amend, decide, decisionIn, isOff, withdraw } from "../../../../model/arbiter/arbiter.ts";
 import { type Decision, type Output, SLOTS } from "../../../../model/arbiter/decisions.ts";
 import type { Follower, Interlock } from "../../../../model/service/automations.ts";
+import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula } from "../../expressions/formula.ts";
 import type { Sources } from "../../expressions/sources.ts";
@@ -15,61 +16,64 @@ import type { MinimumTimes } from "../../outputs/minimum-times.ts";
 import { withBaseline } from "../../outputs/people.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import { HeldFor } from "../../site-time.ts";
-import { followed, isEngaged, type Level, levelOf, UNKNOWN_MS } from "./levels.ts";
+
+/** A condition may be unknown for this long, as after a start, before `ifUnknown` applies. */
+const UNKNOWN_MS = 30_000;
 
 export interface ConditionParts {
   readonly sources: Sources;
   readonly reconciler: Reconciler;
+  readonly isPaused: (automation: string) => boolean;
 }
 
-export type Held =
-  | { readonly rank: "interlock"; readonly entry: Interlock }
-  | { readonly rank: "condition"; readonly entry: Follower };
+/** An entry of the settings, with the rank of its decisions. */
+export type Held = (Interlock & { readonly rank: "interlock" }) | (Follower & { readonly rank: "condition" });
+
+/** "between" lies inside the hysteresis, and "unsure" has not been unknown for long. */
+type Level = "on" | "off" | "between" | "unsure" | "unknown";
+
+/** Returns the id of the entry's decisions. That of a followed condition outlasts a change of its name. */
+export function idOf({ rank, name }: Held): string {
+  return rank === "interlock" ? `${rank} ${name}` : SLOTS.condition;
+}
+
+/** Returns the name under which the device reports the entry's state. */
+export function stateOf(host: GatewayHost, device: string, { state }: Held): string {
+  const row = host.row(device);
+  return row === undefined ? state : nameInDeviceTerms(row, state);
+}
 
 export class Holder implements Watcher {
   readonly held: Held;
   readonly device: string;
   readonly by: string;
-  /** The id of its decision. That of a followed condition outlasts a change of its name. */
   readonly id: string;
   readonly formulas: readonly [Formula, ...Formula[]];
   readonly #parts: ConditionParts;
   readonly #unknown: HeldFor;
 
   constructor(held: Held, device: string, parts: ConditionParts) {
-    const { rank, entry } = held;
-    const open = (text: string): Formula =>
-      new Formula(parts.sources, compile(text, "truth"), {
-        device,
-        maxAgeSeconds: entry.maxAgeSeconds,
-        readsIdle: rank === "interlock",
-        onNews: () => parts.sources.watchers.wake(this),
-      });
+    const { rank, name, maxAgeSeconds } = held;
+    const onNews = (): void => parts.sources.watchers.wake(this);
+    const options = { device, maxAgeSeconds, readsIdle: rank === "interlock", onNews };
+    const open = (text: string): Formula => new Formula(parts.sources, compile(text, "truth"), options);
     this.held = held;
     this.device = device;
-    this.by = `${rank} ${entry.name}`;
-    this.id = rank === "interlock" ? this.by : SLOTS.condition;
-    this.formulas = entry.until === undefined ? [open(entry.while)] : [open(entry.while), open(entry.until)];
+    this.by = `${rank} ${name}`;
+    this.id = idOf(held);
+    this.formulas = held.until === undefined ? [open(held.while)] : [open(held.while), open(held.until)];
     this.#parts = parts;
     this.#unknown = new HeldFor(parts.sources.time, () => UNKNOWN_MS);
   }
 
   get state(): string {
-    const row = this.#parts.sources.host.row(this.device);
-    return row === undefined ? this.held.entry.state : nameInDeviceTerms(row, this.held.entry.state);
+    return stateOf(this.#parts.sources.host, this.device, this.held);
   }
 
   get minimums(): MinimumTimes | undefined {
-    const { held, device } = this;
-    const { host } = this.#parts.sources;
-    const row = host.row(device);
-    if (held.rank !== "condition" || row === undefined) return undefined;
-    const { value = true, minOnSeconds = 0, minOffSeconds = 0 } = held.entry;
-    return {
-      on: valueInDeviceTerms(host, row, this.state, value),
-      onMs: 1000 * minOnSeconds,
-      offMs: 1000 * minOffSeconds,
-    };
+    const { value = true, minOnSeconds = 0, minOffSeconds = 0 } = this.held as Follower;
+    if (minOnSeconds + minOffSeconds === 0) return undefined;
+    return { on: this.#inDeviceTerms(value), onMs: 1000 * minOnSeconds, offMs: 1000 * minOffSeconds };
   }
 
   look(): number | undefined {
@@ -83,9 +87,8 @@ export class Holder implements Watcher {
     const seesAll = role === "owner" && !host.copies?.isCatchingUp;
     if (!seesAll && level !== "on" && level !== "off") return undefined;
     const { held } = this;
-    if (held.rank === "interlock") {
-      if (seesAll || level === "on") this.#interlock(device, held.entry, level);
-    } else if (level !== "unsure") this.#follow(device, held.entry, level, seesAll);
+    if (held.rank === "interlock" && (seesAll || level === "on")) this.#interlock(device, held, level);
+    if (held.rank === "condition" && level !== "unsure") this.#follow(device, held, level, seesAll);
     return level === "unsure" ? this.#unknown.leftMs(true) : undefined;
   }
 
@@ -98,8 +101,9 @@ export class Holder implements Watcher {
   }
 
   #interlock(device: DeviceReconciler, entry: Interlock, level: Level): void {
-    const { state, id, by } = this;
-    const value = this.#inDeviceTerms(device, entry.value ?? false);
+    const { id, by, state } = this;
+    const value = this.#inDeviceTerms(entry.value ?? false);
+    const decision = { id, by, value, rank: "interlock", source: "automation" } as const;
     this.#change(device, (output, nowMs) => {
       const own = this.#ownIn(output);
       // An interlock that was renamed while it was engaged stays engaged.
@@ -108,47 +112,33 @@ export class Holder implements Watcher {
       );
       if (!isEngaged(entry, level, own !== undefined || isRenamed)) return withdraw(output, id, nowMs);
       if (own?.value === value) return output;
-      return decide(
-        withBaseline(output, device.reported(state), nowMs),
-        { id, by, value, rank: "interlock", source: "automation", atMs: nowMs, condition: entry.while },
-        nowMs,
-      );
+      const based = withBaseline(output, device.reported(state), nowMs);
+      return decide(based, { ...decision, atMs: nowMs, condition: entry.while }, nowMs);
     });
   }
 
-  #follow(
-    device: DeviceReconciler,
-    entry: Follower,
-    level: Exclude<Level, "unsure">,
-    seesAll: boolean,
-  ): void {
-    const { book } = this.#parts.reconciler;
-    const { state, id, by } = this;
-    const on = this.#inDeviceTerms(device, entry.value ?? true);
-    const otherwise = this.#inDeviceTerms(device, entry.otherwise ?? !on);
-    const ifUnknown = this.#inDeviceTerms(device, entry.ifUnknown ?? otherwise);
-    const own = this.#ownIn(book.get(device.id, state));
-    const value = followed({ value: on, otherwise, ifUnknown }, level, own?.value);
+  #follow(device: DeviceReconciler, entry: Follower, level: Level, seesAll: boolean): void {
+    const { id, by, state } = this;
+    const on = this.#inDeviceTerms(entry.value ?? true);
+    const otherwise = this.#inDeviceTerms(entry.otherwise ?? !on);
+    const own = this.#ownIn(this.#parts.reconciler.book.get(device.id, state));
+    const ifUnknown = this.#inDeviceTerms(entry.ifUnknown ?? otherwise);
+    const isOn = level === "on" || (level === "between" && own?.value === on);
+    const value = level === "unknown" ? ifUnknown : isOn ? on : otherwise;
     if (!seesAll && !isOff(value)) return;
+    const decision = { id, by, value, otherwise, rank: "condition", source: "automation" } as const;
     this.#change(device, (output, nowMs) => {
-      if (own?.value !== value)
-        return decide(
-          output,
-          { id, by, value, otherwise, rank: "condition", source: "automation", atMs: nowMs },
-          nowMs,
-        );
-      return own.by === by && own.otherwise === otherwise
-        ? output
-        : amend(output, own, { by, otherwise }, nowMs);
+      if (own?.value !== value) return decide(output, { ...decision, atMs: nowMs }, nowMs);
+      const isSame = own.by === by && own.otherwise === otherwise;
+      return isSame ? output : amend(output, own, { by, otherwise }, nowMs);
     });
   }
 
   #change(device: DeviceReconciler, edit: (output: Output, nowMs: number) => Output): void {
     const { state } = this;
     const before = this.#parts.reconciler.book.get(device.id, state);
-    const output = device.change(state, edit);
-    const own = this.#ownIn(output);
-    if (device.witness(state, own) || output !== before) device.passSoon();
+    const after = device.change(state, edit);
+    if (device.witness(state, this.#ownIn(after)) || after !== before) device.passSoon();
   }
 
   #ownIn(output: Output): Decision | undefined {
@@ -156,7 +146,21 @@ export class Holder implements Watcher {
     return own?.outcome === undefined ? own : undefined;
   }
 
-  #inDeviceTerms({ row }: DeviceReconciler, value: Value): Value {
-    return valueInDeviceTerms(this.#parts.sources.host, row, this.state, value);
+  #inDeviceTerms(value: Value): Value {
+    const { reconciler } = this.#parts;
+    return valueInDeviceTerms(reconciler.host, reconciler.rowOf(this.device), this.state, value);
   }
+}
+
+/** If both expressions are true, an interlock engages and a followed output goes off. */
+function levelOf(begins: Value | undefined, ends: Value | undefined, isInterlock: boolean): Level {
+  if (isInterlock && begins !== false) return begins === true ? "on" : "unknown";
+  if (ends === true) return "off";
+  if (begins === undefined || ends === undefined) return "unknown";
+  return begins ? "on" : "between";
+}
+
+function isEngaged({ ifUnknown = "engage" }: Interlock, level: Level, wasEngaged: boolean): boolean {
+  if (level === "unknown" && ifUnknown !== "hold") return ifUnknown === "engage";
+  return level === "on" || (level !== "off" && wasEngaged);
 }

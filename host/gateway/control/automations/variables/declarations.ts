@@ -20,19 +20,19 @@ export class Declarations {
   /** The offset of each device's last declaration, which its row may not have yet. */
   readonly #offsets = new Map<string, number>();
   #variables: readonly Variable[] = [];
-  /** It is -1 while some device has to be looked at again. */
-  #generation = -1;
+  /** The log has refused a declaration, so the next tick tries again. */
+  #isRefused = false;
 
   constructor(parts: AlertParts) {
     this.#sources = parts.sources;
     this.#blindSpots = new BlindSpots(parts, "variable");
   }
 
-  plan(variables = this.#variables): void {
+  plan(variables: readonly Variable[]): void {
     this.#variables = variables.map((one) =>
       hasSelector(one) ? one : { ...one, device: DEFAULTS.virtualDevice },
     );
-    this.#generation = this.#sources.generation;
+    this.#isRefused = false;
     for (const row of this.#sources.host.projection.rows.values()) this.#declare(row);
   }
 
@@ -42,11 +42,8 @@ export class Declarations {
   }
 
   tick(): void {
-    if (this.#generation !== this.#sources.generation) this.plan();
-    this.#blindSpots.look(
-      () => this.#variables.map((one) => [one.name, this.#problemOf(one)]),
-      () => [],
-    );
+    if (this.#isRefused) this.plan(this.#variables);
+    this.#blindSpots.look(this.#variables, (one) => this.#problemOf(one));
   }
 
   #declare(row: DeviceRow): void {
@@ -68,7 +65,7 @@ export class Declarations {
       const edit = { variables: { declared: Object.fromEntries(changed) } };
       this.#offsets.set(device, appender.append({ type: "edit", edit }, { device }));
     } catch (error) {
-      this.#generation = -1;
+      this.#isRefused = true;
       if (codeOf(error) !== "QUEUE_FULL") throw error;
     }
   }
@@ -85,9 +82,6 @@ export class Declarations {
 
 function isTaken(row: DeviceRow, { name }: Variable): boolean {
   const described = row.model?.states?.map((state) => state.name) ?? [];
-  return [
-    ...declaredMetricsOf(row),
-    ...described,
-    ...Object.keys({ ...row.values, ...ownEntries(row.reported) }),
-  ].some((own) => keyOfName(own) === keyOfName(name));
+  const reported = Object.keys({ ...row.values, ...ownEntries(row.reported) });
+  return [...declaredMetricsOf(row), ...described, ...reported].map(keyOfName).includes(keyOfName(name));
 }
