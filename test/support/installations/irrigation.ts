@@ -204,10 +204,11 @@ export async function irrigation(life: Life): Promise<Installation> {
     partition: async () => {
       const node = life.pick(site.nodes);
       const cut = site.fault("partition", { at: node });
-      await withoutNode(site, `${node.name} is cut off`, life.minutes(1, 90), cut, [
-        "NO_MAJORITY",
-        "ONE_COPY",
-      ]);
+      // Neither side can tell whether the other is alive to send a message, so each side is a cause.
+      const isAlone = life.tracker({ site: site.name, what: "has a lone node", allows: ["NO_MAJORITY"] });
+      isAlone(true);
+      await withoutNode(site, `${node.name} is cut off`, life.minutes(1, 90), cut, ["ONE_COPY"]);
+      isAlone(false);
       await life.pass(life.minutes(0.1, 0.3));
       // A request during the handover may be refused.
       await edit().catch((error) => life.log(`The change was refused: ${error}`));
