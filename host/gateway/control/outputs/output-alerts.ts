@@ -76,9 +76,9 @@ function* problemsOf(
     const isOffline = host.presence(row.id) === "offline";
     const cause = isOffline ? `${row.id} is offline.` : differenceOf(device, state, output);
     // The alert about a dead device lists these outputs. A thermostat would otherwise raise an alert at each of its
-    // switches, and a run has its own alert. An interlock or a person's decision that cannot act is news.
-    const isEffect =
-      winner.rank === "condition" || (winner.rank === "ordinary" && winner.source === "automation");
+    // switches, and a run has its own alert. A setting can wait, but an interlock or a person's switch cannot.
+    const canWait = winner.source === "automation" || typeof value === "number";
+    const isEffect = winner.rank === "condition" || (winner.rank === "ordinary" && canWait);
     const follows = isEffect ? [`silent ${row.id}`, ...(isOffline ? findings.outagesOf(row) : [])] : [];
     yield {
       code: "OUTPUT_DIFFERS",
