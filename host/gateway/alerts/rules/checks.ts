@@ -26,6 +26,8 @@ export interface Check {
   readonly isImmediate?: boolean;
   /** A breach that was over before it had an alert is of no interest. */
   readonly isOnlyPresent?: boolean;
+  /** It judges the time without a sample, which counts only while a gateway listens. */
+  readonly isAboutAge?: boolean;
   /** Its summary follows the device's name. Other summaries follow "temperature of DEVICE". */
   readonly isAboutDevice?: boolean;
   /** Returns a track that will get all samples since `fromMs`. */
@@ -136,6 +138,7 @@ function ageCheck(group: string, gapMs: number): RuleCheck {
   return {
     group,
     isOnlyPresent: true,
+    isAboutAge: true,
     begin: () => new GapTrack(gapMs),
     describe: (breach) => ({
       code: "READING_STALE",

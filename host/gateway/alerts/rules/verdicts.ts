@@ -8,6 +8,7 @@ import { nameOf } from "../../data/state/summary.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import { type Findings, titleOf, valuesOf } from "../findings.ts";
+import { unwatchedMs } from "../watches/absence.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
 
@@ -37,6 +38,11 @@ export class Verdicts {
 
   standing(series: SeriesName, check: Check): Condition | undefined {
     return this.#findings.conditions.get(conditionIdOf(series, check));
+  }
+
+  /** Returns whether a reading is too old only because no gateway was running, which has its own alert. */
+  isDueToAbsence({ sinceMs, firedMs }: Breach, nowMs: number): boolean {
+    return nowMs < firedMs + unwatchedMs(this.#manager.records, sinceMs, firedMs, nowMs);
   }
 
   record(series: SeriesName, check: Check, { breaches, newsFromMs, isMoved }: Found): void {

@@ -10,7 +10,7 @@
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Disk } from "../../../io/seams.ts";
 import { matches } from "../../../model/alerts/match.ts";
-import { isOpen } from "../../../model/alerts/records.ts";
+import { isOpen, type Records } from "../../../model/alerts/records.ts";
 import { LAST_ALIVE } from "../../../model/ports.ts";
 import { CLOCK_TOLERANCE_MS, passedMs } from "../../../model/wall-clock.ts";
 import { duration } from "../../../model/wording/amounts.ts";
@@ -37,6 +37,14 @@ export async function readLastAlive(disk: Disk): Promise<number | undefined> {
   if (bytes?.length !== FILE_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   return view.getUint32(0) === crc32(bytes.subarray(4)) ? view.getFloat64(4) : undefined;
+}
+
+/** Returns how much of the time from `sinceMs` on the site has missed, if its last absence began before `dueMs`. */
+export function unwatchedMs(records: Records, sinceMs: number, dueMs: number, nowMs: number): number {
+  const gap = records.all("gaps").get(REPORTED);
+  // The gateway may have run for a minute after its last note. A gap in the future comes from a wrong clock.
+  if (gap === undefined || dueMs <= gap.fromMs + MINUTE_MS || gap.toMs > nowMs) return 0;
+  return Math.max(gap.toMs - Math.max(gap.fromMs + MINUTE_MS, sinceMs), 0);
 }
 
 /** The file is overwritten in place, which on most file systems needs no free space. */

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { incidentsOf } from "../../../../host/gateway/alerts/grouping.ts";
 import { reportsWatch } from "../../../../host/gateway/alerts/watches/reports.ts";
 import type { Condition, Finding } from "../../../../host/model/alerts/records.ts";
+import { alertRig, HOUR, MINUTE } from "../../../support/gateway/alert-rig.ts";
 
 function condition(id: string, follows: readonly string[] = []): [string, Condition] {
   return [id, { id, group: id, code: id, severity: "error", summary: id, sinceMs: 0, foundMs: 0, follows }];
@@ -33,4 +34,33 @@ test("the single copy of a node that was cut off is an effect of its absence", (
   expect(incidentsOf([], new Map(conditions), 0)).toMatchObject([
     { members: [{ id: "box barn" }], effects: [{ id: "one copy" }] },
   ]);
+});
+
+test("a setting that a silent device lacks is listed in its alert", async () => {
+  const { world, device, pass, open } = await alertRig();
+  const pump = await device("pump");
+  await pass(MINUTE);
+  const entries = [{ key: "limit", value: 25 }];
+  world.devices.get("pump")?.model.raw({ kind: "shadow", role: 1, version: 0, entries });
+  await pass(MINUTE);
+  pump.die();
+  await world.settle(world.gateway.setDesired("pump", { limit: 28 }));
+  await pass(HOUR + MINUTE);
+  expect(open()).toMatchObject([
+    { code: "DEVICE_SILENT", effects: ['The output "limit" of pump should be 28'] },
+  ]);
+});
+
+test("a reading does not grow stale during a blackout, but it does afterwards", async () => {
+  const rules = [{ name: "old", metric: "temperature", staleSeconds: 600 }];
+  const { device, pass, phone, powerCut } = await alertRig({ rules, silentSeconds: 3600 });
+  const soil = await device("soil");
+  await pass(MINUTE);
+  soil.freeze();
+  await pass(3 * MINUTE);
+  await powerCut(HOUR);
+  await pass(6 * MINUTE);
+  expect(phone.got.map(({ alert }) => alert.code)).toEqual(["GATEWAY_ABSENT"]);
+  await pass(3 * MINUTE);
+  expect(phone.got.map(({ alert }) => alert.code)).toEqual(["GATEWAY_ABSENT", "READING_STALE"]);
 });
