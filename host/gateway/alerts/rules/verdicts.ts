@@ -5,10 +5,11 @@ import type { Condition, Finding } from "../../../model/alerts/records.ts";
 import type { SeriesName } from "../../control/expressions/stored-samples.ts";
 import type { Meanings } from "../../data/state/meanings.ts";
 import { nameOf } from "../../data/state/summary.ts";
+import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import { type Findings, titleOf, valuesOf } from "../findings.ts";
-import { unwatchedMs } from "../watches/absence.ts";
+import { absenceTest } from "../watches/absence.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
 
@@ -26,11 +27,13 @@ export function conditionIdOf({ row, subject, name }: SeriesName, { group }: Che
 }
 
 export class Verdicts {
+  readonly isDueToAbsence: (breach: Breach) => boolean;
   readonly #findings: Findings;
   readonly #manager: AlertManager;
   readonly #meanings: Meanings;
 
-  constructor(findings: Findings, manager: AlertManager, meanings: Meanings) {
+  constructor(findings: Findings, manager: AlertManager, { meanings, clock }: GatewayHost) {
+    this.isDueToAbsence = absenceTest(manager.records, clock);
     this.#meanings = meanings;
     this.#findings = findings;
     this.#manager = manager;
@@ -38,11 +41,6 @@ export class Verdicts {
 
   standing(series: SeriesName, check: Check): Condition | undefined {
     return this.#findings.conditions.get(conditionIdOf(series, check));
-  }
-
-  /** Returns whether a reading is too old only because no gateway was running, which has its own alert. */
-  isDueToAbsence({ sinceMs, firedMs }: Breach, nowMs: number): boolean {
-    return nowMs < firedMs + unwatchedMs(this.#manager.records, sinceMs, firedMs, nowMs);
   }
 
   record(series: SeriesName, check: Check, { breaches, newsFromMs, isMoved }: Found): void {

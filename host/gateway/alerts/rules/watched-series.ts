@@ -173,8 +173,7 @@ export class WatchedSeries implements SeriesName {
         const lagMs = extraMs(sources ?? [this], present.sinceMs);
         if (lagMs > 0 && nowMs < present.firedMs + lagMs) present = undefined;
       }
-      if (present && check.isAboutAge && this.#parts.verdicts.isDueToAbsence(present, nowMs))
-        present = undefined;
+      if (present && check.isAboutAge && this.#parts.verdicts.isDueToAbsence(present)) present = undefined;
       const isImport = (breach: Breach): boolean =>
         !isStanding && breach.sinceMs < this.#arrivedFromMs && isImported(breach, nowMs, this, sources);
       if (present && isImport(present)) present = undefined;

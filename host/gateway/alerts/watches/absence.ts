@@ -8,7 +8,8 @@
  *   file   CRC-32 of the rest u32 │ milliseconds since 1970 f64
  */
 import { crc32 } from "../../../../protocols/crc.ts";
-import type { Disk } from "../../../io/seams.ts";
+import type { Clock, Disk } from "../../../io/seams.ts";
+import type { Breach } from "../../../model/alerts/breach.ts";
 import { matches } from "../../../model/alerts/match.ts";
 import { isOpen, type Records } from "../../../model/alerts/records.ts";
 import { LAST_ALIVE } from "../../../model/ports.ts";
@@ -39,12 +40,23 @@ export async function readLastAlive(disk: Disk): Promise<number | undefined> {
   return view.getUint32(0) === crc32(bytes.subarray(4)) ? view.getFloat64(4) : undefined;
 }
 
-/** Returns how much of the time from `sinceMs` on the site has missed, if its last absence began before `dueMs`. */
-export function unwatchedMs(records: Records, sinceMs: number, dueMs: number, nowMs: number): number {
-  const gap = records.all("gaps").get(REPORTED);
-  // The gateway may have run for a minute after its last note. A gap in the future comes from a wrong clock.
-  if (gap === undefined || dueMs <= gap.fromMs + MINUTE_MS || gap.toMs > nowMs) return 0;
-  return Math.max(gap.toMs - Math.max(gap.fromMs + MINUTE_MS, sinceMs), 0);
+/**
+ * To be called at a start. Returns a function that says whether a reading is too old only because no gateway was
+ * running. That has an alert of its own, or the alert about the clock's step if the machine has learnt the time late.
+ */
+export function absenceTest(records: Records, clock: Clock): (breach: Breach) => boolean {
+  const start = { wallMs: clock.wallMs(), monotonicMs: clock.monotonicMs() };
+  return ({ sinceMs, firedMs }) => {
+    const nowMs = clock.wallMs();
+    // A gap in the future comes from a wrong clock.
+    const isCovered = (fromMs: number, toMs: number): boolean =>
+      fromMs < firedMs && toMs <= nowMs && nowMs < firedMs + toMs - Math.max(fromMs, sinceMs);
+    const gap = records.all("gaps").get(REPORTED);
+    // The gateway may have run for a minute after its last note.
+    if (gap !== undefined && isCovered(gap.fromMs + MINUTE_MS, gap.toMs)) return true;
+    const startedMs = nowMs - (clock.monotonicMs() - start.monotonicMs);
+    return sinceMs <= start.wallMs && isCovered(start.wallMs, startedMs);
+  };
 }
 
 /** The file is overwritten in place, which on most file systems needs no free space. */

@@ -41,7 +41,7 @@ class CombinedRulesWatch implements Watch {
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
-    this.#verdicts = new Verdicts(parts.findings, parts.alerting.site, parts.host.meanings);
+    this.#verdicts = new Verdicts(parts.findings, parts.alerting.site, parts.host);
     this.#blindSpots = new BlindSpots(parts, "alert rule");
     this.#takeStep = parts.host.time.follow();
   }

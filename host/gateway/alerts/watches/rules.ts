@@ -65,7 +65,7 @@ class RulesWatch implements Watch {
     const { host, findings, alerting, settings } = parts;
     this.#parts = parts;
     this.#ages = new RuleAges(alerting.site.records, host.clock);
-    const verdicts = new Verdicts(findings, alerting.site, host.meanings);
+    const verdicts = new Verdicts(findings, alerting.site, host);
     this.#seriesParts = { host, verdicts, inForceMs: ({ version }) => this.#ages.sinceMs(version) };
     this.#plans = new Plans(settings(), host.meanings);
     this.#takeStep = host.time.follow();

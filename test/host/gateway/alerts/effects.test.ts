@@ -64,3 +64,19 @@ test("a reading does not grow stale during a blackout, but it does afterwards", 
   await pass(3 * MINUTE);
   expect(phone.got.map(({ alert }) => alert.code)).toEqual(["GATEWAY_ABSENT", "READING_STALE"]);
 });
+
+test("a blackout that shows only when the clock is set does not make a reading stale either", async () => {
+  const rules = [{ name: "old", metric: "temperature", staleSeconds: 1500 }];
+  const { device, pass, open, powerCut, jumpWall } = await alertRig({ rules, silentSeconds: 3600 });
+  const isStale = () => open().some(({ code }) => code === "READING_STALE");
+  const soil = await device("soil");
+  await pass(MINUTE);
+  soil.freeze();
+  await powerCut();
+  await pass(20 * MINUTE);
+  jumpWall(HOUR);
+  await pass(4 * MINUTE);
+  expect(isStale()).toBe(false);
+  await pass(2 * MINUTE);
+  expect(isStale()).toBe(true);
+});
