@@ -106,3 +106,13 @@ export const RESTORED_MARK = "just-restored";
 export const CONTROL_RESERVE = "control-reserve";
 /** The file that says when the gateway has last run. */
 export const LAST_ALIVE = "last-alive";
+
+/** Makes a write to the log. Returns undefined if the log refuses it with QUEUE_FULL, and throws any other error. */
+export function unlessFull<Written>(write: () => Written): Written | undefined {
+  try {
+    return write();
+  } catch (error) {
+    if (codeOf(error) === "QUEUE_FULL") return undefined;
+    throw error;
+  }
+}

@@ -7,7 +7,7 @@
  * asks each device that control reads or drives, as a Sparkplug host asks for a rebirth. Some cannot be asked,
  * such as a sensor that sleeps. A notice then names the interlocks that depend on them.
  */
-import type { Dispose } from "../../io/seams.ts";
+import { NamedAlarms } from "../../io/named-alarms.ts";
 import { type DeviceRow, entriesOf } from "../data/state/device-row.ts";
 import { nameOf } from "../data/state/summary.ts";
 import { isVariable } from "../data/state/variables.ts";
@@ -48,14 +48,16 @@ export class Gaps {
   readonly #away = new Set<string>();
   /** The devices that the present round of questions has not reached yet. */
   #round: string[] = [];
-  #stopAsking: Dispose | undefined;
+  readonly #alarms: NamedAlarms;
 
-  constructor(parts: AlertParts, reconciler: Reconciler, reserve: Reserve) {
+  constructor(parts: AlertParts, reconciler: Reconciler) {
     const { host, sources, findings } = parts;
-    this.reserve = reserve;
+    this.reserve = new Reserve(sources, reconciler.book);
+    this.reserve.inputs = () => Array.from(this.inputs(), ([, { device }]) => device);
     this.#parts = parts;
     this.#reconciler = reconciler;
     this.#allMs = host.clock.monotonicMs();
+    this.#alarms = new NamedAlarms(host.clock);
     // Only the device's owner can tell, so the other nodes learn it from the findings.
     sources.present.isOverdue = (device) => findings.has(PREFIX + device) && findings.has(`silent ${device}`);
   }
@@ -64,7 +66,6 @@ export class Gaps {
     const { host } = this.#parts;
     for (const { id, app, board } of host.projection.rows.values())
       if (!host.isCabled(id) && !LOCAL_APPS.includes(app) && !LOCAL_APPS.includes(board)) this.lost(id);
-    this.#reconciler.passAll();
     this.askAll();
   }
 
@@ -83,6 +84,7 @@ export class Gaps {
 
   /** Starts asking again, because this node can hear devices that it could not hear before. */
   askAll(): void {
+    this.#reconciler.passAll();
     this.#allMs = this.#parts.host.clock.monotonicMs();
     this.#gaps.clear();
     this.#askLater(ASKED_AFTER_MS[0] as number);
@@ -99,10 +101,12 @@ export class Gaps {
   tick(): void {
     this.#askLater(0);
     this.#raiseNotice();
+    this.reserve.changed();
   }
 
-  close(): void {
-    this.#stopAsking?.();
+  close(): Promise<void> {
+    this.#alarms.close();
+    return this.reserve.close();
   }
 
   /** Returns the states that control reads or drives, and that this node has not seen since the gap. */
@@ -121,11 +125,9 @@ export class Gaps {
   }
 
   #askLater(inMs: number): void {
-    const ask = (): void => {
-      this.#stopAsking = undefined;
+    this.#alarms.once("ask", inMs, () => {
       if (this.#askNext()) this.#askLater(PACE_MS);
-    };
-    this.#stopAsking ??= this.#parts.host.clock.alarm(inMs, ask, { background: true });
+    });
   }
 
   /** Returns whether it has asked a device. Those that switch outputs directly come first. */
@@ -188,14 +190,12 @@ export const gaps: Feature = async (host) => {
   const reconciler = host.serviceOf("outputs") as Reconciler;
   const { sources } = parts;
   const { present } = sources;
-  const reserve = await Reserve.open(sources, reconciler.book, () =>
-    Array.from(service.inputs(), ([, { device }]) => device),
-  );
-  const service: Gaps = new Gaps(parts, reconciler, reserve);
+  const service = new Gaps(parts, reconciler);
+  await service.reserve.restore();
   const arrived = (device: string): void => {
     if (!sources.devices.has(device)) return;
     sources.arrived(device);
-    reserve.changed();
+    service.reserve.changed();
   };
   return {
     name: "gaps",
@@ -227,17 +227,8 @@ export const gaps: Feature = async (host) => {
       reconciler.find(device)?.handedOver();
     },
     brokerUp: () => service.brokerReturned(),
-    ownershipGained: () => {
-      reconciler.passAll();
-      service.askAll();
-    },
-    tick: () => {
-      service.tick();
-      reserve.changed();
-    },
-    close: () => {
-      service.close();
-      return reserve.close();
-    },
+    ownershipGained: () => service.askAll(),
+    tick: () => service.tick(),
+    close: () => service.close(),
   };
 };

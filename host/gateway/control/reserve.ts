@@ -9,6 +9,7 @@
  */
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { NamedAlarms } from "../../io/named-alarms.ts";
 import type { DiskFile, Dispose } from "../../io/seams.ts";
 import { mergeOutput, type Outputs, SLOTS } from "../../model/arbiter/decisions.ts";
 import { CONTROL_RESERVE, codeOf, reportError } from "../../model/ports.ts";
@@ -40,7 +41,7 @@ export class Reserve {
   readonly #sources: Sources;
   readonly #book: Book;
   /** Returns the devices whose values switch outputs. The values that only alert rules read would not fit. */
-  readonly #inputs: () => readonly string[];
+  inputs: () => Iterable<string> = () => [];
   /** Returns the devices that triggers read. Without their values, a stored latch would meet the value before. */
   triggerInputs: () => Iterable<string> = () => [];
   /** No trigger is armed just after a start, and their values must stay meanwhile. */
@@ -52,14 +53,14 @@ export class Reserve {
   readonly #waiting = new Set<(isLogged: false) => void>();
   /** The text of the newest slot. It is empty while a write leaves that open. */
   #text = NOTHING;
-  #stopAlarm: Dispose | undefined;
+  readonly #alarms: NamedAlarms;
   #writing: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  private constructor(sources: Sources, book: Book, inputs: () => readonly string[]) {
-    this.#inputs = inputs;
+  constructor(sources: Sources, book: Book) {
     this.#sources = sources;
     this.#book = book;
+    this.#alarms = new NamedAlarms(sources.host.clock);
     book.reserve = this;
     this.#stopListening = sources.host.monitor.onAlert(({ id }) => {
       if (id !== "disk-full") return;
@@ -71,22 +72,21 @@ export class Reserve {
   }
 
   /** Gives the book and the table of present values back what the log has lacked. */
-  static async open(sources: Sources, book: Book, inputs: () => readonly string[]): Promise<Reserve> {
-    const reserve = new Reserve(sources, book, inputs);
-    const { disk, row } = sources.host;
-    if (!(await disk.list(".")).includes(CONTROL_RESERVE)) return reserve;
-    const { outputs, values, runs } = await reserve.#load(await disk.open(CONTROL_RESERVE));
+  async restore(): Promise<void> {
+    const { host, present } = this.#sources;
+    const { disk, row } = host;
+    if (!(await disk.list(".")).includes(CONTROL_RESERVE)) return;
+    const { outputs, values, runs } = await this.#load(await disk.open(CONTROL_RESERVE));
     for (const [device, all] of outputs)
       for (const [state, saved] of row(device) ? Object.entries(all) : []) {
         // A desired value that the stored shadow lacks would be replaced by the one before.
         const id = isAdopted(saved, row(device)?.desired.entries[state]) ? SLOTS.desired : "unstored";
         const decisions = saved.decisions.map((one) => (one.id === SLOTS.desired ? { ...one, id } : one));
-        book.change(device, state, (output) => mergeOutput(output, { ...saved, decisions }));
+        this.#book.change(device, state, (output) => mergeOutput(output, { ...saved, decisions }));
       }
-    for (const [key, record] of runs ?? []) reserve.runs.set(key, record);
-    for (const [device, unstored] of values) sources.present.restore(device, unstored);
-    reserve.#restored = values.map(([device]) => device);
-    return reserve;
+    for (const [key, record] of runs ?? []) this.runs.set(key, record);
+    for (const [device, unstored] of values) present.restore(device, unstored);
+    this.#restored = values.map(([device]) => device);
   }
 
   /** The logs take nothing now. */
@@ -116,15 +116,12 @@ export class Reserve {
   changed(): void {
     const isPrepared = this.#file?.sizeBytes() === 2 * SLOT_BYTES;
     const isNeeded = isPrepared ? this.isInUse || this.#hasContent : this.#book.isUsed;
-    if (!isNeeded || this.#isClosed) return;
-    this.#stopAlarm ??= this.#sources.host.clock.alarm(GATHER_MS, () => void this.#saveNow(), {
-      background: true,
-    });
+    if (isNeeded && !this.#isClosed) this.#alarms.once("save", GATHER_MS, () => void this.#saveNow());
   }
 
   async close(): Promise<void> {
     this.#stopListening();
-    if (this.#stopAlarm !== undefined) void this.#saveNow();
+    if (this.#alarms.has("save")) void this.#saveNow();
     this.#isClosed = true;
     await this.#writing;
     await this.#file?.close();
@@ -150,8 +147,7 @@ export class Reserve {
 
   /** Never rejects, and says whether it has succeeded. */
   #saveNow(isNeeded = false): Promise<boolean> {
-    this.#stopAlarm?.();
-    this.#stopAlarm = undefined;
+    this.#alarms.cancel("save");
     if (this.#isClosed) return Promise.resolve(false);
     const saved = this.#writing
       .then(() => this.#save(isNeeded))
@@ -168,9 +164,9 @@ export class Reserve {
   async #save(isNeeded: boolean): Promise<void> {
     const file = await this.#prepare();
     if (!isNeeded && !this.isInUse && !this.#hasContent) return;
-    const whole = this.#textOf([...this.#inputs(), ...this.triggerInputs(), ...this.#restored]);
+    const whole = this.#textOf([...this.inputs(), ...this.triggerInputs(), ...this.#restored]);
     const fits = HEAD_BYTES + ENCODER.encode(whole).length <= SLOT_BYTES;
-    const text = fits ? whole : this.#textOf(this.#inputs());
+    const text = fits ? whole : this.#textOf(this.inputs());
     if (text === this.#text) return;
     const json = ENCODER.encode(text);
     if (HEAD_BYTES + json.length > SLOT_BYTES)
@@ -191,7 +187,7 @@ export class Reserve {
     this.#text = text;
   }
 
-  #textOf(devices: readonly string[]): string {
+  #textOf(devices: Iterable<string>): string {
     const values = [...new Set(devices)].flatMap((device) => {
       const unstored = this.#sources.present.unstored(device);
       return unstored === undefined ? [] : [[device, unstored] as const];

@@ -1,13 +1,14 @@
 /** A member's copy: a row for each key, on its disk and in its memory. Only what is on the disk is shown. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
+import { KeyedTurns } from "../../core/keyed-turns.ts";
 import { KEYS_MAX } from "./replicated.ts";
 
 export class Rows<Row> {
   readonly #store: Store;
   readonly #prefix: string;
   readonly #texts = new Map<string, string>();
-  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #turns = new KeyedTurns();
   readonly #listeners: ((key: string, text: string | undefined) => void)[] = [];
 
   private constructor(store: Store, prefix: string) {
@@ -65,12 +66,6 @@ export class Rows<Row> {
       for (const listener of this.#listeners) listener(key, text);
       return row;
     };
-    const turn = (this.#turns.get(key) ?? Promise.resolve()).then(write, write);
-    const end = (): void => {
-      if (this.#turns.get(key) === turn) this.#turns.delete(key);
-    };
-    this.#turns.set(key, turn);
-    turn.then(end, end);
-    return turn;
+    return this.#turns.run(key, write);
   }
 }

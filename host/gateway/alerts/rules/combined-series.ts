@@ -73,7 +73,7 @@ export class CombinedSeries implements SeriesName {
   }
 
   takeChanged(): number {
-    return Math.min(this.formula.takeChanged(), this.#unless?.takeChanged() ?? Number.POSITIVE_INFINITY);
+    return Math.min(this.formula.take("changed"), this.#unless?.take("changed") ?? Number.POSITIVE_INFINITY);
   }
 
   *read(fromMs: number): Steps<Stored> {

@@ -7,14 +7,10 @@ import type { Steps } from "../../../core/steps.ts";
 import type { Breach } from "../../../model/alerts/breach.ts";
 import type { Condition } from "../../../model/alerts/records.ts";
 import type { Sample, Subject } from "../../../model/sample.ts";
-import { extraMs, type ReportLag } from "../../control/expressions/report-lag.ts";
+import type { Span } from "../../../store/history/streams.ts";
+import type { ReportLag } from "../../control/expressions/report-lag.ts";
 import type { Source } from "../../control/expressions/source.ts";
-import {
-  hasReadings,
-  readStoredSamples,
-  type SeriesName,
-  type Stored,
-} from "../../control/expressions/stored-samples.ts";
+import { readStoredSamples, type SeriesName, type Stored } from "../../control/expressions/stored-samples.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "../../data/state/device-row.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { REPORTED_MS } from "../closed-breaches.ts";
@@ -229,4 +225,16 @@ export class WatchedSeries implements SeriesName {
       toMs: nowMs + 1,
     });
   }
+}
+
+function hasReadings({ history, state }: GatewayHost, { row, name }: SeriesName, span: Span): boolean {
+  const query = { device: row.id, metric: name, ...span, fromMs: Math.max(span.fromMs, 0), limit: 1 };
+  return (["raw", "minute"] as const).some(
+    (resolution) => history.newest(state, { ...query, resolution }).points.length > 0,
+  );
+}
+
+/** Returns how much longer a condition must hold that began at `sinceMs`. */
+function extraMs(series: readonly { readonly lag: ReportLag | undefined }[], sinceMs: number): number {
+  return series.find(({ lag }) => lag?.timeMs === sinceMs)?.lag?.lagMs ?? 0;
 }

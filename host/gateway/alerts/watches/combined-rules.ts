@@ -182,7 +182,7 @@ class CombinedRulesWatch implements Watch {
     const [fromMs, wallMs, nowMs] = [combined.takeChanged(), clock.wallMs(), clock.monotonicMs()];
     const [lastMs, isLate] = [series.last?.timeMs ?? wallMs, isOld(wallMs - fromMs)];
     if (fromMs <= lastMs) series.invalidate([{ fromMs, storedMs: wallMs }]);
-    if (Number.isFinite(combined.formula.takeEdited())) series.invalidate([]);
+    if (Number.isFinite(combined.formula.take("edited"))) series.invalidate([]);
     if (isLate) {
       one.lateSinceMs ??= nowMs;
       one.waitUntilMs = Math.min(nowMs + CATCH_UP_MS.quiet, one.lateSinceMs + CATCH_UP_MS.most);

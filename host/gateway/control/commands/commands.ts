@@ -19,7 +19,6 @@ import type { Command, CommandProgress, CommandResult } from "../../../../protoc
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { CommandRequest, CommandView } from "../../../model/service/commands.ts";
-import type { Session } from "../../data/ingest/session.ts";
 import { keptCommands, type SentTo } from "../../data/state/kept-commands.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { decideCommand } from "../outputs/people.ts";
@@ -52,6 +51,12 @@ interface Outstanding {
   percent?: number;
   stopResend: Dispose;
   stopTimeout: Dispose;
+}
+
+/** Returns the boot that can begin a command now, and its uptime. It is undefined while the device is away. */
+export function sentToOf(host: GatewayHost, device: string): SentTo | undefined {
+  const session = host.isGone(device) ? undefined : host.session(device);
+  return session && { boot: session.helloBoot, sinceUs: session.uptime.atLeastUs(host.clock.monotonicMs()) };
 }
 
 export class Commands {
@@ -124,7 +129,7 @@ export class Commands {
     const command: Command = { ...asked, hlc: appender.lastStamp };
     // An earlier id is that of a key.
     if (command.id === (this.#lastId + 1) % U32) this.#lastId = command.id;
-    const to = sent ?? this.#here(device);
+    const to = sent ?? sentToOf(this.#host, device);
     const offset = key === undefined ? ofCommand : this.#keep(device, key, command, to);
     const ended = new Promise<CommandView>((resolve, reject) => {
       const outstanding: Outstanding = {
@@ -246,24 +251,10 @@ export class Commands {
     this.#send(outstanding);
   }
 
-  #sessionOf(device: string): Session | undefined {
-    return this.#host.isGone(device) ? undefined : this.#host.session(device);
-  }
-
-  #here(device: string): SentTo | undefined {
-    const session = this.#sessionOf(device);
-    return (
-      session && {
-        boot: session.helloBoot,
-        sinceUs: session.uptime.atLeastUs(this.#host.clock.monotonicMs()),
-      }
-    );
-  }
-
   /** Sends a copy, which the device begins only while its caller waits. */
   #send(outstanding: Outstanding): void {
     const { device, command, key, endsMs, leftMs } = outstanding;
-    const here = this.#here(device);
+    const here = sentToOf(this.#host, device);
     if (here === undefined) {
       // A board may be there after all. For a third-party device, the gateway itself would answer.
       if (!this.#host.isProxied(device)) this.#host.send(device, { kind: "helloRequest", code: 0 });
@@ -315,7 +306,7 @@ export class Commands {
     if (outstanding.isCorrected || typeof result !== "number") return;
     outstanding.isCorrected = true;
     const { device } = outstanding;
-    this.#sessionOf(device)?.uptime.hear(result, this.#host.clock.monotonicMs());
+    this.#host.session(device)?.uptime.hear(result, this.#host.clock.monotonicMs());
     this.#send(outstanding);
   }
 
@@ -339,7 +330,7 @@ export class Commands {
     outstanding.stopTimeout = this.#host.clock.alarm(timeoutMs, () => {
       const { device, command, percent, sent } = outstanding;
       const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
-      if (percent !== undefined && hasCaller && this.#sessionOf(device) !== undefined) {
+      if (percent !== undefined && hasCaller && sentToOf(this.#host, device) !== undefined) {
         outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id }));
         return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
       }

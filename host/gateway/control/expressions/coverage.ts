@@ -14,25 +14,22 @@ const COVERED_MIN = 0.8;
 /** They must be known for this share of the usual time. A sensor that reports only changes leaves long gaps. */
 const KNOWN_MIN = 0.5;
 
+type Host = Pick<GatewayHost, "history" | "state">;
+
 interface Hour {
   readonly timeMs: number;
   readonly count: number;
 }
 
 export class Coverage {
-  readonly #host: Pick<GatewayHost, "history" | "state">;
+  readonly #host: Host;
   readonly #source: Source;
   readonly #spanMs: number;
   readonly #maxAgeMs: number;
   /** The hours with readings before `toMs`. Each earlier window ends a day ago or more, so they serve for a day. */
   #earlier: { readonly toMs: number; readonly resets: number; readonly hours: readonly Hour[] } | undefined;
 
-  constructor(
-    host: Pick<GatewayHost, "history" | "state">,
-    source: Source,
-    spanMs: number,
-    maxAgeMs: number,
-  ) {
+  constructor(host: Host, source: Source, spanMs: number, maxAgeMs: number) {
     this.#host = host;
     this.#source = source;
     this.#spanMs = spanMs;

@@ -5,8 +5,7 @@
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { mapInSteps, type Steps } from "../../../core/steps.ts";
-import type { Sample } from "../../../model/sample.ts";
-import { MAX_AGE_SECONDS } from "../../../model/sample.ts";
+import { MAX_AGE_SECONDS, type Sample } from "../../../model/sample.ts";
 import type { Worded } from "../../../model/value-words.ts";
 import { AHEAD_MS_MAX } from "../../data/state/device-row.ts";
 import { wasElsewhere } from "../../data/state/places.ts";
@@ -61,9 +60,7 @@ export class Formula implements Scope, SourceReader {
   #program: Program | undefined;
   #sources: readonly Source[] = [];
   #generation = -1;
-  #changedFromMs = NEVER;
-  #editedFromMs = NEVER;
-  #skippedFromMs = NEVER;
+  readonly #oldestMs = { changed: NEVER, edited: NEVER, skipped: NEVER };
   /** The arguments of the running evaluation. */
   #timeMs = 0;
   #ignores: ((source: Source) => boolean) | undefined;
@@ -259,40 +256,29 @@ export class Formula implements Scope, SourceReader {
     return times.slice(-most);
   }
 
-  /** Returns the time of the oldest sample that has arrived since the last call, or infinity. */
-  takeChanged(): number {
-    const fromMs = this.#changedFromMs;
-    this.#changedFromMs = NEVER;
-    return fromMs;
-  }
-
-  /** Works like takeChanged(), for the samples that users have imported or deleted. */
-  takeEdited(): number {
-    const fromMs = this.#editedFromMs;
-    this.#editedFromMs = NEVER;
-    return fromMs;
-  }
-
-  /** Works like takeChanged(), for the samples that came too late for the table of present values. */
-  takeSkipped(): number {
-    const fromMs = this.#skippedFromMs;
-    this.#skippedFromMs = NEVER;
+  /**
+   * Returns the time of the oldest sample of a kind since the last such call, or infinity. A sample is "changed" if it
+   * has arrived, "edited" if a user has imported or deleted it, and "skipped" if it was too late for the present.
+   */
+  take(kind: "changed" | "edited" | "skipped"): number {
+    const fromMs = this.#oldestMs[kind];
+    this.#oldestMs[kind] = NEVER;
     return fromMs;
   }
 
   edited(fromMs: number): void {
-    this.#editedFromMs = Math.min(this.#editedFromMs, fromMs);
+    this.#oldestMs.edited = Math.min(this.#oldestMs.edited, fromMs);
   }
 
   changed(fromMs: number): void {
-    this.#changedFromMs = Math.min(this.#changedFromMs, fromMs);
+    this.#oldestMs.changed = Math.min(this.#oldestMs.changed, fromMs);
     for (const { past } of this.#bound) if (past && "changed" in past) past.changed(fromMs);
     this.#options.onChange?.();
     this.#options.onNews?.();
   }
 
   arrived(skippedMs = NEVER): void {
-    this.#skippedFromMs = Math.min(this.#skippedFromMs, skippedMs);
+    this.#oldestMs.skipped = Math.min(this.#oldestMs.skipped, skippedMs);
     this.#options.onNews?.();
   }
 

@@ -20,10 +20,5 @@ export function reportLagOf(
   return row.model !== undefined && lagMs > STORING_MS ? { timeMs: reportedMs, lagMs } : undefined;
 }
 
-/** Returns how much longer a condition must hold that began at `sinceMs`. */
-export function extraMs(series: readonly { readonly lag: ReportLag | undefined }[], sinceMs: number): number {
-  return series.find(({ lag }) => lag?.timeMs === sinceMs)?.lag?.lagMs ?? 0;
-}
-
 /** A verdict waits until no late sample has come for `quiet`, but no longer than `most`. */
 export const CATCH_UP_MS = { quiet: 5000, most: 60_000 };

@@ -39,7 +39,8 @@ export class Sources {
   computed: ComputedFacts | undefined;
   /** Sources for one page of the past end at this time. Set it before they are read. */
   endMs = Number.POSITIVE_INFINITY;
-  readonly #byDevice = new Map<string, Source[]>();
+  /** The devices that expressions read. Only this class changes it. */
+  readonly devices = new Map<string, Source[]>();
   #byTag: Map<string, DeviceRow[]> | undefined;
   #deviceCount = 0;
   #edition = 0;
@@ -65,26 +66,26 @@ export class Sources {
   }
 
   dropUnused(): void {
-    for (const [device, all] of this.#byDevice)
-      this.#byDevice.set(
+    for (const [device, all] of this.devices)
+      this.devices.set(
         device,
         all.filter(({ readers }) => readers.size > 0),
       );
   }
 
   open(device: string, key: string, reader: SourceReader): Source {
-    const all = this.#byDevice.get(device) ?? [];
+    const all = this.devices.get(device) ?? [];
     const source = all.find((one) => one.key === key) ?? new Source(this.host, device, key, () => this.endMs);
-    if (!all.includes(source)) this.#byDevice.set(device, [...all, source]);
+    if (!all.includes(source)) this.devices.set(device, [...all, source]);
     source.readers.add(reader);
     return source;
   }
 
   release(source: Source, reader: SourceReader): void {
     if (!source.readers.delete(reader) || source.readers.size > 0 || this.#keepsUnused) return;
-    const others = this.#byDevice.get(source.device)?.filter((one) => one !== source) ?? [];
-    if (others.length > 0) return void this.#byDevice.set(source.device, others);
-    this.#byDevice.delete(source.device);
+    const others = this.devices.get(source.device)?.filter((one) => one !== source) ?? [];
+    if (others.length > 0) return void this.devices.set(source.device, others);
+    this.devices.delete(source.device);
     this.present.dropReadings(source.device);
   }
 
@@ -121,22 +122,17 @@ export class Sources {
       : this.rowsOf(match).map(({ id }) => id);
   }
 
-  /** The devices that expressions read. */
-  get devices(): ReadonlyMap<string, readonly Source[]> {
-    return this.#byDevice;
-  }
-
   /** Tells the readers of a device that the table of present values has news, or has skipped a late sample. */
   arrived(device: string, skippedMs?: number): void {
-    for (const { readers } of this.#byDevice.get(device) ?? [])
+    for (const { readers } of this.devices.get(device) ?? [])
       for (const reader of readers) reader.arrived?.(skippedMs);
   }
 
   applied(applied: readonly Applied[], isOwn: boolean): void {
-    if (this.#byDevice.size > 0) this.followClock();
+    if (this.devices.size > 0) this.followClock();
     for (const one of applied) {
       if (one.type === "edited") this.#regroup();
-      for (const source of this.#byDevice.get(one.row.id) ?? []) this.#pass(one, source);
+      for (const source of this.devices.get(one.row.id) ?? []) this.#pass(one, source);
     }
     this.present.stored(applied, isOwn, this);
   }
@@ -150,7 +146,7 @@ export class Sources {
     if (!isDue) return;
     this.#trimmedMs = clock.monotonicMs();
     const nowMs = clock.wallMs();
-    for (const sources of this.#byDevice.values())
+    for (const sources of this.devices.values())
       for (const source of sources)
         if (source.series === undefined) source.reset();
         else source.trim(nowMs);
@@ -160,7 +156,7 @@ export class Sources {
   followClock(): void {
     if (this.#edition === this.time.edition) return;
     this.#edition = this.time.edition;
-    for (const sources of this.#byDevice.values()) for (const source of sources) source.reset();
+    for (const sources of this.devices.values()) for (const source of sources) source.reset();
   }
 
   #pass(one: Applied, source: Source): void {

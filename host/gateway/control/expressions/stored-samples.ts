@@ -60,17 +60,6 @@ export function readStoredSamples(
   return read(source, series, { ...span, fromMs: Math.max(span.fromMs, 0) });
 }
 
-export function hasReadings(
-  { history, state }: StateHistorySource,
-  { row, name }: SeriesName,
-  span: Span,
-): boolean {
-  const query = { device: row.id, metric: name, ...span, fromMs: Math.max(span.fromMs, 0), limit: 1 };
-  return (["raw", "minute"] as const).some(
-    (resolution) => history.newest(state, { ...query, resolution }).points.length > 0,
-  );
-}
-
 /** Reads a metric or a state without a limit. Of a summary, it takes the last reading at its true time. */
 export function* readExactSamples(
   source: StateHistorySource,

@@ -2,6 +2,7 @@
  * Decides when the conditions and triggers of this node look at the present values: after each message that they
  * read, and at the times that they ask for. So none of them misses a short pulse, or sees half of a payload.
  */
+import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import { reportError } from "../../../model/ports.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
@@ -22,10 +23,11 @@ export class Watchers {
   readonly #due = new Set<Watcher>();
   readonly #routine = new Set<Watcher>();
   readonly #alarms = new Map<Watcher, { readonly atMs: number; readonly stop: Dispose }>();
-  #isSlicing = false;
+  readonly #slices: NamedAlarms;
 
   constructor(host: Pick<GatewayHost, "clock" | "monitor">) {
     this.#host = host;
+    this.#slices = new NamedAlarms(host.clock);
   }
 
   /** One of the watcher's inputs has news. A formula with very many sources is evaluated in steps of time. */
@@ -57,16 +59,11 @@ export class Watchers {
   /** Works like look(), for more watchers than should hold up the devices. */
   lookInSlices(watchers: Iterable<Watcher> = []): void {
     for (const watcher of watchers) this.#routine.add(watcher);
-    if (this.#isSlicing) return;
+    if (this.#slices.has("next")) return;
     const slice = [...this.#routine].slice(0, SLICE);
     for (const watcher of slice) this.#routine.delete(watcher);
     this.look(slice);
-    this.#isSlicing = this.#routine.size > 0;
-    const next = (): void => {
-      this.#isSlicing = false;
-      this.lookInSlices();
-    };
-    if (this.#isSlicing) this.#host.clock.alarm(0, next, { background: true });
+    if (this.#routine.size > 0) this.#slices.once("next", 0, () => this.lookInSlices());
   }
 
   close(watcher: Watcher): void {

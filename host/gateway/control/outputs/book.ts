@@ -6,7 +6,7 @@
 import type { Dispose } from "../../../io/seams.ts";
 import { mergeOutputs, type Output, type Outputs, outputIn } from "../../../model/arbiter/decisions.ts";
 import { brokenInvariantOf } from "../../../model/arbiter/states.ts";
-import { codeOf, reportError } from "../../../model/ports.ts";
+import { reportError, unlessFull } from "../../../model/ports.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 
 interface Page {
@@ -81,15 +81,10 @@ export class Book {
   write(device: string): number | undefined {
     const page = this.#pages.get(device);
     if (page?.unwritten === undefined) return page?.offset ?? -1;
-    try {
-      page.offset = this.#host.appender.append(
-        { type: "edit", edit: { outputs: page.unwritten } },
-        { device },
-      );
-    } catch (error) {
-      if (codeOf(error) === "QUEUE_FULL") return undefined;
-      throw error;
-    }
+    const edit = { outputs: page.unwritten };
+    const offset = unlessFull(() => this.#host.appender.append({ type: "edit", edit }, { device }));
+    if (offset === undefined) return undefined;
+    page.offset = offset;
     page.unwritten = undefined;
     return page.offset;
   }

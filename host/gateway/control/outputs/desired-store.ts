@@ -3,10 +3,10 @@
  * The reconciler decides what is sent.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import type { Shadow } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { Patch } from "../../../model/outside-values.ts";
-import { codeOf } from "../../../model/ports.ts";
+import { unlessFull } from "../../../model/ports.ts";
 import { FIRST_VERSION } from "../../data/copies/versions.ts";
 import {
   contentOf,
@@ -54,14 +54,16 @@ export class DesiredStore {
     return this.#write(row, patch).offset;
   }
 
-  /** Works like change(), but returns undefined if the log refuses the record. */
+  /** Works like change(), but returns undefined if the log refuses the record. The next pass tries again. */
   tryToChange(row: DeviceRow, patch: Patch): number | undefined {
-    return this.#tryToWrite(row, patch)?.offset;
+    return unlessFull(() => this.#write(row, patch).offset);
   }
 
   /** Returns a new version above `used`. The shadow gets that version if this node can store it. */
   renew(row: DeviceRow, used: number): number {
-    const written = this.#host.ownership.serves(row.id) ? this.#tryToWrite(row, {}, used) : undefined;
+    const written = this.#host.ownership.serves(row.id)
+      ? unlessFull(() => this.#write(row, {}, used))
+      : undefined;
     return written?.version ?? Math.max(used, this.current(row).version) + 1;
   }
 
@@ -72,7 +74,7 @@ export class DesiredStore {
     const needsVersion = isVersionAmbiguous(row) && copies?.hearsAll === true;
     const isDue = needsVersion || (isMergeDue(row) && this.#node() !== undefined);
     if (!isDue || !ownership.serves(row.id) || copies?.isCatchingUp === true) return false;
-    if (this.#pending(row.id) === undefined) this.#tryToWrite(row, {});
+    if (this.#pending(row.id) === undefined) this.tryToChange(row, {});
     return true;
   }
 
@@ -84,16 +86,6 @@ export class DesiredStore {
     return gateway === undefined || projection.runs.isJoined
       ? gateway
       : newcomerNode(gateway, this.#startedMs);
-  }
-
-  /** Ignores a full queue, because the reconciler's next pass tries again. */
-  #tryToWrite(row: DeviceRow, patch: Patch, above = 0): Written | undefined {
-    try {
-      return this.#write(row, patch, above);
-    } catch (error) {
-      if (codeOf(error) === "QUEUE_FULL") return undefined;
-      throw error;
-    }
   }
 
   #write(row: DeviceRow, patch: Patch, above = 0): Written {
@@ -143,20 +135,13 @@ function messageOf({ version, entries }: Reported): Shadow {
   };
 }
 
-function patched(
-  before: Readonly<Record<string, Value>>,
-  patch: Patch,
-  device: string,
-): Readonly<Record<string, Value>> {
-  const entries = new Map(Object.entries(before));
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) entries.delete(key);
-    else entries.set(key, value);
-  }
-  if (entries.size > LIMITS.SHADOW_ENTRIES_MAX) {
+function patched(before: Reported["entries"], patch: Patch, device: string): Reported["entries"] {
+  const entries = Object.entries({ ...before, ...patch }).flatMap(([key, value]) =>
+    value === null ? [] : { key, value },
+  );
+  if (entries.length > LIMITS.SHADOW_ENTRIES_MAX)
     throw invalid(`a shadow can have at most ${LIMITS.SHADOW_ENTRIES_MAX} keys.`, device);
-  }
-  return entriesOf([...entries].map(([key, value]) => ({ key, value })));
+  return entriesOf(entries);
 }
 
 /** 2024-01-01, from which eighths of a second last in 32 bits until 2041. */

@@ -1,5 +1,5 @@
 /** Outputs as a feature of the gateway. docs/internals/outputs.md explains the design. */
-import type { Dispose } from "../../../io/seams.ts";
+import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { OutputService } from "../../../model/service/outputs.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import type { AlertParts } from "../alert-parts.ts";
@@ -13,17 +13,14 @@ const DOUBTS_MS = 1000;
 
 export const outputs: Feature<keyof OutputService> = async (host) => {
   const reconciler = new Reconciler(host);
-  let stopAlarm: Dispose | undefined;
+  const alarms = new NamedAlarms(host.clock);
   const raiseDoubts = (): void => {
-    stopAlarm = undefined;
     const alerts = host.serviceOf("alerts") as AlertParts | undefined;
     if (alerts === undefined) return;
     raiseOutputAlerts(reconciler, alerts);
     alerts.alerting.step();
   };
-  reconciler.book.onDoubt = () => {
-    stopAlarm ??= host.clock.alarm(DOUBTS_MS, raiseDoubts, { background: true });
-  };
+  reconciler.book.onDoubt = () => alarms.once("doubts", DOUBTS_MS, raiseDoubts);
   const views: OutputService["outputs"] = (device) => viewsOf(reconciler.open(device));
   await reconciler.noticeRestore();
   return {
@@ -53,7 +50,7 @@ export const outputs: Feature<keyof OutputService> = async (host) => {
       },
     },
     close: () => {
-      stopAlarm?.();
+      alarms.close();
       return reconciler.close();
     },
   };

@@ -1,5 +1,6 @@
 /** Writes the values of variables to the log, on the node that owns their device. */
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { KeyedTurns } from "../../../core/keyed-turns.ts";
 import type { Patch } from "../../../model/outside-values.ts";
 import { isToggle } from "../../../model/value-answers.ts";
 import { acceptedValue, misfitText, type VariableStep } from "../../../model/variable-values.ts";
@@ -43,8 +44,8 @@ export function acceptedValues(row: DeviceRow, patch: Patch): Patch {
 }
 
 export class VariableStore {
+  readonly turns = new KeyedTurns();
   readonly #host: GatewayHost;
-  readonly #turns = new Map<string, Promise<unknown>>();
   readonly #waiting = new Set<() => void>();
   /** The offset of each device's last change. */
   readonly #offsets = new Map<string, number>();
@@ -57,7 +58,7 @@ export class VariableStore {
   set(row: DeviceRow, patch: Patch, step?: VariableStep): Promise<void> {
     const { appender, ownership, projection } = this.#host;
     const isApplied = (): boolean => projection.applied >= (this.#offsets.get(row.id) ?? -1);
-    return this.inTurn(row.id, async () => {
+    return this.turns.run(row.id, async () => {
       // A change that has timed out may still be on its way.
       await this.until(isApplied);
       ownership.mustServe(row.id);
@@ -70,13 +71,6 @@ export class VariableStore {
       await this.until(isApplied);
       await appender.durable(offset);
     });
-  }
-
-  /** Runs the work after all earlier work that has the same key. */
-  inTurn(key: string, work: () => Promise<void>): Promise<void> {
-    const done = (this.#turns.get(key) ?? Promise.resolve()).then(work, work);
-    this.#turns.set(key, done);
-    return done;
   }
 
   /** Resolves when records have made the condition true. Rejects with TIMED_OUT. */

@@ -109,8 +109,8 @@ export class ComputedMetric {
   update(): Progress {
     const { clock, projection, appender } = this.#host;
     if (this.#cursor === undefined && this.#store.offset > projection.applied) return "soon";
-    const newsFromMs = this.formula.takeChanged();
-    const fromMs = Math.min(newsFromMs, this.formula.takeEdited());
+    const newsFromMs = this.formula.take("changed");
+    const fromMs = Math.min(newsFromMs, this.formula.take("edited"));
     this.#cursor ??= this.#begin(fromMs);
     const cursor = this.#cursor;
     const isLate = fromMs <= Math.max(cursor.timeMs, this.#pagedUntilMs);

@@ -1,6 +1,6 @@
 /** Computes the values of the devices that this node serves. It decides only when each one is updated. */
 
-import type { Dispose } from "../../../../io/seams.ts";
+import { NamedAlarms } from "../../../../io/named-alarms.ts";
 import { hasSelector } from "../../../../model/alerts/match.ts";
 import { codeOf, reportError } from "../../../../model/ports.ts";
 import {
@@ -43,8 +43,7 @@ export class ComputedValues {
   readonly #due = new Set<Instance>();
   readonly #waiting = new Set<Instance>();
   readonly #recomputing = new Set<ComputedMetric>();
-  /** Each of those three sets has at most one alarm. */
-  readonly #alarms = new Map<ReadonlySet<Instance>, Dispose>();
+  readonly #alarms: NamedAlarms;
   /** What keeps an entry from working, by its name. */
   readonly #problems = new Map<string, string>();
   #entries: readonly Computed[] = [];
@@ -55,6 +54,7 @@ export class ComputedValues {
   constructor(parts: AlertParts) {
     const { host, sources } = parts;
     this.#parts = parts;
+    this.#alarms = new NamedAlarms(host.clock);
     this.#metricParts = { host, writer: new ReadingWriter(host), entries: () => this.#entries };
     this.#blindSpots = new BlindSpots(parts, "computed value");
     this.#nullResults = new NullResults(sources);
@@ -83,15 +83,15 @@ export class ComputedValues {
 
   /** Updates the values whose inputs have changed. */
   update(): void {
-    const mayUpdate = this.#due.size > 0 && !this.#alarms.has(this.#due) && this.#prepare();
+    const mayUpdate = this.#due.size > 0 && !this.#alarms.has("due") && this.#prepare();
     let budget = SLICE;
     for (const instance of mayUpdate ? this.#due : []) {
       this.#due.delete(instance);
       if (!this.#updateOne(instance) || --budget === 0) break;
     }
-    if (this.#nextToRecompute()) this.#later(this.#recomputing, 0, () => this.#recompute());
-    if (mayUpdate && this.#due.size > 0) this.#later(this.#due, 0, () => this.update());
-    if (this.#waiting.size > 0) this.#later(this.#waiting, SOON_MS, () => this.#wake());
+    if (this.#nextToRecompute()) this.#alarms.once("recomputing", 0, () => this.#recompute());
+    if (mayUpdate && this.#due.size > 0) this.#alarms.once("due", 0, () => this.update());
+    if (this.#waiting.size > 0) this.#alarms.once("waiting", SOON_MS, () => this.#wake());
   }
 
   tick(): void {
@@ -105,18 +105,9 @@ export class ComputedValues {
   }
 
   close(): void {
-    for (const stop of this.#alarms.values()) stop();
+    this.#alarms.close();
     this.#nullResults.plan([]);
     for (const instance of this.#instances.values()) this.#drop(instance);
-  }
-
-  #later(instances: ReadonlySet<Instance>, inMs: number, work: () => void): void {
-    if (this.#alarms.has(instances)) return;
-    const ring = (): void => {
-      this.#alarms.delete(instances);
-      work();
-    };
-    this.#alarms.set(instances, this.#parts.host.clock.alarm(inMs, ring, { background: true }));
   }
 
   /** Returns whether results can be stored now. */

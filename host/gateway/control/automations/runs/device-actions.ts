@@ -4,6 +4,7 @@ import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Action, ActionResult } from "../../../../model/service/automations.ts";
 import type { CommandTicket } from "../../../../model/service/commands.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
+import { sentToOf } from "../../commands/commands.ts";
 import type { Reconciler } from "../../outputs/reconciler.ts";
 import type { VariableStore } from "../../shadows/variable-store.ts";
 import { ATTEMPT_MS } from "../operations.ts";
@@ -15,17 +16,12 @@ const TICKET_IDS = 2 ** 30;
 /** Throws LINK_DOWN while the device is offline. */
 export function ticketFor(host: GatewayHost, device: string): CommandTicket {
   host.ownership.mustServe(device);
-  const session = host.session(device);
-  if (session === undefined || host.isGone(device))
-    throw new TardigradeError(
-      "LINK_DOWN",
-      host.row(device) ? `${device} is offline.` : `There is no device ${device}.`,
-    );
-  return {
-    id: 1 + (host.random.u32() % TICKET_IDS),
-    boot: session.helloBoot,
-    sinceUs: session.uptime.atLeastUs(host.clock.monotonicMs()),
-  };
+  const sent = sentToOf(host, device);
+  if (sent !== undefined) return { id: 1 + (host.random.u32() % TICKET_IDS), ...sent };
+  throw new TardigradeError(
+    "LINK_DOWN",
+    host.row(device) ? `${device} is offline.` : `There is no device ${device}.`,
+  );
 }
 
 /** Resolves when the device has confirmed the action. */

@@ -5,6 +5,7 @@
 import { TardigradeError } from "../../../../../protocols/error.ts";
 import { FolderStore } from "../../../../cluster/records/folder-store.ts";
 import type { KeyRange, Store } from "../../../../cluster/records/store.ts";
+import { KeyedTurns } from "../../../../core/keyed-turns.ts";
 import { codeOf } from "../../../../model/ports.ts";
 import { RUNS_FOLDER } from "../../../../model/service/automations.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
@@ -13,7 +14,7 @@ import type { Reserve } from "../../reserve.ts";
 export class ReservedStore implements Store {
   readonly #host: GatewayHost;
   readonly #reserve: Reserve;
-  readonly #moving = new Map<string, Promise<void>>();
+  readonly #moving = new KeyedTurns();
   /** It is opened at its first use, so a gateway without automations has none. */
   #folder: Promise<FolderStore> | undefined;
   #isClosed = false;
@@ -78,15 +79,12 @@ export class ReservedStore implements Store {
 
   #move(key: string): Promise<void> {
     const { runs } = this.#reserve;
-    const move = async (): Promise<void> => {
+    return this.#moving.run(key, async () => {
       const folder = await this.#open();
       for (let value = runs.get(key); value !== undefined; value = runs.get(key)) {
         await folder.swap(key, await folder.get(key), value ?? undefined);
         if (runs.get(key) === value) runs.delete(key);
       }
-    };
-    const moved = (this.#moving.get(key) ?? Promise.resolve()).catch(() => undefined).then(move);
-    this.#moving.set(key, moved);
-    return moved.finally(() => this.#moving.get(key) === moved && this.#moving.delete(key));
+    });
   }
 }

@@ -174,7 +174,7 @@ export class StepActions {
     const id = `${this.#record.startedMs.toString(36)}.${digestOf(this.#idOf(one))}`;
     const isApplied = (): boolean => host.row(device)?.variables?.steps.includes(id) === true;
     if (one.hasSetVariables || isApplied()) return;
-    await store.inTurn(`steps of ${device}`, async () => {
+    await store.turns.run(`steps of ${device}`, async () => {
       const read = Object.entries(host.row(device)?.reported.entries ?? {}).filter(
         ([name]) => templatesIn(templates[name]).length > 0,
       );

@@ -56,7 +56,7 @@ abstract class ValueTrigger extends Trigger {
       return this.judge(state === "unknown" ? undefined : state, nowMs);
     }
     const value = formula.live();
-    const skippedMs = formula.takeSkipped();
+    const skippedMs = formula.take("skipped");
     const fromMs = Math.min(skippedMs, this.#unseen.fromMs);
     // More of a backlog may follow. But the past must be settled before the memory takes another value.
     const waitMs = value === this.#last || value === undefined ? CATCH_UP_MS.quiet : 0;
@@ -124,7 +124,7 @@ export class ConditionTrigger extends ValueTrigger {
     const newestMs = this.#formula.newestMs(nowMs);
     const markMs = Math.max(nowMs, newestMs);
     const leftMs = this.#held.leftMs(value === true);
-    if (this.#formula.takeChanged() <= newestMs) this.#sampled = sources.time.at(Math.min(newestMs, nowMs));
+    if (this.#formula.take("changed") <= newestMs) this.#sampled = sources.time.at(Math.min(newestMs, nowMs));
     if (value === false && memory.latch) this.remember({ latch: undefined, markMs });
     if (leftMs > 0) return leftMs;
     const dueMs = Math.max(nowMs + leftMs, this.#sampled.wallMs());

@@ -1,7 +1,7 @@
 /** Keeps the variables that are declared in the rows of this node's devices equal to the settings. */
 
 import { hasSelector, matches } from "../../../../model/alerts/match.ts";
-import { codeOf } from "../../../../model/ports.ts";
+import { unlessFull } from "../../../../model/ports.ts";
 import { DEFAULTS, type Variable } from "../../../../model/service/automations.ts";
 import type { Declaration } from "../../../../model/variable-values.ts";
 import type { Applied } from "../../../data/state/apply-message.ts";
@@ -61,13 +61,10 @@ export class Declarations {
       ([name, one]) => JSON.stringify(one) !== JSON.stringify(variables?.declared[name]?.content),
     );
     if (changed.length === 0) return;
-    try {
-      const edit = { variables: { declared: Object.fromEntries(changed) } };
-      this.#offsets.set(device, appender.append({ type: "edit", edit }, { device }));
-    } catch (error) {
-      this.#isRefused = true;
-      if (codeOf(error) !== "QUEUE_FULL") throw error;
-    }
+    const edit = { variables: { declared: Object.fromEntries(changed) } };
+    const offset = unlessFull(() => appender.append({ type: "edit", edit }, { device }));
+    if (offset === undefined) this.#isRefused = true;
+    else this.#offsets.set(device, offset);
   }
 
   #problemOf(variable: Variable): string | undefined {

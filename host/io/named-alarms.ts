@@ -1,5 +1,5 @@
-/** Alarms by name, one each. */
-import type { Clock, Dispose } from "../../../io/seams.ts";
+/** Alarms that keep no process alive. At most one of each name waits, so repeated requests come to one call. */
+import type { Clock, Dispose } from "./seams.ts";
 
 export class NamedAlarms {
   readonly #clock: Clock;
@@ -8,6 +8,10 @@ export class NamedAlarms {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  has(name: string): boolean {
+    return this.#waiting.has(name);
   }
 
   /** Changes nothing while one of that name waits. */
