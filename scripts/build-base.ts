@@ -12,14 +12,15 @@ import { armTools } from "../boards/toolchain/native/tools.ts";
 import {
   type Digests,
   prebuiltBase,
+  prebuiltModule,
   prebuiltPath,
   sha256,
   sourcesDigest,
 } from "../boards/toolchain/prebuilt.ts";
 
 /**
- * Returns the contents by file name. An image for which `mayKeep` is true is built only if its sources have
- * changed.
+ * Returns the contents by file name. An image or module for which `mayKeep` is true is built only if its
+ * sources have changed.
  */
 export async function prebuiltFiles(
   mayKeep: (image: string) => boolean = () => false,
@@ -38,11 +39,15 @@ export async function prebuiltFiles(
     const { bytes, ...facts } = kept ?? (await build());
     add(`${name}.bin`, bytes, madeFrom, { compiler, ...facts });
   };
+  const moduleOf = async (name: Parameters<typeof compileOwn>[0]) => {
+    const { wasm, names, sources } = (mayKeep(name) && prebuiltModule(name)) || (await compileOwn(name));
+    return { wasm, names, sources };
+  };
   const modules = {
-    system: await compileOwn("system"),
-    "system-compact": await compileOwn("system-compact"),
-    runtime: await compileOwn("runtime"),
-    mqtt: await compileOwn("mqtt"),
+    system: await moduleOf("system"),
+    "system-compact": await moduleOf("system-compact"),
+    runtime: await moduleOf("runtime"),
+    mqtt: await moduleOf("mqtt"),
   };
   for (const [name, { wasm, ...facts }] of Object.entries(modules))
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);

@@ -4,7 +4,16 @@
  * From an app's source to images of a Pico: sizes, same input same bytes, and what a user is told when
  * something is wrong.
  */
-import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -73,10 +82,14 @@ describe("images", () => {
     skip,
   }) => {
     // Only the hunt compiles all images. Here, the digests of their sources vouch for the others.
-    const compiled = ["pico-loader"];
+    const compiled = ["pico-loader", "runtime", "mqtt"];
     const { compiler } = JSON.parse(readFileSync(prebuiltPath("pico-loader.json"), "utf8"));
     const isOtherCompiler = (await armTools()).version !== compiler;
-    const files = await prebuiltFiles((image) => isOtherCompiler || (!IS_HUNT && !compiled.includes(image)));
+    const files = await prebuiltFiles(
+      (name) =>
+        (isOtherCompiler && existsSync(prebuiltPath(`${name}.bin`))) ||
+        (!IS_HUNT && !compiled.includes(name)),
+    );
     expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
     const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
     expect(stale.map(([file]) => file)).toEqual([]);
