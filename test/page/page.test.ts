@@ -16,19 +16,20 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { freePort } from "../../host/io/free-ports.ts";
 import type { DeviceSummary } from "../../host/model/service/devices.ts";
 import { STANDARD_FIRMATA } from "../support/boards/uno-stream.ts";
+import { runInProcess } from "../support/command-line.ts";
 import { apiRig } from "../support/gateway/api-rig.ts";
 import { type Nginx, startNginx } from "../support/nginx.ts";
 import { launchBrowser } from "../support/page/browser.ts";
 import { pressOn } from "../support/page/keyboard.ts";
 import { expectUsable } from "../support/page/usable.ts";
-import { MAIN, ROOT, run, running } from "../support/processes.ts";
+import { ROOT, running } from "../support/processes.ts";
 import { siteBoxes } from "../support/site/some-boxes.ts";
 import { byTier, IS_HUNT } from "../support/tier.ts";
 import { SLOWDOWN } from "../support/timeout.ts";
 import { until } from "../support/until.ts";
 
 const WEATHER = createRequire(import.meta.url).resolve("@observablehq/sample-datasets/weather.csv");
-const DEVICES = 2000;
+const DEVICES = byTier({ short: 500, hunt: 2000 });
 /** And three greenhouses and a radiator. The hunt adds a shed and an Uno. */
 const FLEET = DEVICES + (IS_HUNT ? 6 : 4);
 /** A browser opens at most six connections to one host, so more tabs work only if they share a stream. */
@@ -105,7 +106,7 @@ beforeAll(async () => {
     "log: { level: warn }",
   ];
   writeFileSync(join(folder, "tardigrade.yaml"), config.join("\n"));
-  const tardi = (...args: string[]) => run(process.execPath, [MAIN, ...args], { cwd: folder });
+  const tardi = (...args: string[]) => runInProcess(args, folder);
   for (const role of ["viewer", "operator", "admin"] as const) {
     const made = await tardi("token", "add", role, "--role", role, "--json");
     tokens[role] = JSON.parse(made.stdout).token;
@@ -380,7 +381,7 @@ describe("the fleet", () => {
     await client.endAsync();
   });
 
-  test("of 2,000 devices keeps at most 80 rows in the document, wherever one scrolls, and finds any", async () => {
+  test("keeps at most 80 rows in the document, wherever one scrolls, and finds any device", async () => {
     const { page, context } = await open(tokens.viewer);
     await page.locator("output", { hasText: `${FLEET} of ${FLEET}` }).waitFor(WAIT);
     await page.getByRole("button", { name: "Device", exact: true }).click();
@@ -403,8 +404,8 @@ describe("the fleet", () => {
         seen.add(id);
     }
     expect(seen.size).toBeGreaterThan(80);
-    expect([...seen]).toContain("zigbee2mqtt-sensor-1999");
-    await page.getByLabel("Search").fill("sensor-1234");
+    expect([...seen]).toContain(`zigbee2mqtt-sensor-${String(DEVICES - 1).padStart(4, "0")}`);
+    await page.getByLabel("Search").fill("sensor-0234");
     await page.locator("output", { hasText: `1 of ${FLEET}` }).waitFor(WAIT);
     expect(await rows()).toBe(1);
     await page.getByLabel("Search").fill("no such thing");

@@ -15,7 +15,8 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { openPlainBroker } from "../../host/broker/plain-broker.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
-import { ended, MAIN, run, running } from "../support/processes.ts";
+import { runInProcess } from "../support/command-line.ts";
+import { ended, running } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 
 const SMTP = `
@@ -170,8 +171,7 @@ test("each receiver gets each alert once and in order, though the sender dies", 
     async () => (await ask("PATCH", "devices/cold-room/shadow", { desired: {} })).status < 404,
     LONG,
   );
-  const tardi = async (...args: string[]) =>
-    (await run(process.execPath, [MAIN, "alerts", ...args, "--url", url])).stdout;
+  const tardi = async (...args: string[]) => (await runInProcess(["alerts", ...args, "--url", url])).stdout;
   expect(
     await (await ask("POST", "alerts/acknowledge", { id: "rule a cold-room heat" })).json(),
   ).toMatchObject({ state: "acknowledged" });

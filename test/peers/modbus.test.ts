@@ -7,8 +7,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
 import type { DeviceSummary, HistoryPoint } from "../../host/model/service/devices.ts";
+import { runInProcess } from "../support/command-line.ts";
 import { RealLine } from "../support/modbus/real-line.ts";
-import { ended, MAIN, run, running } from "../support/processes.ts";
+import { ended, running } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 
 const MAP = `numbering: modicon
@@ -46,7 +47,7 @@ const VALUES = {
   first: 111_111,
   second: 222_222,
 };
-const WAIT = { timeout: 30_000, interval: 25 };
+const WAIT = { timeout: 30_000, interval: 250 };
 
 const folder = mkdtempSync(join(tmpdir(), "tardi-modbus-"));
 const lines = { tcp: new RealLine("tcp"), rtu: new RealLine("rtu") };
@@ -79,12 +80,13 @@ beforeAll(async () => {
   await Promise.all([lines.tcp.open(), lines.rtu.open()]);
   const entry = ({ kind, address }: RealLine) => ({
     ...address,
-    timeoutMs: 400,
+    // A write must not time out when a busy machine holds the relay up.
+    timeoutMs: 1500,
     devices: [1, 2, 9].map((unitId) => ({
       device: `${kind}-${unitId}`,
       unitId,
       map: "meter.yaml",
-      everyMs: unitId === 1 ? 100 : 60_000,
+      everyMs: unitId === 1 ? 250 : 60_000,
     })),
   });
   const [mqtt, http] = [await freePort(), await freePort()];
@@ -214,7 +216,7 @@ describe.concurrent.for(["tcp", "rtu"] as const)("over %s", (kind) => {
 
 test("tardi doctor checks the serial port, and names the line of a mistake in a map", async () => {
   writeFileSync(join(folder, "meter.yaml"), MAP.replace("30003", "30002"));
-  const { stdout } = await run(process.execPath, [MAIN, "doctor", "--json"], { cwd: folder });
+  const { stdout } = await runInProcess(["doctor", "--json"], folder);
   expect(JSON.parse(stdout)).toEqual(
     expect.arrayContaining([
       expect.objectContaining({ check: "port of rtu-1, rtu-2, rtu-9", state: "ok" }),

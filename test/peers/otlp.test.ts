@@ -1,4 +1,4 @@
-// @module-tag own-process
+// @module-tag long
 // @needs mosquitto
 /** A site of two gateway processes, boards that run firmware, mosquitto behind it, and an OTLP receiver. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -12,9 +12,10 @@ import { systemClock } from "../../host/io/clock.ts";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { systemRandom } from "../../host/io/random.ts";
 import { builtApp, systemModule } from "../support/boards/board-rig.ts";
+import { runInProcess } from "../support/command-line.ts";
 import { startMosquitto } from "../support/mqtt/brokers.ts";
 import { openOtlpReceiver } from "../support/otlp-receiver.ts";
-import { ended, MAIN, run, running } from "../support/processes.ts";
+import { ended, running } from "../support/processes.ts";
 
 const POLL = { timeout: 60_000, interval: 100 };
 /** So many that each box serves some. */
@@ -34,7 +35,7 @@ const [receiver, broker, downstream] = await Promise.all([
 const [peer, client, ...http] = await freePorts(4);
 const url = `mqtt://127.0.0.1:${broker.port}`;
 
-process.env.OTEL_EXPORTER_OTLP_HEADERS = "x-api-key=sesame";
+const env = { ...process.env, OTEL_EXPORTER_OTLP_HEADERS: "x-api-key=sesame" };
 const node = ["cluster", "run", "--id", "1", "--node", `1=127.0.0.1:${peer}/127.0.0.1:${client}`];
 const children = await Promise.all([
   running([...node, "--data", "node", "--log-level", "error", "--announce"], /ready/, folder),
@@ -48,7 +49,7 @@ const children = await Promise.all([
       otlp: { url: `${receiver.url}/`, metricsSeconds: 2 },
     };
     writeFileSync(join(folder, gateway, "tardigrade.yaml"), JSON.stringify(config));
-    return running(["gateway", "run", "--announce"], /ready/, join(folder, gateway));
+    return running(["gateway", "run", "--announce"], /ready/, join(folder, gateway), env);
   }),
 ]);
 
@@ -142,7 +143,7 @@ test("a reading's trace leads from its callback over two boxes to the other brok
   expect(receiver.invalid).toEqual([]);
   expect(receiver.headers["x-api-key"]).toBe("sesame");
 
-  const tardi = (...args: string[]) => run(process.execPath, [MAIN, "trace", "--url", url, ...args]);
+  const tardi = (...args: string[]) => runInProcess(["trace", "--url", url, ...args]);
   const { stdout } = await tardi("--device", device);
   expect(stdout).toMatch(/^The slowest hop is .*\n\nhop +median.*\ncallback .*\nbatch +\d+ ms/);
   // The list also has the board's complaint, which waits for no batch.

@@ -6,6 +6,7 @@ import { stripVTControlCharacters } from "node:util";
 import { afterAll, expect, vi } from "vitest";
 import { buildProgram } from "../../host/cli/main.ts";
 import { printError } from "../../host/terminal/output.ts";
+import type { Ran } from "./processes.ts";
 
 /** Returns what `work` writes to both streams. */
 export async function outputOf(work: () => unknown): Promise<string> {
@@ -22,17 +23,47 @@ export async function outputOf(work: () => unknown): Promise<string> {
 
 /** Runs a line, whose words are split at spaces. After a failure, the output ends with `exit CODE`. */
 export async function tardi(line: string): Promise<string> {
-  const text = await outputOf(() =>
-    buildProgram((program) => program.exitOverride())
-      .parseAsync(line.trim().split(" "), { from: "user" })
-      .catch((error: unknown) => {
-        if (!String(Object(error).code).startsWith("commander.")) printError(error, false);
-        process.exitCode = 1;
-      }),
-  );
-  const code = process.exitCode;
-  process.exitCode = undefined;
+  let code = 0;
+  const text = await outputOf(async () => {
+    code = await exitCodeOf(line.trim().split(" "), false);
+  });
   return code ? `${text}exit ${code}` : text;
+}
+
+/**
+ * Runs a command in a folder, and returns what `run` of processes.ts would. The folder and the streams belong
+ * to the whole process, so only one command may run at a time.
+ */
+export async function runInProcess(args: readonly string[], cwd = process.cwd()): Promise<Ran> {
+  const written = { stdout: "", stderr: "" };
+  const capture = (name: keyof typeof written) =>
+    vi.spyOn(process[name], "write").mockImplementation((chunk) => {
+      written[name] += stripVTControlCharacters(String(chunk));
+      return true;
+    });
+  using _stdout = capture("stdout");
+  using _stderr = capture("stderr");
+  const home = process.cwd();
+  process.chdir(cwd);
+  // Some commands make all later files of their process private.
+  const umask = process.umask(0o022);
+  const code = await exitCodeOf(args, args.includes("--json")).finally(() => {
+    process.chdir(home);
+    process.umask(umask);
+  });
+  return { code, ...written };
+}
+
+async function exitCodeOf(args: readonly string[], hasJsonErrors: boolean): Promise<number> {
+  await buildProgram((program) => program.exitOverride())
+    .parseAsync(args, { from: "user" })
+    .catch((error: unknown) => {
+      if (!String(Object(error).code).startsWith("commander.")) printError(error, hasJsonErrors);
+      process.exitCode = 1;
+    });
+  const code = Number(process.exitCode ?? 0);
+  process.exitCode = undefined;
+  return code;
 }
 
 export interface Dialogue {

@@ -12,7 +12,11 @@ export function watchedCommand(args: readonly string[], cwd = ROOT, flags: reado
     env: { ...process.env, NO_COLOR: "1" },
   });
   const closed = once(child, "close");
-  onTestFinished(() => void child.kill("SIGKILL"));
+  // The CPU time of a process counts for the test that sees it end.
+  onTestFinished(async () => {
+    child.kill("SIGKILL");
+    await closed;
+  });
   let said = "";
   for (const output of [child.stdout, child.stderr])
     output.on("data", (chunk) => {

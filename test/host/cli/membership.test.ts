@@ -14,7 +14,8 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { untilAllVote } from "../../../host/simulation/workloads/demo/joined-boxes.ts";
 import { ended } from "../../support/processes.ts";
-import { SiteNode } from "../../support/site/site-node.ts";
+import { QuickSiteNode } from "../../support/site/quick-site-node.ts";
+import type { SiteNode } from "../../support/site/site-node.ts";
 import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
@@ -27,7 +28,7 @@ const ALERTS = `alerts:
 
 const ports = await freePorts(9);
 const nodes = ["attic", "barn", "cellar"].map(
-  (name, at) => new SiteNode(root, name, ports.slice(3 * at, 3 * at + 3)),
+  (name, at) => new QuickSiteNode(root, name, ports.slice(3 * at, 3 * at + 3)),
 );
 const [attic, barn, cellar] = nodes as [SiteNode, SiteNode, SiteNode];
 

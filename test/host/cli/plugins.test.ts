@@ -13,11 +13,11 @@ import { loadConfig } from "../../../host/config/load.ts";
 import { decodedOf, publishOf } from "../../../host/gateway/devices/plain/plugin-output.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { openPlugins } from "../../../host/server/setup/plugins.ts";
+import { runInProcess } from "../../support/command-line.ts";
 import { openTestCore } from "../../support/core.ts";
 import { component, LORA } from "../../support/gateway/plugins.ts";
-import { MAIN, ROOT, run } from "../../support/processes.ts";
+import { ROOT } from "../../support/processes.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
-import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 let folder = "";
 let lora = "";
@@ -28,8 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const tardi = (...args: readonly string[]) =>
-  run(process.execPath, [...V8_FLAGS, MAIN, "plugin", ...args], { cwd: folder });
+const tardi = (...args: readonly string[]) => runInProcess(["plugin", ...args], folder);
 const slow = ["--time", "5000"];
 
 function file(name: string, text: string): string {

@@ -8,8 +8,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { appWriter } from "../../support/boards/written-app.ts";
+import { runInProcess } from "../../support/command-line.ts";
 import { byTier } from "../../support/tier.ts";
-import { watchedCommand } from "../../support/watched-command.ts";
 
 /** `long` does three times the work of `short`. */
 const APP = appWriter()(
@@ -59,8 +59,11 @@ test.each(byTier({ short: ["pico"], hunt: ["pico", "pico2"] }))(
   async (board) => {
     const folder = dirname(APP);
     writeFileSync(join(folder, `${board}.test.yaml`), "steps: [delay: 1s]");
-    const run = watchedCommand(["test", `${board}.test.yaml`, "--profile", "--board", board], folder);
-    expect([await run.ended(), run.said()]).toEqual([0, expect.stringContaining(`${board}.cpuprofile`)]);
+    const { code, stdout, stderr } = await runInProcess(
+      ["test", `${board}.test.yaml`, "--profile", "--board", board],
+      folder,
+    );
+    expect([code, stdout + stderr]).toEqual([0, expect.stringContaining(`${board}.cpuprofile`)]);
     const profile: Profiler.Profile = JSON.parse(readFileSync(join(folder, `${board}.cpuprofile`), "utf8"));
     expect(formatOf(profile)).toEqual(formatOf(await profileOfV8()));
 
@@ -85,7 +88,7 @@ test.each(byTier({ short: ["pico"], hunt: ["pico", "pico2"] }))(
 );
 
 test.each(["--board virtual", "--soak 1d"])("--profile is refused with %s", async (option) => {
-  const run = watchedCommand(["test", "--profile", ...option.split(" ")]);
-  expect(await run.ended()).not.toBe(0);
-  expect(run.said()).toContain(`Leave out ${option.replace(" 1d", "")}.`);
+  const { code, stderr } = await runInProcess(["test", "--profile", ...option.split(" ")]);
+  expect(code).not.toBe(0);
+  expect(stderr).toContain(`Leave out ${option.replace(" 1d", "")}.`);
 });

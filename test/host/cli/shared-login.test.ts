@@ -10,8 +10,8 @@ import { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
+import { runInProcess } from "../../support/command-line.ts";
 import { connectDevice } from "../../support/mqtt/mqtt-device.ts";
-import { MAIN, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 const FLEET = { username: "fleet", password: "shared-password" };
@@ -30,7 +30,7 @@ plain:
 `;
   writeFileSync(join(folder, "tardigrade.yaml"), text);
   const tardi = async (...args: readonly string[]) =>
-    JSON.parse((await run(process.execPath, [MAIN, ...args, "--json"], { cwd: folder })).stdout);
+    JSON.parse((await runInProcess([...args, "--json"], folder)).stdout);
   const { token } = await tardi("token", "add", "watcher", "--role", "viewer");
   await tardi("device", "add", "valve");
   const findings: readonly { readonly check: string }[] = await tardi("doctor");

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { dialogue } from "../../support/command-line.ts";
+import { dialogue, runInProcess } from "../../support/command-line.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { IS_HUNT } from "../../support/tier.ts";
@@ -27,10 +27,12 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const tardi = (args: readonly string[], whenOut?: (text: string, stop: () => void) => void): Promise<Ran> =>
-  run(process.execPath, [...(/^(build|start)$/.test(`${args[0]}`) ? V8_FLAGS : []), MAIN, ...args], {
+  run(process.execPath, [...(args[0] === "start" ? V8_FLAGS : []), MAIN, ...args], {
     cwd: folder,
     ...(whenOut ? { whenOut } : {}),
   });
+
+const tardiHere = (...args: string[]): Promise<Ran> => runInProcess(args, folder);
 
 const ports = async () => ["--port", `${await freePort()}`, "--http-port", `${await freePort()}`];
 
@@ -77,7 +79,7 @@ describe("tardi start", () => {
     return { group: -(child.pid as number), closed, get, said: () => said };
   }
 
-  test("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
+  test.runIf(IS_HUNT)("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
     const { group, closed, get, said } = await watched([]);
     const [{ id }] = (await get("firmware")).releases;
     expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
@@ -133,7 +135,8 @@ describe("a gateway from the command line", () => {
     const at = ["--url", `mqtt://127.0.0.1:${mqtt}`];
     const image = join(folder, "image");
     expect(
-      (await tardi(["build", join(ROOT, "firmware/apps/greenhouse/app.ts"), "--out", image, "--json"])).code,
+      (await tardiHere("build", join(ROOT, "firmware/apps/greenhouse/app.ts"), "--out", image, "--json"))
+        .code,
     ).toBe(0);
     let talk: Promise<void> | undefined;
     const gateway = await tardi(["gateway", "run", "--config", config, "--announce"], (out, stop) => {
@@ -144,7 +147,7 @@ describe("a gateway from the command line", () => {
     expect(gateway.code).toBe(0);
 
     async function converse(): Promise<void> {
-      expect((await tardi(["devices", ...at])).stdout).toContain("No device has connected");
+      expect((await tardiHere("devices", ...at)).stdout).toContain("No device has connected");
       const port = await tardi(["gateway", "run", "--config", config]);
       expect(port).toMatchObject({ code: 1, stderr: expect.stringMatching(/PORT_IN_USE|LOG_LOCKED/) });
       const boards = spawn(
@@ -158,7 +161,7 @@ describe("a gateway from the command line", () => {
         });
       });
       try {
-        expect(JSON.parse((await tardi(["devices", "--json", ...at])).stdout)).toHaveLength(2);
+        expect(JSON.parse((await tardiHere("devices", "--json", ...at)).stdout)).toHaveLength(2);
         const { prints, fails } = dialogue(at.join(" "));
         await prints("devices", /board-01 +online +virtual +greenhouse 1\.0\.0/);
         await prints("command board-01 water seconds=2", "board-01 answered water: 2");
@@ -214,7 +217,7 @@ describe("says what to do", () => {
       "firmata: [{ port: /dev/unplugged, device: uno, components: [{ name: lamp, kind: led, pin: 13 }] }]",
     ];
     writeFileSync(join(folder, "serial.yaml"), config.join("\n"));
-    const { code, stdout } = await tardi(["doctor", "--config", "serial.yaml"]);
+    const { code, stdout } = await tardiHere("doctor", "--config", "serial.yaml");
     expect(code).toBe(0);
     expect(stdout).toMatch(/serialport +ok/);
     expect(stdout).toMatch(/port of pot +warning +\/dev\/absent does not exist/);
@@ -226,10 +229,10 @@ describe("says what to do", () => {
       join(folder, "doctor.yaml"),
       `data: ${join(folder, "doc")}\nmqtt: { port: ${port} }\nhttp: { port: ${await freePort()} }\n`,
     );
-    const fine = await tardi(["doctor", "--config", "doctor.yaml", "--json"]);
+    const fine = await tardiHere("doctor", "--config", "doctor.yaml", "--json");
     expect(fine.code).toBe(0);
     const server = createServer().listen(port, "127.0.0.1");
-    const ran = await tardi(["doctor", "--config", "doctor.yaml"]);
+    const ran = await tardiHere("doctor", "--config", "doctor.yaml");
     server.close();
     expect(ran).toMatchObject({ code: 1, stdout: expect.stringMatching(/MQTT port +failed.*is in use/) });
     expect(existsSync(join(folder, "doc"))).toBe(false);

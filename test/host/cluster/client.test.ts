@@ -14,8 +14,8 @@ import { freePort } from "../../../host/io/free-ports.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { systemRandom } from "../../../host/io/random.ts";
 import { openClusterNode } from "../../../host/server/store-node.ts";
+import { runInProcess } from "../../support/command-line.ts";
 import { openTestCore } from "../../support/core.ts";
-import { MAIN, run } from "../../support/processes.ts";
 
 const core = openTestCore();
 const clock = systemClock();
@@ -160,7 +160,7 @@ describe("the command line", () => {
   const tardi = async (...args: string[]) => {
     const gone = `127.0.0.1:${await freePort()}`;
     const reach = [gone, ...endpoints].flatMap((endpoint) => ["--endpoint", endpoint]);
-    return run(process.execPath, [MAIN, "cluster", ...args, ...reach], { cwd: folder });
+    return runInProcess(["cluster", ...args, ...reach], folder);
   };
 
   test("waits for a node that answers, and says what it found by its exit code", async () => {

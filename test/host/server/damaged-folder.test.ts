@@ -14,7 +14,8 @@ import {
   flipNear,
   writtenPlace,
 } from "../../support/gateway/damage.ts";
-import { SiteNode } from "../../support/site/site-node.ts";
+import { QuickSiteNode } from "../../support/site/quick-site-node.ts";
+import type { SiteNode } from "../../support/site/site-node.ts";
 import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 /** Each kind starts a gateway several times. The tests of the log and the state try all kinds in one process. */
@@ -24,7 +25,7 @@ const LOGIN = { username: "fleet", password: "fleet-password-123", reconnectPeri
 const root = scratchFolder();
 const ports = await freePorts(12);
 const nodes = ["alone", "attic", "barn", "cellar"].map(
-  (name, at) => new SiteNode(root, name, ports.slice(3 * at, 3 * at + 3)),
+  (name, at) => new QuickSiteNode(root, name, ports.slice(3 * at, 3 * at + 3)),
 );
 const [alone, attic, barn, cellar] = nodes as [SiteNode, SiteNode, SiteNode, SiteNode];
 const upstream = await openPlainBroker(0);
@@ -124,7 +125,7 @@ describe("a gateway that runs alone", () => {
     }
   });
 
-  test("finds damage while it runs, and repairs its state and its credentials", async () => {
+  test.runIf(IS_HUNT)("finds damage while it runs, and repairs its state and its credentials", async () => {
     putBack(alone);
     await alone.start();
     expect(await alone.alerts()).not.toMatch(/CORRUPT|DAMAGED/);

@@ -10,14 +10,15 @@ import { APPLIED_KEY, encodeJson } from "../../../host/gateway/data/state/checkp
 import { withUnsaved } from "../../../host/server/data/with-unsaved.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
-import { MAIN, run } from "../../support/processes.ts";
+import { runInProcess } from "../../support/command-line.ts";
+import { MAIN } from "../../support/processes.ts";
 
 test("beside a gateway, after it was killed, and after `tardi repair --merge`", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-unsaved-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [data, file] = [join(folder, "gateway"), join(folder, "out.csv")];
   const tardi = async (...args: string[]) =>
-    expect(await run(process.execPath, [MAIN, ...args, "--data", data])).toMatchObject({ code: 0 });
+    expect(await runInProcess([...args, "--data", data])).toMatchObject({ code: 0 });
   const exported = async () => {
     await tardi("export", file, "--resolution", "raw", "--threads", "1");
     return readFileSync(file, "utf8").match(/\d+$/gm);

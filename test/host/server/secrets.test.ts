@@ -16,7 +16,7 @@ import { checkedChange, masked } from "../../../host/config/secrets.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { scratchFolder } from "../../support/command-line.ts";
 import { leavesOf, type Schema } from "../../support/schema-leaves.ts";
-import { SiteNode } from "../../support/site/site-node.ts";
+import { QuickSiteNode } from "../../support/site/quick-site-node.ts";
 
 vi.setConfig({ testTimeout: 240_000 });
 const MARK = "Zq7hidden";
@@ -35,7 +35,7 @@ const [mqttPort, httpPort, hookPort, closedPort, nodePort] = (await freePorts(5)
 ];
 const markedValue = (key: string): string =>
   key === URL_KEY ? `http://127.0.0.1:${hookPort}/api/webhooks/1/${VALUE}` : VALUE;
-const node = new SiteNode(scratchFolder(), "gateway", [mqttPort, httpPort, nodePort]);
+const node = new QuickSiteNode(scratchFolder(), "gateway", [mqttPort, httpPort, nodePort]);
 const received: string[] = [];
 /** It refuses, and repeats the request as many servers do. */
 const hook = createServer(({ url, headers }, response) => {

@@ -1,4 +1,3 @@
-// @module-tag own-process
 // @needs gcc mbedtls openssl
 /**
  * A gateway from `tardi gateway init`. Its certificates are judged by Mbed TLS on a board, and by OpenSSL.
@@ -21,7 +20,7 @@ import { findWeaknesses } from "../../../host/server/weaknesses.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { linuxBoard } from "../../support/component/networked.ts";
 import { run } from "../../support/processes.ts";
-import { SiteNode } from "../../support/site/site-node.ts";
+import { QuickSiteNode } from "../../support/site/quick-site-node.ts";
 import { IS_HUNT } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
@@ -33,7 +32,7 @@ const PATIENCE = { limitMs: 120_000 };
 
 /** Only the addresses are changed, so that the test stays on loopback. */
 async function initialized(name: string) {
-  const node = new SiteNode(root, name, await freePorts(3));
+  const node = new QuickSiteNode(root, name, await freePorts(3));
   const { password } = JSON.parse((await node.tardi("gateway", "init", "--site", "farm", "--json")).stdout);
   expect(findWeaknesses(configOf(node.file, node.data).config)).toEqual([]);
   const text = readFileSync(node.file, "utf8").replaceAll("0.0.0.0", "127.0.0.1");
@@ -123,48 +122,55 @@ test("a wrong clock, a new name and a lost file each end in a certificate that f
   expect(() => renewIfDue(config, nowMs)).toThrow("Copy it from a backup");
 });
 
-test("a node that joins has TLS under the same authority, and a board follows its rotation", async () => {
-  const { node, password, ca } = await initialized("first");
-  const pot = { site: "farm", password: await new Credentials(node.data).addDevice("pot", []) };
-  const second = new SiteNode(root, "second", await freePorts(3));
-  onTestFinished(async () => void (await Promise.all([node.stop(), second.stop()])));
-  await node.start();
-  const { invitation } = JSON.parse((await node.cluster("invite", "--json")).stdout);
-  expect(await second.cluster("join", invitation, "--no-run")).toMatchObject({ code: 0 });
-  const text = readFileSync(second.file, "utf8").replace(
-    /port: (\d+)/g,
-    (_, port) => `port: ${second.ports[node.ports.indexOf(Number(port))]}`,
-  );
-  // It gets its users only when it runs, and must be allowed to listen on the network before that.
-  writeFileSync(second.file, text.replaceAll("127.0.0.1", "0.0.0.0"));
-  expect(configOf(second.file, second.data).config.http.tls?.cert).toBe("auto");
-  writeFileSync(second.file, text);
-  await second.start();
-  const login = { ca, username: "admin", password, reconnectPeriod: 0 };
-  await vi.waitFor(
-    async () => (await connectAsync(`mqtts://127.0.0.1:${second.ports[0]}`, login)).endAsync(),
-    { timeout: 120_000, interval: 2000 },
-  );
-  const connects = async (trusted: string): Promise<boolean> => {
-    const board = await linuxBoard({ ...pot, ca: trusted, brokers: `mqtts://127.0.0.1:${second.ports[0]}` });
-    await until("the board has tried", () => board.statuses().length > 0, PATIENCE).finally(board.close);
-    return board.statuses()[0] === "connected";
-  };
-  const next = await dialogue(`--data ${node.data}`).prints("authority rotate", /`tardi (.*)`/);
-  const both = authorityOf(readFileSync(authorityPath(node.data), "utf8"), "authority.pem");
-  await expect.poll(() => connects(ca), { timeout: 120_000, interval: 2000 }).toBe(true);
-  expect(await connects(both)).toBe(true);
-  const { issuer } = certificateOf(second.data);
-  const last = await dialogue().prints(next, /`tardi (.*)`/);
-  await until("the other node has switched", () => certificateOf(second.data).issuer !== issuer, PATIENCE);
-  await dialogue().prints(last, "in use");
-  const onlyNew = readFileSync(authorityPath(node.data), "utf8");
-  expect([await connects(both), await connects(onlyNew), await connects(ca)]).toEqual([true, true, false]);
-});
+test.runIf(IS_HUNT)(
+  "a node that joins has TLS under the same authority, and a board follows its rotation",
+  async () => {
+    const { node, password, ca } = await initialized("first");
+    const pot = { site: "farm", password: await new Credentials(node.data).addDevice("pot", []) };
+    const second = new QuickSiteNode(root, "second", await freePorts(3));
+    onTestFinished(async () => void (await Promise.all([node.stop(), second.stop()])));
+    await node.start();
+    const { invitation } = JSON.parse((await node.cluster("invite", "--json")).stdout);
+    expect(await second.cluster("join", invitation, "--no-run")).toMatchObject({ code: 0 });
+    const text = readFileSync(second.file, "utf8").replace(
+      /port: (\d+)/g,
+      (_, port) => `port: ${second.ports[node.ports.indexOf(Number(port))]}`,
+    );
+    // It gets its users only when it runs, and must be allowed to listen on the network before that.
+    writeFileSync(second.file, text.replaceAll("127.0.0.1", "0.0.0.0"));
+    expect(configOf(second.file, second.data).config.http.tls?.cert).toBe("auto");
+    writeFileSync(second.file, text);
+    await second.start();
+    const login = { ca, username: "admin", password, reconnectPeriod: 0 };
+    await vi.waitFor(
+      async () => (await connectAsync(`mqtts://127.0.0.1:${second.ports[0]}`, login)).endAsync(),
+      { timeout: 120_000, interval: 2000 },
+    );
+    const connects = async (trusted: string): Promise<boolean> => {
+      const board = await linuxBoard({
+        ...pot,
+        ca: trusted,
+        brokers: `mqtts://127.0.0.1:${second.ports[0]}`,
+      });
+      await until("the board has tried", () => board.statuses().length > 0, PATIENCE).finally(board.close);
+      return board.statuses()[0] === "connected";
+    };
+    const next = await dialogue(`--data ${node.data}`).prints("authority rotate", /`tardi (.*)`/);
+    const both = authorityOf(readFileSync(authorityPath(node.data), "utf8"), "authority.pem");
+    await expect.poll(() => connects(ca), { timeout: 120_000, interval: 2000 }).toBe(true);
+    expect(await connects(both)).toBe(true);
+    const { issuer } = certificateOf(second.data);
+    const last = await dialogue().prints(next, /`tardi (.*)`/);
+    await until("the other node has switched", () => certificateOf(second.data).issuer !== issuer, PATIENCE);
+    await dialogue().prints(last, "in use");
+    const onlyNew = readFileSync(authorityPath(node.data), "utf8");
+    expect([await connects(both), await connects(onlyNew), await connects(ca)]).toEqual([true, true, false]);
+  },
+);
 
 test("a node joins with a copy of the file that the command wrote", async () => {
   const { node } = await initialized("original");
-  const second = new SiteNode(root, "copy", await freePorts(3));
+  const second = new QuickSiteNode(root, "copy", await freePorts(3));
   onTestFinished(() => node.stop());
   await node.start();
   const { invitation } = JSON.parse((await node.cluster("invite", "--json")).stdout);
@@ -174,7 +180,7 @@ test("a node joins with a copy of the file that the command wrote", async () => 
 });
 
 test("the command overwrites nothing, and leaves no configuration when it is refused", async () => {
-  const node = new SiteNode(root, "refused", []);
+  const node = new QuickSiteNode(root, "refused", []);
   expect((await node.tardi("gateway", "init", "--admin", "Not a name!")).code).toBe(1);
   expect(existsSync(node.file)).toBe(false);
   writeFileSync(node.file, "mqtt: { port: 1884 }\n");

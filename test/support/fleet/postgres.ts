@@ -1,6 +1,15 @@
 /** Debian's PostgreSQL in a temporary folder. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { chownSync, existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import {
+  chownSync,
+  closeSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  openSync,
+  renameSync,
+  rmSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { openPostgres } from "../../../host/fleet/database.ts";
@@ -19,10 +28,13 @@ export const USER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : un
 function createDataFolder(cwd: string): void {
   const archive = join(ROOT, `build/postgres-${basename(dirname(POSTGRES_BIN))}.tar`);
   if (existsSync(archive)) {
-    execFileSync("tar", ["-xf", "-"], { ...USER, cwd, input: readFileSync(archive) });
+    // The user of the database may not be allowed to open the archive.
+    const file = openSync(archive, "r");
+    execFileSync("tar", ["-xf", "-"], { ...USER, cwd, stdio: [file, "pipe", "pipe"] });
+    closeSync(file);
     return;
   }
-  const args = "-D data -A trust -U test -E UTF8 --no-locale --no-sync".split(" ");
+  const args = "-D data -A trust -U test -E UTF8 --no-locale --no-sync --wal-segsize=1".split(" ");
   execFileSync(join(POSTGRES_BIN, "initdb"), args, { ...USER, cwd });
   // Another test file may be doing the same.
   const partial = `${archive}.${process.pid}`;
