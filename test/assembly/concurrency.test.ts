@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { ERRORS } from "../../protocols/table.ts";

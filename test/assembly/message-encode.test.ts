@@ -6,6 +6,7 @@ import { ERRORS, type ErrorCode, type Field, LIMITS } from "../../protocols/tabl
 import { createMessageCodec } from "../support/core/core-message-codec.ts";
 import { openTestCore } from "../support/core.ts";
 import { MESSAGE_ROWS, messageArbitrary, travelled } from "../support/messages.ts";
+import { byTier } from "../support/tier.ts";
 
 const core = openTestCore();
 const codec = createMessageCodec(core);
@@ -20,7 +21,7 @@ describe("encoding", () => {
         if (!encoded.ok) expect(encoded.code).toBe("MESSAGE_OVERSIZE");
         else expect(codec.decode(encoded.bytes)).toEqual({ ok: true, message: travelled(message) });
       }),
-      { numRuns: 5_000 },
+      { numRuns: byTier({ short: 1000, hunt: 5000 }) },
     );
   });
 
@@ -87,7 +88,7 @@ describe("encoding", () => {
         );
         compared += 1;
       }),
-      { numRuns: 5_000 },
+      { numRuns: byTier({ short: 1500, hunt: 5000 }) },
     );
     expect(compared).toBeGreaterThan(300);
   });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The device's detector on two industrial temperature series with labelled failures (Numenta Anomaly
  * Benchmark, MIT), streamed row by row as a sensor would be read: every row, from the first on, nothing

@@ -8,6 +8,7 @@ import { allocationPath } from "../../boards/toolchain/call-graph.ts";
 import { parseManifest } from "../../boards/toolchain/manifest.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
+import { byTier } from "../support/tier.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const EVERYTHING = Object.keys(CAPABILITIES);
@@ -182,16 +183,18 @@ describe("says what to write instead of", () => {
     }
   });
 
-  test.each([
+  test.each(
     [
-      "a wait for now()",
-      'import { now } from "tardigrade/firmware";\nexport function setup(): void { while (now() < 100) {} }',
-    ],
-    [
-      "a long wait",
-      'import { exactNow } from "tardigrade/firmware";\nexport function setup(): void { while (exactNow() < 5_000_000) {} }',
-    ],
-  ])("%s in setup()", async (_name, source) => {
+      [
+        "a long wait",
+        'import { exactNow } from "tardigrade/firmware";\nexport function setup(): void { while (exactNow() < 5_000_000) {} }',
+      ],
+      [
+        "a wait for now()",
+        'import { now } from "tardigrade/firmware";\nexport function setup(): void { while (now() < 100) {} }',
+      ],
+    ].slice(0, byTier({ short: 1, hunt: 2 })),
+  )("%s in setup()", async (_name, source) => {
     await expect(build(source)).rejects.toEqual(
       refused("BUILD_FAILED", /app\.ts:2: .*does not end within.*every\(/s),
     );

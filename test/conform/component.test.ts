@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs arm-gcc cmake qemu-arm qemu-riscv riscv-gcc
 /** The board suites on what `tardi build --sdk cmake` exports, inside a program for Arm or RISC-V. */
 import { componentTarget } from "../support/boards/component-target.ts";

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Wrong messages at every entrance of a real gateway. It stays up, and well-behaved devices lose nothing. */
 
 import { writeFileSync } from "node:fs";
@@ -177,7 +177,7 @@ async function write(
   );
 }
 
-test("a gateway survives its devices, its users and its uplink", LONG, async () => {
+test.runIf(IS_HUNT)("a gateway survives its devices, its users and its uplink", LONG, async () => {
   const [port, wifiPort, serial, firmata] = [
     await freePort(),
     await freePort(),

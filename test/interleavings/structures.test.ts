@@ -39,8 +39,8 @@ describe("a thread parked for ever before any of its accesses: the others end, a
       const check = whenParked ?? (search.history ? search.check : () => undefined);
       const violations: string[] = [];
       accesses.forEach((count, thread) => {
-        // The long ones of growth: four places each, unless there is time.
-        const stride = count > 40 && !IS_HUNT ? Math.ceil(count / 4) : 1;
+        // The short run parks a long operation at two places.
+        const stride = count > 10 && !IS_HUNT ? Math.ceil(count / 2) : 1;
         for (let at = 0; at < count; at += stride) {
           const { violation } = explore({ ...search, wasm, check, sharing, park: { thread, at } });
           if (violation !== undefined) violations.push(`thread ${thread} at ${at}: ${violation.message}`);

@@ -8,6 +8,7 @@ import { scratchFolder } from "../support/command-line.ts";
 import { packedTarball } from "../support/environments/tarball.ts";
 import { installTarball } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
+import { IS_HUNT } from "../support/tier.ts";
 
 const folder = scratchFolder();
 const node = (source: string) =>
@@ -154,7 +155,7 @@ describe("in an empty folder", () => {
     // 6 and 7: they take AssemblyScript's types differently.
     writeFileSync(join(home, "good.ts"), good);
     writeFileSync(join(home, "wrong.ts"), good.replace("every(1000, tick)", 'every("often", tick)'));
-    for (const compiler of ["typescript", "typescript-native"]) {
+    for (const compiler of [...(IS_HUNT ? ["typescript"] : []), "typescript-native"]) {
       const tsc = join(ROOT, "node_modules", compiler, "bin/tsc");
       const { stdout } = await run(process.execPath, [tsc, "-p", home, "--pretty", "false"]);
       expect(stdout.match(/^\S+: error .*$/gm), stdout).toHaveLength(1);

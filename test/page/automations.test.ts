@@ -1,4 +1,4 @@
-// @module-tag long
+// @module-tag hunt
 // @needs chromium
 /** An admin creates the leak automation in the browser, on a real gateway with a plug and a leak sensor. */
 

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs chromium
 /** A brewery's staff use cards at a desk and on a phone. */
 import type { Locator, Page } from "playwright-core";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs chromium
 /** The life of a wall screen: restarts, a cut cable, and the end of its token. */
 import { afterAll, expect, test, vi } from "vitest";

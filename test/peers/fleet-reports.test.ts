@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs postgresql
 /** A month with a change of summer time and an outage, at a real gateway and at its fleet server. */
 

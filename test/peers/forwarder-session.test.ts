@@ -16,6 +16,7 @@ import { SimulatedDisk } from "../../host/simulation/machine/disk.ts";
 import { seededRandom } from "../../host/simulation/machine/random.ts";
 import { type Mosquitto, startMosquitto } from "../support/mqtt/brokers.ts";
 import { isOldConnect, openTcpProxy } from "../support/tcp-proxy.ts";
+import { byTier } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { type BegunFlow, beginFlows, writeFirstJournal } from "../support/uplink/first-journal.ts";
 import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/uplink/forwarding.ts";
@@ -62,7 +63,8 @@ describe("two forwarders at one broker", () => {
   });
 
   test("with one id end each other's connection, say so, and lose nothing", async () => {
-    const [a, b] = [await log(3000, "a"), await log(3000, "b")];
+    const count = byTier({ short: 1000, hunt: 3000 });
+    const [a, b] = [await log(count, "a"), await log(count, "b")];
     // The pause grows as the real one does. With a fixed one, a busy machine ends each connection too early.
     let pauseMs = 20;
     const shared = { clientId: "cloud", backoff: () => (pauseMs += 5) };
@@ -70,9 +72,9 @@ describe("two forwarders at one broker", () => {
       await forwarding(broker.port, a, { ...shared, random: seededRandom(3) }),
       await forwarding(broker.port, b, { ...shared, random: seededRandom(4) }),
     ];
-    // Four seconds of the processor, which a busy machine spreads over a minute.
-    await until("all is counted", () => both.every((one) => forwarded(one) === 3000), { limitMs: 90_000 });
-    await until("all is there", () => counter.counts.size === 6000);
+    // A busy machine spreads these seconds of the processor over a minute.
+    await until("all is counted", () => both.every((one) => forwarded(one) === count), { limitMs: 90_000 });
+    await until("all is there", () => counter.counts.size === 2 * count);
     expect(counter.repeated).toEqual([]);
     await until("both say so", () => both.every(({ monitor }) => monitor.alerts().length > 0));
     for (const { monitor } of both) {

@@ -12,7 +12,7 @@ import { Installation } from "../support/lives/installation.ts";
 import { seedsByTier } from "../support/tier.ts";
 
 /** Seed 2 has three nodes, and seed 3 has one. */
-const SEEDS = seedsByTier({ short: [2, 3], hunt: 36 });
+const SEEDS = seedsByTier({ short: [3], hunt: 36 });
 const postgres = await startPostgres(["fsync=off"]);
 const database = await openPostgres(await postgres.create());
 await migrate(database);

@@ -118,7 +118,7 @@ describe("in an empty folder", () => {
     },
     300_000,
   );
-  test("a new project: its tests pass, its types hold, and the oldest Node alone builds and runs it for a Pico", async () => {
+  test("a new project: its tests pass, its types hold, and the oldest Node alone builds it for a Pico", async () => {
     const cwd = join(folder, "hello");
     expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });
     const tested = await npm(["test"], cwd);
@@ -139,11 +139,12 @@ describe("in an empty folder", () => {
       used: ["commands", "log", "pins", "telemetry"],
       warnings: [],
     });
+    // Each of the steps below compiles the app again. cli/develop.test.ts runs an emulated Pico.
+    if (!IS_HUNT) return;
     expect(await alone("run", "--emulated")).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("ready"),
     });
-    if (!IS_HUNT) return;
     // This Node, in another folder and with nothing cached, makes the same file.
     const elsewhere = join(folder, "some where/else");
     for (const file of ["app.ts", "app.json"]) cpSync(join(cwd, file), join(elsewhere, file));

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { buildFirmware } from "../../host/exports/testing.ts";
 import { appWriter } from "../support/boards/written-app.ts";
-import { IS_HUNT } from "../support/tier.ts";
+import { byTier, IS_HUNT } from "../support/tier.ts";
 import { CAPACITY_APPS, capacityApp } from "./capacity-apps.ts";
 
 type Name = keyof typeof CAPACITY_APPS;
@@ -29,7 +29,7 @@ const CAPACITIES: Readonly<Record<Name, { "0.3.0"?: number; "0.4.0": number }>> 
   "keys of a record": { "0.3.0": 707, "0.4.0": 889 },
   "waiting promises": { "0.3.0": 707, "0.4.0": 813 },
 };
-const SHORT_TIER: readonly Name[] = ["brackets in a recursive parser", "parsed records with 9 fields"];
+const SHORT_TIER: readonly Name[] = ["brackets in a recursive parser"];
 
 const write = appWriter();
 const LONG = { timeout: 240_000 };
@@ -57,8 +57,10 @@ test.each(IS_HUNT ? (Object.keys(CAPACITIES) as Name[]) : SHORT_TIER)(
   (name) => expectCapacity(name, "virtual"),
 );
 
-test.each(["pico", "pico2"] as const)("a %s holds as many brackets as before", LONG, (board) =>
-  expectCapacity("brackets in a recursive parser", board),
+test.each((["pico", "pico2"] as const).slice(0, byTier({ short: 1, hunt: 2 })))(
+  "a %s holds as many brackets as before",
+  LONG,
+  (board) => expectCapacity("brackets in a recursive parser", board),
 );
 
 test.runIf(IS_HUNT)(

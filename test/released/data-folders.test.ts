@@ -16,8 +16,8 @@ const KINDS = [
 describe.each(VERSIONS)("version %s", (version) => {
   const archiveOf = (name: string): string => join(ROOT, `test/fixtures/released/${name}-${version}.tar.gz`);
 
-  // A site needs three servers, so only the hunt opens those of the older versions.
-  test.each(IS_HUNT || version === VERSIONS.at(-1) ? KINDS : KINDS.slice(0, 1))(
+  // A site needs three servers, so the short run opens the newest site, and the gateways of the older versions.
+  test.each(KINDS.filter(([name]) => IS_HUNT || (name === "site") === (version === VERSIONS.at(-1))))(
     "a %s keeps its readings, shadow and credentials, and forwards the rest once",
     async (name, nodes) => {
       const program = join(import.meta.dirname, "data-folders.ts");

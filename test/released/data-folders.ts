@@ -144,7 +144,9 @@ async function untilAllStore(token: string, expected: readonly string[]): Promis
     return (await Promise.all(lists)).flat().sort();
   };
   for (const node of nodes) {
-    await until(`${node.name} has all`, async () => (await stored(node)).length >= expected.length, LIMIT);
+    // These requests are dear, and a site needs many seconds to replace its old leases.
+    const hasAll = async () => (await stored(node)).length >= expected.length || sleep(1000, false);
+    await until(`${node.name} has all`, hasAll, LIMIT);
     assert.deepEqual(await stored(node), expected);
   }
 }

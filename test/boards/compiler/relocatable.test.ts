@@ -27,7 +27,7 @@ describe.each(byTier({ short: ["cortex-m0", "rv32imc"], hunt: drawVariants(PROCE
     wasmCoreSuite(loadModule);
     describe.runIf(IS_HUNT || processor === "rv32imc")("with random modules", () => {
       compilerSuite(loadModule, frameWords);
-      describe("and shortened code", () => shortCodeSuite(loadModule, frameWords));
+      describe.runIf(IS_HUNT)("and shortened code", () => shortCodeSuite(loadModule, frameWords));
     });
 
     // QEMU completes the misaligned accesses of the other processors.

@@ -34,7 +34,7 @@ import {
 
 const SLOW = { timeout: 3_600_000 };
 
-const CUT_EVERY = byTier({ short: 47, hunt: 5 });
+const CUT_EVERY = byTier({ short: 97, hunt: 5 });
 const folder = createAppFolder("updates");
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

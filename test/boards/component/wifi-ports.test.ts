@@ -1,4 +1,3 @@
-// @module-tag hunt
 // @needs gcc
 /**
  * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps
@@ -8,7 +7,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
-import { byTier, seedsByTier } from "../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../support/tier.ts";
 import { KEY } from "../../support/updates/releases.ts";
 
 /** docs/guides/wifi-boards.md states these two. */
@@ -236,7 +235,7 @@ describe.each(PORTS)("the port of the board %s", (port) => {
   });
 });
 
-describe("the drivers of an ESP32", () => {
+describe.runIf(IS_HUNT)("the drivers of an ESP32", () => {
   const FLOATS = -1;
   const HEATER = 6;
   const RELAY = 7;

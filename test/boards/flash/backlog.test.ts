@@ -215,7 +215,7 @@ test.each(byTier({ short: ["cut-during"], hunt: drawVariants(CUTS) }))(
   { timeout: 600_000 },
   async (when) => {
     let cuts = 0;
-    for (let hasCut = true; hasCut; cuts += 1) {
+    for (let hasCut = true; hasCut; cuts += byTier({ short: 3, hunt: 1 })) {
       const world = await new Logger(cuts + seedOr(1), { isPure: true }).begin(3 * 4096);
       world.more = (call) => [1, 2].map(() => call("log", 2, "x".repeat(160)));
       world.cut = { write: world.writes + cuts + 1, when };

@@ -10,6 +10,8 @@ import { type Call, CUTS, scriptedBoard } from "../../support/boards/flash-world
 import { byTier, IS_HUNT, seedOr } from "../../support/tier.ts";
 
 const SECTORS = 16;
+/** The short run cuts each step at a third of its operations, and the next step at others. */
+const CUT_EVERY = byTier({ short: 3, hunt: 1 });
 const random = seededRandom(seedOr(1));
 
 /** Boots a board on the flash, and runs `work`. Returns false if the power was cut at that write. */
@@ -76,7 +78,7 @@ test("a power cut at any flash operation leaves the old value or the new one, an
       assert.equal(read(call, key), "later");
     };
     for (const when of IS_HUNT ? CUTS : (["cut-during"] as const))
-      for (let index = 1; ; index += 1) {
+      for (let index = 1 + (step % CUT_EVERY); ; index += CUT_EVERY) {
         const copy = copyOf(flash);
         if (boot(copy, (call) => write(call, key, value), [index, when])) break;
         // The recovery is cut too.

@@ -95,18 +95,22 @@ test.runIf(IS_HUNT)(
   },
 );
 
-test("pins and names stay known after a saved string, and on their way through the heap", {
-  timeout: 120_000,
-}, async () => {
-  const { entries } = await inspect(await builtApp("test/fixtures/apps/inspected-heap/app.ts"));
-  const used = entries.slice(1, 6).map(({ touches }) =>
-    touches
-      .map(({ what }) => what)
-      .filter((what) => /pin|metric/.test(what))
-      .join(),
-  );
-  expect(used).toEqual(["pin 2,pin 3", "pin 6,pin 7", "pin 8", "pin 9", "metric count"]);
-});
+test.runIf(IS_HUNT)(
+  "pins and names stay known after a saved string, and on their way through the heap",
+  {
+    timeout: 120_000,
+  },
+  async () => {
+    const { entries } = await inspect(await builtApp("test/fixtures/apps/inspected-heap/app.ts"));
+    const used = entries.slice(1, 6).map(({ touches }) =>
+      touches
+        .map(({ what }) => what)
+        .filter((what) => /pin|metric/.test(what))
+        .join(),
+    );
+    expect(used).toEqual(["pin 2,pin 3", "pin 6,pin 7", "pin 8", "pin 9", "metric count"]);
+  },
+);
 
 test("of two versions it tells what is new and what is gone", async () => {
   const text = await printed({ app: BLINK, newer: SOURCE }, {});

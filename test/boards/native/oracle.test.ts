@@ -48,7 +48,7 @@ describe("greenhouse", () => {
   }
 
   test("says the same on virtual, pico and posix, byte for byte", { timeout: 900_000 }, async () => {
-    const seconds = byTier({ short: 200, hunt: 1200 });
+    const seconds = byTier({ short: 120, hunt: 1200 });
     const virtual = await said(virtualTarget, seconds);
     expect(virtual.length).toBeGreaterThan(seconds / 2 - 5);
     expect(await said(picoTarget, seconds)).toEqual(virtual);

@@ -17,7 +17,7 @@ import { editedVersions } from "../../support/typescript/random-edits.ts";
 
 const SLOW = { timeout: 300_000 };
 const SEEDS = seedsByTier({ short: [1], hunt: 2 });
-const EDITS = byTier({ short: 6, hunt: 25 });
+const EDITS = byTier({ short: 3, hunt: 25 });
 
 /** The app logs what `part` returns. */
 async function appWith(source: string): Promise<EditedApp> {

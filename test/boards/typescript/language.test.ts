@@ -13,7 +13,7 @@ import { BUILT_IN_TOPICS, builtInsModule } from "../../support/typescript/random
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 /** A draft of a suite takes about three seconds, and an optimized build four times as long. */
 const AS_DRAFTS = byTier({
-  short: ["language.ts", "numbers.ts", "objects.ts", "promises.ts", "strings.ts"],
+  short: ["language.ts", "promises.ts", "strings.ts"],
   hunt: SUITES,
 });
 const ON_PICO = byTier({ short: ["classes.ts"], hunt: drawVariants(SUITES, 3) });

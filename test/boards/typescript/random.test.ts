@@ -66,7 +66,7 @@ test.each(seedsByTier({ short: 1, hunt: 8 }).map((seed) => 10 * seed))(
 );
 
 test(`long-running programs from seed ${SEED} show the same after many turns`, LONG, () =>
-  compareDraft(longRunningModule(SEED, byTier({ short: 4, hunt: 12 }), byTier({ short: 100, hunt: 1000 }))),
+  compareDraft(longRunningModule(SEED, byTier({ short: 2, hunt: 12 }), byTier({ short: 100, hunt: 1000 }))),
 );
 
 test(`operations treat ill-typed input from seed ${seedOr(0)} as Node does`, LONG, () =>

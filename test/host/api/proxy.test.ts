@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The API behind a reverse proxy, and pages of other origins: what the gateway believes of a request, and of
  * whom.

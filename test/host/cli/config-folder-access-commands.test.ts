@@ -1,3 +1,4 @@
+// @module-tag slow
 // @module-tag own-process
 /** The commands that work on a stopped gateway's folder: its settings, its log-ins, its audit log and its keys. */
 

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi world run --fault-every`, and runs that test next to nothing. */
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag hunt
 // @needs namespaces
 /**
  * A leader cut off by the kernel's packet filter, both ways and one way, while clients still reach it: three

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Balance and disruption of each placement in numbers: who owns how much, and what moves when nodes come, go
  * or change.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A gateway with its real broker never acknowledges a third-party device's message and then drops it
  * silently.

@@ -20,6 +20,7 @@ import { MODEL_NAMES } from "../../../host/insight/forecast/model.ts";
 import { seasonalNaive } from "../../../host/insight/forecast/models.ts";
 import { leadOf } from "../../../host/insight/lagged.ts";
 import { dice, mean } from "../../../host/insight/numbers.ts";
+import { IS_HUNT } from "../../support/tier.ts";
 
 const unit = dice(5);
 const normal = (): number => Math.sqrt(-2 * Math.log(1 - unit())) * Math.cos(2 * Math.PI * unit());
@@ -269,7 +270,7 @@ describe("a tuner", () => {
   });
 });
 
-test("the example of the reference runs", async () => {
+test.runIf(IS_HUNT)("the example of the reference runs", async () => {
   const file = join(import.meta.dirname, "../../../docs/examples/insight/tank.ts");
   const { stdout } = await promisify(execFile)(process.execPath, ["--conditions=tardigrade-source", file]);
   expect(stdout).toBe("Refill in 3 days.\nfalse true\n");

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The templates of discovery messages give what Home Assistant's would, and cannot harm the gateway. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";

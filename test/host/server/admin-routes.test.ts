@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The routes for admins, on a real gateway and without a browser. */
 
 import { writeFileSync } from "node:fs";

@@ -39,7 +39,7 @@ import {
 } from "../../support/filed-history.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { quietLogger } from "../../support/quiet.ts";
-import { byTier, drawVariants, IS_HUNT } from "../../support/tier.ts";
+import { drawVariants, IS_HUNT } from "../../support/tier.ts";
 
 /** A test can make the disk small, and look at the folder before each change of a file's name or size. */
 const disk = vi.hoisted(() => ({ totalBytes: 0, usedBytes: (): number => 0, onChange: (_: string) => {} }));
@@ -103,62 +103,62 @@ beforeEach(() => {
 });
 afterEach(() => void Object.assign(disk, { totalBytes: 0, onChange: () => {} }));
 
-test("a database moves into files on a disk that is 80 % full, and that can be interrupted", async () => {
-  rmSync(data, { recursive: true });
-  const devices = [..."abcdefghijklmnopqrstuvwxyz"];
-  const days = (device: string) =>
-    Array.from({ length: 24 }, (_, day) => readingsOf(device, 1, 30_000, START_MS + day * DAY_MS));
-  const all = devices.map(days);
-  await opened(data, async ({ store }) => {
-    for (let day = 0; day < 24; day += 1)
-      await storeReadings(
-        store,
-        all.flatMap((some) => some[day] ?? []),
+test.runIf(IS_HUNT)(
+  "a database moves into files on a disk that is 80 % full, and that can be interrupted",
+  async () => {
+    rmSync(data, { recursive: true });
+    const devices = [..."abcdefghijklmnopqrstuvwxyz"];
+    const days = (device: string) =>
+      Array.from({ length: 24 }, (_, day) => readingsOf(device, 1, 30_000, START_MS + day * DAY_MS));
+    const all = devices.map(days);
+    await opened(data, async ({ store }) => {
+      for (let day = 0; day < 24; day += 1)
+        await storeReadings(
+          store,
+          all.flatMap((some) => some[day] ?? []),
+        );
+      await store.transaction((transaction) =>
+        expect(beginFiles(transaction, store.usedBytes?.() ?? 0)).toBe(true),
       );
-    await store.transaction((transaction) =>
-      expect(beginFiles(transaction, store.usedBytes?.() ?? 0)).toBe(true),
-    );
-  });
-  const digest = (folder: string) =>
-    opened(folder, ({ store, report }) => {
-      const hash = createHash("sha1");
-      for (const [key, chunk] of entriesUnder(store, "readings/")) hash.update(key).update(chunk);
-      return { report, digest: hash.digest("hex") };
     });
-  // Without room the gateway starts all the same.
-  disk.totalBytes = bytesIn(data) + 900_000;
-  const right = await digest(data);
-  expect(existsSync(files)).toBe(false);
+    const digest = (folder: string) =>
+      opened(folder, ({ store, report }) => {
+        const hash = createHash("sha1");
+        for (const [key, chunk] of entriesUnder(store, "readings/")) hash.update(key).update(chunk);
+        return { report, digest: hash.digest("hex") };
+      });
+    // Without room the gateway starts all the same.
+    disk.totalBytes = bytesIn(data) + 900_000;
+    const right = await digest(data);
+    expect(existsSync(files)).toBe(false);
 
-  const before = bytesIn(data);
-  disk.totalBytes = Math.ceil(before / 0.8);
-  const copies: string[] = [];
-  const seen = new Map<string, number>();
-  let peak = 0;
-  disk.onChange = (change) => {
-    peak = Math.max(peak, bytesIn(data));
-    const kind = change.replace(/\d{4}-.*/, "");
-    seen.set(kind, (seen.get(kind) ?? -1) + 1);
-    if ((seen.get(kind) ?? 0) % byTier({ short: 61, hunt: 7 }) > 0) return;
-    copies.push(join(root, `killed-${copies.length}`));
-    cpSync(data, copies.at(-1) as string, { recursive: true });
-  };
-  expect(await digest(data)).toEqual(right);
-  expect(peak).toBeLessThan(disk.totalBytes);
-  expect(statSync(join(data, "state/data.mdb")).size).toBeLessThan(before / 5);
-  expect(bytesIn(data)).toBeLessThan(before);
-  Object.assign(disk, { totalBytes: 0, onChange: () => {} });
-  expect(await start()).toEqual(rightAnswers(days("a").flat()));
-  expect(copies.filter((copy) => existsSync(join(copy, "state/shrinking.mdb"))).length).toBeGreaterThan(5);
-  for (const copy of drawVariants(
-    copies.filter((_, at) => IS_HUNT || at % 6 === 0),
-    60,
-  )) {
-    expect(await digest(copy), copy).toEqual(right);
-    expect(existsSync(join(copy, "state/shrinking.mdb"))).toBe(false);
-    rmSync(copy, { recursive: true });
-  }
-});
+    const before = bytesIn(data);
+    disk.totalBytes = Math.ceil(before / 0.8);
+    const copies: string[] = [];
+    const seen = new Map<string, number>();
+    let peak = 0;
+    disk.onChange = (change) => {
+      peak = Math.max(peak, bytesIn(data));
+      const kind = change.replace(/\d{4}-.*/, "");
+      seen.set(kind, (seen.get(kind) ?? -1) + 1);
+      if ((seen.get(kind) ?? 0) % 7 > 0) return;
+      copies.push(join(root, `killed-${copies.length}`));
+      cpSync(data, copies.at(-1) as string, { recursive: true });
+    };
+    expect(await digest(data)).toEqual(right);
+    expect(peak).toBeLessThan(disk.totalBytes);
+    expect(statSync(join(data, "state/data.mdb")).size).toBeLessThan(before / 5);
+    expect(bytesIn(data)).toBeLessThan(before);
+    Object.assign(disk, { totalBytes: 0, onChange: () => {} });
+    expect(await start()).toEqual(rightAnswers(days("a").flat()));
+    expect(copies.filter((copy) => existsSync(join(copy, "state/shrinking.mdb"))).length).toBeGreaterThan(5);
+    for (const copy of drawVariants(copies, 60)) {
+      expect(await digest(copy), copy).toEqual(right);
+      expect(existsSync(join(copy, "state/shrinking.mdb"))).toBe(false);
+      rmSync(copy, { recursive: true });
+    }
+  },
+);
 
 test("a backup and an export beside a gateway that replaces files have every reading once", async () => {
   const lock = await nodeDisk(data).lock("log/lock");

@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag own-process
 /** A backup brings a site back on another machine, with its configuration and the files that it names. */
 import {
   cpSync,

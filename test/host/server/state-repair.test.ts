@@ -23,7 +23,7 @@ import { scratchFolder } from "../../support/command-line.ts";
 import { DAMAGE_KINDS, damageAt, flipNear, writtenPlace } from "../../support/gateway/damage.ts";
 import { GatewayWorld } from "../../support/gateway/gateway-world.ts";
 import { quietLogger } from "../../support/quiet.ts";
-import { seedsByTier } from "../../support/tier.ts";
+import { byTier, seedsByTier } from "../../support/tier.ts";
 
 const root = scratchFolder();
 const [intact, data] = [join(root, "intact"), join(root, "data")];
@@ -131,7 +131,7 @@ test("a repair does not bring back a range that was deleted without a record in 
   expect(await start()).toEqual({ contents, report: expect.stringContaining("has been repaired") });
 });
 
-test.each(["a file", "the database", "both"])(
+test.each(byTier({ short: ["both"], hunt: ["a file", "the database", "both"] }))(
   "with history in files, damage in %s is repaired from the log",
   async (place) => {
     const { store, historyFiles, close } = await openState(data, {

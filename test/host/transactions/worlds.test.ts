@@ -16,7 +16,7 @@ describe.each(Object.entries({ locks, events, transactions }))(
   { timeout: 1_800_000 },
   (family, run) => {
     test("its invariants hold", async () => {
-      const seeds = seedsByTier({ short: 6, hunt: 100 });
+      const seeds = seedsByTier({ short: 2, hunt: 100 });
       let all = 0;
       for (const seed of seeds) {
         const { violation, done } = await run(seed);

@@ -48,7 +48,7 @@ async function expectSamePreviews(
 }
 
 // With seed 88, a backlog reaches further back than the replay after a restart.
-test.each(seedsByTier({ short: [2, 88], hunt: 12 }))(
+test.each(seedsByTier({ short: [88], hunt: 12 }))(
   "restarts, edits and late data change nothing, seed %i",
   async (seed) => {
     const calm = await outcomeOf(gatewayStage, seed, []);

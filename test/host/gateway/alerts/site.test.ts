@@ -11,7 +11,7 @@ import { World } from "../../../../host/simulation/tools/site/world.ts";
 import { BOARDS, DrillSite, NODES } from "../../../../host/simulation/workloads/drill/drill-site.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ModelledDevices } from "../../../support/gateway/modelled-devices.ts";
-import { byTier, seedsByTier } from "../../../support/tier.ts";
+import { byTier, IS_HUNT, seedsByTier } from "../../../support/tier.ts";
 
 const SEEDS = seedsByTier({ short: 1, hunt: 15 });
 
@@ -61,7 +61,7 @@ function losingAnswers(store: SiteStore, clock: Clock, isLost: () => boolean): S
   };
 }
 
-test.each(SEEDS)("senders die and answers get lost, seed %i", async (seed) => {
+test.runIf(IS_HUNT).each(SEEDS)("senders die and answers get lost, seed %i", async (seed) => {
   let isLossy = false;
   let isDying = false;
   let deaths = 0;
@@ -140,30 +140,36 @@ test.each(byTier({ short: ["barn"], hunt: ["attic", "barn"] }))(
   },
 );
 
-test("a partitioned node that learns of its removal ends the alert that it has sent", async () => {
-  const removal = Promise.withResolvers<void>();
-  const { world, site, got } = await siteOf(1, {
-    alerts: ({ name }) => (name === "barn" ? { removed: removal.promise } : {}),
-  });
-  site.inject("partition", { at: "barn" });
-  await world.pass("2m");
-  removal.resolve();
-  await world.pass(500);
-  expect(sentBy(got, "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
-  await world.pass("2m");
-  expect(sentBy(got, "barn")).toHaveLength(2);
-});
+test.runIf(IS_HUNT)(
+  "a partitioned node that learns of its removal ends the alert that it has sent",
+  async () => {
+    const removal = Promise.withResolvers<void>();
+    const { world, site, got } = await siteOf(1, {
+      alerts: ({ name }) => (name === "barn" ? { removed: removal.promise } : {}),
+    });
+    site.inject("partition", { at: "barn" });
+    await world.pass("2m");
+    removal.resolve();
+    await world.pass(500);
+    expect(sentBy(got, "barn")).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
+    await world.pass("2m");
+    expect(sentBy(got, "barn")).toHaveLength(2);
+  },
+);
 
-test("a device that falls silent long after a node has gone has an alert of its own", async () => {
-  const { world, site } = await siteOf(1);
-  site.inject("power cut", { at: "attic" });
-  await world.pass("5m");
-  site.boards.fridge.setPower(false);
-  await world.pass("3m");
-  expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
-});
+test.runIf(IS_HUNT)(
+  "a device that falls silent long after a node has gone has an alert of its own",
+  async () => {
+    const { world, site } = await siteOf(1);
+    site.inject("power cut", { at: "attic" });
+    await world.pass("5m");
+    site.boards.fridge.setPower(false);
+    await world.pass("3m");
+    expect(openAt(site.nodeNamed("barn")).sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
+  },
+);
 
-test.each(byTier({ short: ["loses the role"], hunt: ["loses the role", "dies"] }))(
+test.runIf(IS_HUNT).each(["loses the role", "dies"])(
   "the alert of a blocked forwarder ends when its node %s",
   async (how) => {
     const { world, site } = await siteOf(1);
@@ -198,7 +204,7 @@ test("a rollout that has stopped is sent once, whichever node dies, and ends wit
   const rollout = { firmware: "cooler 2.0.0", target: "tag:all", sinceMs: world.nowMs };
   await record({ ...rollout, id: 1, state: "reverted", reason: "Canary: 1 of 1 failed.", isAlarming: true });
   await world.pass("1m");
-  for (const at of NODES) {
+  for (const at of IS_HUNT ? NODES : got.slice(-1).map(({ node }) => node)) {
     site.inject("power cut", { at, for: "2m" });
     await world.pass("3m");
   }

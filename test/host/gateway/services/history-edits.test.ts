@@ -8,6 +8,7 @@ import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";
 import { DAY_MS, HOUR_MS, RESOLUTIONS } from "../../../../host/store/history/streams.ts";
 import { evenly, openLoggers } from "../../../support/automations/loggers.ts";
 import { worldOfTest } from "../../../support/automations/site.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const A = { device: "s-a", metric: "v" };
 
@@ -100,7 +101,7 @@ test("a rule's window forgets a deleted reading", async () => {
   expect(site.openAlerts()).toEqual([]);
 });
 
-test.each(["log", "state", "comparison"])(
+test.each(byTier({ short: ["log"], hunt: ["log", "state", "comparison"] }))(
   "a node that learns of edits by the %s brings nothing back",
   async (way) => {
     const { site, send, stored, nowMs } = await openLoggers({}, 3);

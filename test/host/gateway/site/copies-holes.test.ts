@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A box's new run is copied and the end of the run before is not; then its disk dies. Found by worlds. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { decodeFrame } from "../../../../host/gateway/data/copies/frames.ts";

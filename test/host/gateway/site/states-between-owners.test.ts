@@ -1,10 +1,10 @@
-// @module-tag hunt
+// @module-tag slow
 /** A third-party device sends a state only when it changes, so no change of owner may lose or revert one. */
 import { describe, expect, test } from "vitest";
 import type { GatewayHost } from "../../../../host/gateway/feature-api/feature.ts";
 import type { SimulatedNode } from "../../../../host/simulation/tools/site/node.ts";
 import { AutomatedSite } from "../../../support/automations/site.ts";
-import { byTier, IS_HUNT } from "../../../support/tier.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 
 const RULES = [
   {
@@ -44,17 +44,17 @@ describe.each([
   { storer: "its owner, as beside a node of 0.4.0", version: 4 },
   { storer: "the node that it is connected to", version: undefined },
 ])("a device's states are stored by $storer", ({ version }) => {
-  test("a state is stored although its owner has just died", async () => {
-    const { site, other, sendAll, statesOf } = await rig(version);
-    site.cutPower(600, other);
-    expect(await sendAll({ state: { wet: true } }, 0.1)).toEqual(SENSORS);
-    expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
-  });
+  test.runIf(IS_HUNT || version === undefined)(
+    "a state is stored although its owner has just died",
+    async () => {
+      const { site, other, sendAll, statesOf } = await rig(version);
+      site.cutPower(600, other);
+      expect(await sendAll({ state: { wet: true } }, 0.1)).toEqual(SENSORS);
+      expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
+    },
+  );
 
-  // The short run tries the way of 0.4.0 only above.
-  const isRun = IS_HUNT || version === undefined;
-
-  test.runIf(isRun)("a state is stored although no node owns anything yet after a power cut", async () => {
+  test.runIf(IS_HUNT)("a state is stored although no node owns anything yet after a power cut", async () => {
     const { site, client, sendAll, statesOf } = await rig(version);
     site.inject("power cut", { for: "30s" });
     await site.pass(30);
@@ -63,7 +63,7 @@ describe.each([
     expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: false })));
   });
 
-  test.runIf(isRun)(
+  test.runIf(IS_HUNT)(
     "a node that takes a device over does not bring back the states that it knew earlier",
     async () => {
       const { site, other, sendAll, statesOf } = await rig(version);
@@ -86,7 +86,7 @@ describe.each([
   );
 });
 
-test("the owner stores the states that a node with a stuck log cannot", async () => {
+test.runIf(IS_HUNT)("the owner stores the states that a node with a stuck log cannot", async () => {
   const { site, other, entry, client } = await rig();
   const names = SENSORS.filter((name) => other.host?.ownership.serves(`s-${name}`));
   (entry.host as GatewayHost).appender.hold = true;
@@ -96,7 +96,7 @@ test("the owner stores the states that a node with a stuck log cannot", async ()
   expect(names.map((name) => other.gateway.shadow(`s-${name}`).reported.wet)).toEqual(names.map(() => true));
 });
 
-test("a node does not bring back the states that it stored before a partition", async () => {
+test.runIf(IS_HUNT)("a node does not bring back the states that it stored before a partition", async () => {
   const { site, other, entry, sendAll, statesOf } = await rig();
   const moved = site.addMqttDevice("moved", { nodes: [other] });
   await site.pass(2);
@@ -109,7 +109,7 @@ test("a node does not bring back the states that it stored before a partition", 
   expect(statesOf(SENSORS)).toEqual(SENSORS.map(() => ({ wet: true, open: true })));
 });
 
-test.each(byTier({ short: [0.3], hunt: [0.3, 5] }))(
+test.runIf(IS_HUNT).each([0.3, 5])(
   "the owner reports the desired version while a state changes every %d s",
   async (seconds) => {
     const { site, entry, client } = await rig();

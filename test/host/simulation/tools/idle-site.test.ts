@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Counts the work of three nodes that have nothing to do. Unlike CPU time, these counts repeat exactly. */
 import { expect, onTestFinished, test } from "vitest";
 import { SimulatedSite } from "../../../../host/simulation/tools/site/site.ts";

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createProject } from "../../../../host/develop/create-project.ts";
 import { assemble } from "../../../../host/simulation/tools/firmware/wiring.ts";
 import { wiringBeside } from "../../../../host/simulation/tools/firmware/wiring-file.ts";
+import { IS_HUNT } from "../../../support/tier.ts";
 import { watchedCommand } from "../../../support/watched-command.ts";
 
 function folderWith(files: Readonly<Record<string, string>>): string {
@@ -56,14 +57,17 @@ test("a missing file or package is named", () => {
   expect(() => partsOf("type: tmp102")).toThrow(/"tmp102" is not a known type.*driver package/);
 });
 
-test("a new driver package keeps the name in its package.json, and runs under tardi dev", async () => {
-  const folder = folderWith({ "package.json": '{ "name": "@mine/sensor" }' });
-  createProject(folder, { isDriver: true });
-  expect(JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))).toMatchObject({
-    name: "@mine/sensor",
-    exports: { "./part": "./part.mjs" },
-  });
-  const dev = watchedCommand(["dev"], folder);
-  await dev.says("temperature 21");
-  expect(await dev.interrupt()).toBe(0);
-});
+test.runIf(IS_HUNT)(
+  "a new driver package keeps the name in its package.json, and runs under tardi dev",
+  async () => {
+    const folder = folderWith({ "package.json": '{ "name": "@mine/sensor" }' });
+    createProject(folder, { isDriver: true });
+    expect(JSON.parse(readFileSync(join(folder, "package.json"), "utf8"))).toMatchObject({
+      name: "@mine/sensor",
+      exports: { "./part": "./part.mjs" },
+    });
+    const dev = watchedCommand(["dev"], folder);
+    await dev.says("temperature 21");
+    expect(await dev.interrupt()).toBe(0);
+  },
+);

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Scenarios and wirings as people type and save them, and what `tardi test` makes of them. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -81,8 +81,11 @@ test("the other nodes finish a run after the leader's power is cut, and a seed r
     expect(first.gateway.shadow("tasmota-pump").reported).toEqual({ power: false });
     return [...site.world.timeline, site.world.clock.monotonicMs(), first.host?.log.end].join("\n");
   };
-  for (const seed of seedsByTier({ short: 1, hunt: 12 }))
-    expect(await play(seed), `seed ${seed}`).toBe(await play(seed));
+  for (const seed of seedsByTier({ short: 1, hunt: 12 })) {
+    const first = await play(seed);
+    // public-api.test.ts repeats a seed in the short run.
+    if (IS_HUNT) expect(await play(seed), `seed ${seed}`).toBe(first);
+  }
 });
 
 test("a setting that needs a restart is tried and confirmed, and the run goes on", async () => {
@@ -169,17 +172,20 @@ describe("a timed output goes off although", () => {
   });
 });
 
-test("a site misses a board that loses its power some time after a network outage", async () => {
-  await using rig = await watering("board", { nodes: 3 });
-  const { world, site } = rig;
-  const at = site.devices.find(({ id }) => id === "pump");
-  const state = () => site.ownerOf("pump")?.host?.presence("pump");
-  // The board notices the outage, fails at every node, and so returns with its long keep-alive.
-  site.inject("network outage", { at, for: "70s" });
-  site.heartbeats?.wake(70_000);
-  await world.pass("5m");
-  expect(state()).toBe("online");
-  site.inject("power cut", { at });
-  await world.pass("1m");
-  expect(state()).toBe("offline");
-});
+test.runIf(IS_HUNT)(
+  "a site misses a board that loses its power some time after a network outage",
+  async () => {
+    await using rig = await watering("board", { nodes: 3 });
+    const { world, site } = rig;
+    const at = site.devices.find(({ id }) => id === "pump");
+    const state = () => site.ownerOf("pump")?.host?.presence("pump");
+    // The board notices the outage, fails at every node, and so returns with its long keep-alive.
+    site.inject("network outage", { at, for: "70s" });
+    site.heartbeats?.wake(70_000);
+    await world.pass("5m");
+    expect(state()).toBe("online");
+    site.inject("power cut", { at });
+    await world.pass("1m");
+    expect(state()).toBe("offline");
+  },
+);

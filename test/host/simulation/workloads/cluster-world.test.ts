@@ -35,15 +35,18 @@ test("a seed is a world: run again it is the same, and another seed is another",
   expect(other.digest).not.toBe(first.digest);
 });
 
-test("a world is the same whatever begins it: a promise, a timer, another thread", async () => {
-  const run = () => runWorld(core, { seed: 1, forMs: REPEAT_MS });
-  const first = await run();
-  const ofTimer = await new Promise((resolve) => setImmediate(() => resolve(run())));
-  expect(ofTimer).toEqual(first);
-  const threads = inThreads({ kind: "cluster", options: { forMs: REPEAT_MS } }, 1);
-  const ofThread = await threads.run(1).finally(() => threads.close());
-  expect(ofThread).toEqual({ report: first, events: [] });
-});
+test.runIf(IS_HUNT)(
+  "a world is the same whatever begins it: a promise, a timer, another thread",
+  async () => {
+    const run = () => runWorld(core, { seed: 1, forMs: REPEAT_MS });
+    const first = await run();
+    const ofTimer = await new Promise((resolve) => setImmediate(() => resolve(run())));
+    expect(ofTimer).toEqual(first);
+    const threads = inThreads({ kind: "cluster", options: { forMs: REPEAT_MS } }, 1);
+    const ofThread = await threads.run(1).finally(() => threads.close());
+    expect(ofThread).toEqual({ report: first, events: [] });
+  },
+);
 
 test.runIf(IS_HUNT)("each fault by itself is survived", async () => {
   const seed = seedOr(3);

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Simulated sites with the shipped firmware keep every reading under all faults. */
 
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { inThreads } from "../../../../host/simulation/workloads/seeds/world-thr
 import { nativeBuild, PICO } from "../../../support/boards/pico-target.ts";
 import { dialogue } from "../../../support/command-line.ts";
 import { MAIN, ROOT, run } from "../../../support/processes.ts";
-import { byTier, IS_HUNT, seedOr, seedsByTier } from "../../../support/tier.ts";
+import { IS_HUNT, seedOr, seedsByTier } from "../../../support/tier.ts";
 import { V8_FLAGS } from "../../../support/v8-flags.ts";
 import { LINKED_SITE, PLANTED_SITE } from "../../../support/worlds/planted-site.ts";
 import { planted } from "./planted-hunt.ts";
@@ -33,18 +33,21 @@ beforeAll(async () => {
 const world = (seed: number, more: Partial<SiteWorldOptions> = {}) =>
   runSiteWorld({ seed, forMs: 60_000, gateways: 2, boards: 20, faults: SITE_FAULTS, system, image, ...more });
 
-test.each(seedsByTier({ short: 1, hunt: 4 }))("two gateways and twenty boards, seed %i", async (seed) => {
-  const { violation, faults, messages, readings } = await world(seed);
-  expect(violation).toBeUndefined();
-  expect(faults).toBeGreaterThan(30);
-  expect(messages).toBeGreaterThan(100);
-  expect(readings).toBeGreaterThan(messages);
-});
+test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 4 }))(
+  "two gateways and twenty boards, seed %i",
+  async (seed) => {
+    const { violation, faults, messages, readings } = await world(seed);
+    expect(violation).toBeUndefined();
+    expect(faults).toBeGreaterThan(30);
+    expect(messages).toBeGreaterThan(100);
+    expect(readings).toBeGreaterThan(messages);
+  },
+);
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
   /** Every such seed has an emulated Pico. boards/native/site-world.test.ts always has one. */
   const PICO_EVERY = 20;
-  test.each(seedsByTier({ short: 1, hunt: 4 }))("seed %i", async (seed) => {
+  test.runIf(IS_HUNT).each(seedsByTier({ short: 1, hunt: 4 }))("seed %i", async (seed) => {
     const native = seed % PICO_EVERY === 0 ? await nativeBuild(APP) : undefined;
     const picos = native && { picos: { count: 1, flash: flashOf(PICO, native) } };
     const site = { gateways: 3, boards: 6, serial: 2, copies: true, ...picos };
@@ -99,15 +102,10 @@ describe("nodes with linked brokers and third-party devices, under all faults", 
     expect(meterReadings).toBeGreaterThanOrEqual(LINKED_SITE.meters * 60);
   });
 
-  test.each(
-    byTier<readonly (readonly ["remove-and-join" | "restore", "removals" | "restores"])[]>({
-      short: [["restore", "restores"]],
-      hunt: [
-        ["remove-and-join", "removals"],
-        ["restore", "restores"],
-      ],
-    }),
-  )("%s loses nothing and forwards nothing twice", async (fault, figure) => {
+  test.runIf(IS_HUNT).each([
+    ["remove-and-join", "removals"],
+    ["restore", "restores"],
+  ] as const)("%s loses nothing and forwards nothing twice", async (fault, figure) => {
     const options = { ...LINKED_SITE, seed: 1, forMs: 30_000, system, image, faultEveryMs: { all: 10_000 } };
     const report = await runSiteWorld({ ...options, faults: [fault] });
     expect(report).toMatchObject({ forwardedAgain: 0 });
@@ -144,13 +142,16 @@ test("a seed repeats its run, and another seed has another", async () => {
   expect(other.digest).not.toBe(first.digest);
 });
 
-test("from the command line: what was counted, and what is wrong with a fault that no site has", async () => {
-  const site = ["world", "run", "--gateways", "2", "--boards", "4", "--for", "10s"];
-  const told = await run(process.execPath, [...V8_FLAGS, MAIN, ...site, "--json"]);
-  expect(told.stderr).toBe("");
-  expect(JSON.parse(told.stdout)).toMatchObject({ seed: 1, readings: expect.any(Number) });
-  await dialogue().fails(
-    `${site.join(" ")} --faults rust`,
-    /ARGUMENT There is no site fault "rust"\. The faults are: loss, /,
-  );
-});
+test.runIf(IS_HUNT)(
+  "from the command line: what was counted, and what is wrong with a fault that no site has",
+  async () => {
+    const site = ["world", "run", "--gateways", "2", "--boards", "4", "--for", "10s"];
+    const told = await run(process.execPath, [...V8_FLAGS, MAIN, ...site, "--json"]);
+    expect(told.stderr).toBe("");
+    expect(JSON.parse(told.stdout)).toMatchObject({ seed: 1, readings: expect.any(Number) });
+    await dialogue().fails(
+      `${site.join(" ")} --faults rust`,
+      /ARGUMENT There is no site fault "rust"\. The faults are: loss, /,
+    );
+  },
+);

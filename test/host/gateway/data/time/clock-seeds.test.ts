@@ -8,7 +8,7 @@ import { GatewayWorld } from "../../../../support/gateway/gateway-world.ts";
 import { seedsByTier } from "../../../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
-const SEEDS = seedsByTier({ short: 20, hunt: 60 });
+const SEEDS = seedsByTier({ short: 6, hunt: 60 });
 const OPTIONS = { retentionMs: { raw: 1000 * HOUR_MS } };
 /** Two looks at the clock, and what the first is refused for. */
 const NOTED_MS = 30_000;

@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 
 import { describe, expect, test } from "vitest";
@@ -30,8 +30,8 @@ async function restartedIn1970(): Promise<{ site: Installation; offMs: number }>
 }
 
 const ALL_EVENTS = Object.keys(EVENTS) as (keyof typeof EVENTS)[];
-/** A second node doubles the cost. The short run has it only where a board moves or clocks must agree. */
-const WITH_TWO_NODES = ALL_EVENTS.filter((event) => IS_HUNT || /partition|moves|jump ahead/.test(event));
+/** A second node doubles the cost. The short run has it only where a board moves. */
+const WITH_TWO_NODES = ALL_EVENTS.filter((event) => IS_HUNT || /moves/.test(event));
 
 describe.each([1, 2])("with %i nodes and the uplink down, nothing changes when", (nodes) => {
   test.each(nodes === 1 ? ALL_EVENTS : WITH_TWO_NODES)("%s", async (event) => {
@@ -82,24 +82,27 @@ test("two nodes give a message the same time, although the clock ticked while th
   expect(site.historyAt(site.node(0))).toEqual(site.historyAt(site.node(1)));
 });
 
-test("a site writes compact records only when its last node is upgraded, and then for good", async () => {
-  const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
-  const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
-  site.uplink.setUp(false);
-  site.options = { version: 4 };
-  for (const node of site.nodes) {
-    expect(formats()).toEqual([false, false, false]);
-    site.kill(node);
-    await site.start(node);
-    await site.serveAt(site.node(0));
-    await happen(site, "acknowledgements are lost, and the board moves");
-  }
-  await site.finish();
-  expect(problemsOf(site)).toEqual([]);
-  for (const node of site.nodes) site.kill(node, true);
-  await site.start(site.node(0));
-  expect(formats()[0]).toBe(true);
-});
+test.runIf(IS_HUNT)(
+  "a site writes compact records only when its last node is upgraded, and then for good",
+  async () => {
+    const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
+    const formats = () => site.nodes.map(({ host }) => host?.appender.format.isCompact());
+    site.uplink.setUp(false);
+    site.options = { version: 4 };
+    for (const node of site.nodes) {
+      expect(formats()).toEqual([false, false, false]);
+      site.kill(node);
+      await site.start(node);
+      await site.serveAt(site.node(0));
+      await happen(site, "acknowledgements are lost, and the board moves");
+    }
+    await site.finish();
+    expect(problemsOf(site)).toEqual([]);
+    for (const node of site.nodes) site.kill(node, true);
+    await site.start(site.node(0));
+    expect(formats()[0]).toBe(true);
+  },
+);
 
 describe("a clock that is not set", () => {
   test("holds the uplink back until it is set, and both raise an alert", async () => {
@@ -161,22 +164,25 @@ test("a step is forwarded, so that the fleet server need not wait for a comparis
   ]);
 });
 
-test("a former board's late messages count, although its successor has used the same numbers", async () => {
-  const site = await new Installation(1, 2).open();
-  const forwarder = site.forwarder as SimulatedNode;
-  const other = site.nodes.find((node) => node !== forwarder) as SimulatedNode;
-  await site.serveAt(other);
-  site.cutOff(other);
-  await site.pass(12_000);
-  await site.drain();
-  site.board.powerCut();
-  await site.serveAt(forwarder);
-  site.install(site.app, "new board");
-  await site.pass(20_000);
-  site.heal();
-  await site.finish();
-  expect(problemsOf(site)).toEqual([]);
-});
+test.runIf(IS_HUNT)(
+  "a former board's late messages count, although its successor has used the same numbers",
+  async () => {
+    const site = await new Installation(1, 2).open();
+    const forwarder = site.forwarder as SimulatedNode;
+    const other = site.nodes.find((node) => node !== forwarder) as SimulatedNode;
+    await site.serveAt(other);
+    site.cutOff(other);
+    await site.pass(12_000);
+    await site.drain();
+    site.board.powerCut();
+    await site.serveAt(forwarder);
+    site.install(site.app, "new board");
+    await site.pass(20_000);
+    site.heal();
+    await site.finish();
+    expect(problemsOf(site)).toEqual([]);
+  },
+);
 
 test("a step that drift explains moves nothing", async () => {
   const site = await new Installation(1, 1).open();
@@ -299,43 +305,49 @@ test.each([0, 6000])(
   },
 );
 
-test("a reading in reserve is not stored again if its owner's clock is set just before the owner dies", async () => {
-  const site = await new Installation(1, 2).open();
-  const owner = site.node(1);
-  await site.serveAt(owner);
-  const published = site.publish();
-  await site.pass(100);
-  owner.stepClock(HOUR_MS);
-  await site.world.until(
-    () => owner.host?.time.isSettled() === true && site.node(0).host?.time.lastMove !== undefined,
-  );
-  site.kill(owner);
-  await published;
-  await site.serveAt(site.node(0));
-  await site.pass(5000);
-  expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toHaveLength(2);
-});
+test.runIf(IS_HUNT)(
+  "a reading in reserve is not stored again if its owner's clock is set just before the owner dies",
+  async () => {
+    const site = await new Installation(1, 2).open();
+    const owner = site.node(1);
+    await site.serveAt(owner);
+    const published = site.publish();
+    await site.pass(100);
+    owner.stepClock(HOUR_MS);
+    await site.world.until(
+      () => owner.host?.time.isSettled() === true && site.node(0).host?.time.lastMove !== undefined,
+    );
+    site.kill(owner);
+    await published;
+    await site.serveAt(site.node(0));
+    await site.pass(5000);
+    expect(site.historyAt(site.node(0)).filter(({ device }) => device === METER)).toHaveLength(2);
+  },
+);
 
-test("a node gets raw readings back that its roll-ups still count, and counts them once", async () => {
-  const longer: Installation["options"] = { retentionMs: { raw: 240 * HOUR_MS } };
-  const site = await Object.assign(new Installation(1, 2), { options: longer }).open();
-  const node = site.node(1);
-  const logger = site.broker.connect({ clientId: "logger" });
-  // Fewer readings would be kept in the place of their roll-ups, and so would not expire.
-  for (let count = 0; count < 80; count += 1) {
-    const at = Date.UTC(2025, 11, 26) + count;
-    logger.publish("meter/a", JSON.stringify({ n: site.ledger.note(METER, "n", at), at }), { qos: 1 });
-  }
-  await site.finish();
-  for (const [options, lost] of [
-    [{}, 80],
-    [longer, 0],
-  ] as const) {
-    await site.world.clock.finish(node.stop());
-    site.options = options;
-    await site.start(node);
-    await site.pass(700_000);
-    expect(site.ledger.problemsOf(site.historyAt(node))).toHaveLength(lost);
-    expect(site.rolledUpAt(node)).toBe(site.ledger.entries.length);
-  }
-});
+test.runIf(IS_HUNT)(
+  "a node gets raw readings back that its roll-ups still count, and counts them once",
+  async () => {
+    const longer: Installation["options"] = { retentionMs: { raw: 240 * HOUR_MS } };
+    const site = await Object.assign(new Installation(1, 2), { options: longer }).open();
+    const node = site.node(1);
+    const logger = site.broker.connect({ clientId: "logger" });
+    // Fewer readings would be kept in the place of their roll-ups, and so would not expire.
+    for (let count = 0; count < 80; count += 1) {
+      const at = Date.UTC(2025, 11, 26) + count;
+      logger.publish("meter/a", JSON.stringify({ n: site.ledger.note(METER, "n", at), at }), { qos: 1 });
+    }
+    await site.finish();
+    for (const [options, lost] of [
+      [{}, 80],
+      [longer, 0],
+    ] as const) {
+      await site.world.clock.finish(node.stop());
+      site.options = options;
+      await site.start(node);
+      await site.pass(700_000);
+      expect(site.ledger.problemsOf(site.historyAt(node))).toHaveLength(lost);
+      expect(site.rolledUpAt(node)).toBe(site.ledger.entries.length);
+    }
+  },
+);
