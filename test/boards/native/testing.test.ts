@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardigrade/testing` on the emulated Pico. TARDIGRADE_TEST_BOARD=pico runs the apps' own tests there. */
 import { expect, test } from "vitest";
 import { buildFirmware, type Ws2812 } from "../../../host/exports/testing.ts";
