@@ -61,6 +61,13 @@ export class Findings {
     return this.conditions.get(key) !== undefined;
   }
 
+  /** Returns whether a condition stands of which one that follows this cause would be an effect. */
+  explains(cause: string): boolean {
+    return (
+      this.has(cause) || [...this.conditions.all().values()].some((one) => one.explains?.includes(cause))
+    );
+  }
+
   /** Returns the devices that have a condition. Nothing needs to be cleared for the others. */
   devices(): ReadonlySet<string | undefined> {
     return new Set(Array.from(this.conditions.all(), ([, { device }]) => device));

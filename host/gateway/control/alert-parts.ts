@@ -20,6 +20,7 @@ export interface AlertParts {
     };
     own(id: string): string;
     has(key: string): boolean;
+    explains(cause: string): boolean;
     outagesOf(row: DeviceRow): readonly string[];
     keysConcerning(reader: string): readonly string[];
     ofSite(id: string, finding: Finding): void;

@@ -9,9 +9,9 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import type { AlertManager } from "../alert-manager.ts";
 import { isReported } from "../closed-breaches.ts";
 import { type Findings, titleOf, valuesOf } from "../findings.ts";
-import { absenceTest } from "../watches/absence.ts";
 import type { Check } from "./checks.ts";
 import { isImpossible } from "./sensor-check.ts";
+import { absenceTest } from "./unwatched-age.ts";
 
 export interface Found {
   /** The oldest is first, and only the last can be open. */

@@ -8,13 +8,13 @@
  *   file   CRC-32 of the rest u32 │ milliseconds since 1970 f64
  */
 import { crc32 } from "../../../../protocols/crc.ts";
-import type { Clock, Disk } from "../../../io/seams.ts";
-import type { Breach } from "../../../model/alerts/breach.ts";
+import type { Disk } from "../../../io/seams.ts";
 import { matches } from "../../../model/alerts/match.ts";
-import { isOpen, type Records } from "../../../model/alerts/records.ts";
+import { isOpen } from "../../../model/alerts/records.ts";
 import { LAST_ALIVE } from "../../../model/ports.ts";
 import { CLOCK_TOLERANCE_MS, passedMs } from "../../../model/wall-clock.ts";
 import { duration } from "../../../model/wording/amounts.ts";
+import { REPORTED } from "../rules/unwatched-age.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
@@ -27,7 +27,6 @@ const SETTING_MS = 15 * MINUTE_MS;
 const SHOWN_MS = 60 * MINUTE_MS;
 /** An older gap only seems new because a node that did run then has gone. */
 const RECENT_MS = 24 * 60 * MINUTE_MS;
-const REPORTED = "reported";
 const FILE_BYTES = 12;
 
 /** Returns when the gateway has last run, or undefined if that is not known. */
@@ -38,25 +37,6 @@ export async function readLastAlive(disk: Disk): Promise<number | undefined> {
   if (bytes?.length !== FILE_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   return view.getUint32(0) === crc32(bytes.subarray(4)) ? view.getFloat64(4) : undefined;
-}
-
-/**
- * To be called at a start. Returns a function that says whether a reading is too old only because no gateway was
- * running. That has an alert of its own, or the alert about the clock's step if the machine has learnt the time late.
- */
-export function absenceTest(records: Records, clock: Clock): (breach: Breach) => boolean {
-  const start = { wallMs: clock.wallMs(), monotonicMs: clock.monotonicMs() };
-  return ({ sinceMs, firedMs }) => {
-    const nowMs = clock.wallMs();
-    // A gap in the future comes from a wrong clock.
-    const isCovered = (fromMs: number, toMs: number): boolean =>
-      fromMs < firedMs && toMs <= nowMs && nowMs < firedMs + toMs - Math.max(fromMs, sinceMs);
-    const gap = records.all("gaps").get(REPORTED);
-    // The gateway may have run for a minute after its last note.
-    if (gap !== undefined && isCovered(gap.fromMs + MINUTE_MS, gap.toMs)) return true;
-    const startedMs = nowMs - (clock.monotonicMs() - start.monotonicMs);
-    return sinceMs <= start.wallMs && isCovered(start.wallMs, startedMs);
-  };
 }
 
 /** The file is overwritten in place, which on most file systems needs no free space. */

@@ -1,8 +1,66 @@
 /** Commands: the gateway sends one to a device, and waits for the result. */
 
+import { Type } from "typebox";
 import { counter, duration } from "../../../io/metric-rows.ts";
+import { knownDevice } from "../../../model/known-device.ts";
+import { AT_OWNER } from "../../../model/operations/call.ts";
+import { operation } from "../../../model/operations/operation.ts";
+import { fields, OptionalWord, Word } from "../../../model/operations/schema-parts.ts";
+import {
+  COMMAND_FIELDS,
+  COMMAND_ROUTE,
+  Command,
+  toCommand,
+  withIdempotencyKey,
+} from "../../../model/schemas/commands.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
-import { OPERATIONS } from "./operations.ts";
+import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
+
+const OPERATIONS = [
+  operation({
+    summary: "Sends a command to a device and waits for its response",
+    role: "operator",
+    input: fields({ device: Word, ...COMMAND_FIELDS }),
+    output: Command,
+    mqtt: { verb: "command" },
+    http: {
+      ...COMMAND_ROUTE,
+      path: "/api/devices/:id/commands",
+      id: "sendCommand",
+      toInput: (given) => withIdempotencyKey(given),
+    },
+    atOwner: {
+      ...AT_OWNER,
+      unanswered: "COMMAND_OUTCOME_UNKNOWN",
+      within: (input, leftMs) => ({ ...input, timeoutMs: Math.min(input.timeoutMs ?? TIMEOUT_MS, leftMs) }),
+      // A broker may deliver the request twice, and the key makes the owner run the command once.
+      prepare: (input, newId) => ({
+        input: { idempotencyKey: newId(), ...input },
+        timeoutMs: Math.min(input.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS_MAX),
+      }),
+    },
+    handle: ({ device, ...command }, { service, by }) =>
+      service.command(device, { ...toCommand(command), ...(command.name === "set" && { by }) }),
+  }),
+  operation({
+    summary: "Lists the commands that wait for a device's response, with their progress",
+    role: "viewer",
+    input: fields({ device: Word, idempotencyKey: OptionalWord }),
+    output: Type.Array(Command),
+    mqtt: { verb: "commands/running" },
+    http: {
+      method: "GET",
+      path: "/api/devices/:id/commands",
+      id: "listRunningCommands",
+      fields: {
+        idempotencyKey: Type.Optional(Type.String({ description: "Only the command with this key" })),
+      },
+      check: ({ device }, service) => knownDevice(service, device),
+    },
+    atOwner: AT_OWNER,
+    handle: ({ device, idempotencyKey }, { service }) => service.runningCommands(device, idempotencyKey),
+  }),
+] as const;
 
 export const commands = declareFeature({
   load: async () => (await import("./open-commands.ts")).commands,

@@ -16,10 +16,9 @@ const PREFIX = "output ";
 const PATIENCE_MS = { usual: 60_000, asleep: 3_600_000 };
 /** An interlock may engage before the rule that watches the same value has fired. */
 const INTERLOCK_MS = 120_000;
-/** A shortened decision is named for as long as the alert about the clock's step stands. */
-const DOUBT_MS = { usual: 86_400_000, shortened: 3_600_000 };
-/** The alert about a step of the clock has been raised by then, unless the step has moved no reading. */
-const CLOCK_ALERT_MS = 20_000;
+const DOUBT_MS = 86_400_000;
+/** The alert about the cause of a doubt has been raised by then, if there is one. */
+const CAUSE_MS = 20_000;
 
 /** A problem that is not due yet still keeps open the alert that another node has raised for it. */
 type Problem = Finding & { readonly isDue: boolean };
@@ -121,16 +120,18 @@ function* problemsOf(
   }
   // The time also has to pass by the monotonic clock, because the wall clock may just have been set.
   const ageMs = Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs);
-  if (ageMs > DOUBT_MS[reason === "shortened" ? reason : "usual"])
-    device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
+  // The alert about a step of the clock, or about a run that was cut short, lists the output. It is not told again.
+  const causes = { shortened: [findings.own("clock set")], "cut-short": [winner.by] }[reason as string] ?? [];
+  const follows = causes.filter((key) => findings.explains(key));
+  const known = findings.conditions.get(`${PREFIX}${uncertain.code} ${row.id} ${state}`);
+  const wasListed = causes.some((key) => known?.follows?.includes(key));
+  if (ageMs > DOUBT_MS || (wasListed && follows.length === 0))
+    return void device.change(state, (before, nowMs) => withDoubt(before, undefined, nowMs));
   const summaries: Partial<Record<typeof reason, string>> = {
     "sent-again": `${subject} had changed unseen, and was set to ${word} again`,
     shortened: `${subject} had a timed decision, which now ends by the new time`,
   };
-  // Most such steps only correct the clock after a power cut, so the alert about the step lists the output.
-  const follows = reason === "shortened" ? [findings.own("clock set")] : [];
   const summary = summaries[reason] ?? uncertain.summary;
-  const isDue =
-    !delivery.mayUndo(now) && follows.every((key) => findings.has(key) || ageMs >= CLOCK_ALERT_MS);
+  const isDue = !delivery.mayUndo(now) && (follows.length === causes.length || ageMs >= CAUSE_MS);
   yield { ...uncertain, summary, cause: DOUBTS[reason], follows, isDue };
 }

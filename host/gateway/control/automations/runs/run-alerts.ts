@@ -5,6 +5,7 @@
 import { isIgnored } from "../../../../model/alerts/match.ts";
 import { isNotice, isOpen } from "../../../../model/alerts/records.ts";
 import type { AlertParts } from "../../alert-parts.ts";
+import { writerText } from "../wording.ts";
 import { isWithdrawn, stepOf } from "./notices.ts";
 import type { RunAlert, StateRecord } from "./records.ts";
 import { PROBLEM, type Runner } from "./runner.ts";
@@ -120,6 +121,7 @@ export class RunAlerts {
         group: `${PREFIX}${name}`,
         ofMany: `have a problem in the automation ${name}`,
         occurrences: count,
+        explains: [writerText(runner.automation ?? { name }, device)],
       });
     else if (!findings.has(id)) {
       const notice = {

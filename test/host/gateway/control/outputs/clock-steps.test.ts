@@ -41,6 +41,20 @@ test.each([
   expect(alertsOf("OUTPUT_UNCERTAIN")).toEqual([]);
 });
 
+test("the alert about a run that a start without the time has cut short lists the output", async () => {
+  const { site, plug, wet } = await rig(whenWet(ON, { waitSeconds: 600 }, { ...OFF, always: true }));
+  const alertsOf = (wanted: string) => site.gateway.alerts().filter(({ code }) => code === wanted);
+  await wet(true, 10);
+  site.cutPower(10);
+  site.inject("power cut", { at: plug, for: "10s" });
+  site.stepClocks(-600 * MINUTE_MS);
+  await site.pass(100);
+  expect([plug.isOn, alertsOf("OUTPUT_UNCERTAIN")]).toEqual([false, []]);
+  expect(alertsOf("AUTOMATION_FAILED")).toMatchObject([
+    { effects: [expect.stringContaining("may not be what was last decided")] },
+  ]);
+});
+
 test("a step forwards does not shorten an override to off", async () => {
   const { site, plug, set, override } = await rig();
   await set(true);
