@@ -91,6 +91,8 @@ alerts:
       tag: tank
       when: mode != "empty" and abs(temperature - target) > 1.5
       forSeconds: 30m
+      # A tank reports every five minutes. The last reading of a dead one must not count for half an hour.
+      maxAgeSeconds: 15m
       advice: Check the chiller, the pump and the tank's valve.
     - name: stuck fermentation
       tag: tank
