@@ -1,8 +1,8 @@
-// @module-tag hunt
+// @module-tag long
 // @needs namespaces
 /** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See README.md. */
 import { test } from "vitest";
-import { drawVariants, seedOr } from "../support/tier.ts";
+import { byTier, drawVariants, seedOr } from "../support/tier.ts";
 import { expectCleanRun } from "./expect-clean-run.ts";
 import type { ScenarioName } from "./scenarios.ts";
 
@@ -19,7 +19,7 @@ const VARIANTS: readonly ScenarioName[] = [
   "random-long",
 ];
 
-test.each(drawVariants(VARIANTS))(
+test.each(byTier<readonly ScenarioName[]>({ short: ["random-short"], hunt: drawVariants(VARIANTS) }))(
   `through the scenario %s, seed ${seedOr(1)}`,
   { timeout: 900_000 },
   (scenario) => expectCleanRun(scenario, "--seed", String(seedOr(1))),

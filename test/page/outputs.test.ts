@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag long
 // @needs chromium
 /** A user finds out why a plug is on and overrides it, in the browser and on the command line. */
 import { execFile } from "node:child_process";

@@ -236,7 +236,7 @@ test("a switch whose value the app decides itself does not stay pending", async 
   await context.close();
 });
 
-test("the page goes on after a restart of the gateway, logged in anew and without a reload", async () => {
+test("the page goes on after a restart of the gateway, logged in again and without a reload", async () => {
   const { page, context } = await open(tokens.operator, "/device/greenhouse-03");
   await page.evaluate(() => {
     (globalThis as unknown as { kept: boolean }).kept = true;

@@ -3,7 +3,6 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { IS_HUNT } from "../../support/tier.ts";
 import { type Lab, lab, labImage } from "./lab.ts";
 
 const START_US = 20_000;
@@ -286,7 +285,7 @@ describe("reset", () => {
     expect(kept(3)).toBe(1 << 8);
     expect(board.boots).toBe(2);
   });
-  test.runIf(IS_HUNT)("a fed watchdog does not fire; one that is no longer fed does", () => {
+  test("a fed watchdog does not fire; one that is no longer fed does", () => {
     const { board } = reasons([3], 400_000);
     expect(board.boots).toBe(1);
     board.advance(100_000);

@@ -151,27 +151,24 @@ test("repairs are logged once, keep their count through a rollback, and slow dow
   ]);
 });
 
-test.runIf(IS_HUNT)(
-  "after a bad release the image before comes back from the spare slot, unless it is damaged",
-  async () => {
-    const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_HUNT });
-    world.newMood = "traps";
-    expect(await world.update(await updateOf("pico", 6))).toBe("reverted APP_TRAP");
-    // The release alone leads from the record to the line.
-    const [record] = world.gateway
-      .logs({ text: "APP_TRAP", type: "error", limit: 10 })
-      .entries.filter(({ name }) => name === "APP_TRAP");
-    const trap = {
-      file: await releaseOf(6, { boards: ["pico"] }),
-      board: "pico",
-      detail: trapDetailIn(record?.text ?? "") ?? 0,
-    };
-    expect(await trapText(trap)).toMatch(/^app\.ts:28, a throw.*, in tick\(\)$/);
-    const damaged = await UpdateWorld.withPico({ flash: flipped(world.pico.flashImage(), SPARE + 9000) });
-    expect([await world.revert(5), runs(world)]).toEqual(["reverted UPDATE_TAKEN_BACK", "old"]);
-    expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);
-  },
-);
+test("after a bad release the image before comes back from the spare slot, unless it is damaged", async () => {
+  const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_HUNT });
+  world.newMood = "traps";
+  expect(await world.update(await updateOf("pico", 6))).toBe("reverted APP_TRAP");
+  // The release alone leads from the record to the line.
+  const [record] = world.gateway
+    .logs({ text: "APP_TRAP", type: "error", limit: 10 })
+    .entries.filter(({ name }) => name === "APP_TRAP");
+  const trap = {
+    file: await releaseOf(6, { boards: ["pico"] }),
+    board: "pico",
+    detail: trapDetailIn(record?.text ?? "") ?? 0,
+  };
+  expect(await trapText(trap)).toMatch(/^app\.ts:28, a throw.*, in tick\(\)$/);
+  const damaged = await UpdateWorld.withPico({ flash: flipped(world.pico.flashImage(), SPARE + 9000) });
+  expect([await world.revert(5), runs(world)]).toEqual(["reverted UPDATE_TAKEN_BACK", "old"]);
+  expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);
+});
 
 test("a base that hangs at its first instruction is left after three boots", async () => {
   const base = Buffer.from(first.base.bytes.subarray(0, 1024));

@@ -145,41 +145,38 @@ const VALUES = [
   "}",
 ];
 
-test.runIf(IS_HUNT)(
-  "variables(locals) shows the values of each frame, also after an await and a collection",
-  async () => {
-    const { dev, send, event, lineAt, breakAt } = await debug(VALUES, {
-      language: "typescript",
-      heapBytes: 8000,
-    });
-    await breakAt(17);
-    dev.type("step");
-    const frames: Json[] = (await event("Debugger.paused")).callFrames;
-    const watch = async (line: number, expression: string): Promise<unknown> => {
-      const { callFrameId } = frames.find(({ location }) => lineAt(location.columnNumber) === line);
-      const shown = `process.getBuiltinModule("util").inspect(${expression}, { breakLength: Infinity })`;
-      const { result } = await send("Debugger.evaluateOnCallFrame", { callFrameId, expression: shown });
-      return result.value ?? result.description;
-    };
-    const settings = "settings: { target: 20, band: 1.5, on: true, tags: [Array] }";
-    expect(await watch(17, "[variables(locals)]")).toBe(
-      `[ { point: { x: 4000000000 }, i: 100, count: 99, ${settings} } ]`,
-    );
-    const expected = {
-      turns: "3",
-      early: "[ 3298534883328, -0.25 ]",
-      frame: "Uint8Array(2) [ 2, 3 ]",
-      label: "'pump 3°'",
-      count: "99",
-      "settings.tags": "[ 'a', null ]",
-      this: "<ref *1> Object [Pump] { state: 'idle', self: [Circular *1], seen: Map(1) { 'x' => 1 } }",
-    };
-    for (const [name, text] of Object.entries(expected))
-      expect([name, await watch(19, `variables(locals).${name}`)]).toEqual([name, text]);
-    await send("Debugger.resume");
-    await dev.says("4000000000");
-  },
-);
+test("variables(locals) shows the values of each frame, also after an await and a collection", async () => {
+  const { dev, send, event, lineAt, breakAt } = await debug(VALUES, {
+    language: "typescript",
+    heapBytes: 8000,
+  });
+  await breakAt(17);
+  dev.type("step");
+  const frames: Json[] = (await event("Debugger.paused")).callFrames;
+  const watch = async (line: number, expression: string): Promise<unknown> => {
+    const { callFrameId } = frames.find(({ location }) => lineAt(location.columnNumber) === line);
+    const shown = `process.getBuiltinModule("util").inspect(${expression}, { breakLength: Infinity })`;
+    const { result } = await send("Debugger.evaluateOnCallFrame", { callFrameId, expression: shown });
+    return result.value ?? result.description;
+  };
+  const settings = "settings: { target: 20, band: 1.5, on: true, tags: [Array] }";
+  expect(await watch(17, "[variables(locals)]")).toBe(
+    `[ { point: { x: 4000000000 }, i: 100, count: 99, ${settings} } ]`,
+  );
+  const expected = {
+    turns: "3",
+    early: "[ 3298534883328, -0.25 ]",
+    frame: "Uint8Array(2) [ 2, 3 ]",
+    label: "'pump 3°'",
+    count: "99",
+    "settings.tags": "[ 'a', null ]",
+    this: "<ref *1> Object [Pump] { state: 'idle', self: [Circular *1], seen: Map(1) { 'x' => 1 } }",
+  };
+  for (const [name, text] of Object.entries(expected))
+    expect([name, await watch(19, `variables(locals).${name}`)]).toEqual([name, text]);
+  await send("Debugger.resume");
+  await dev.says("4000000000");
+});
 
 test.runIf(IS_HUNT)("a port that is taken is refused with the option that chooses another", async () => {
   await using server = createServer().listen(0, "127.0.0.1");

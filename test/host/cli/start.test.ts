@@ -79,7 +79,7 @@ describe("tardi start", () => {
     return { group: -(child.pid as number), closed, get, said: () => said };
   }
 
-  test.runIf(IS_HUNT)("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
+  test("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
     const { group, closed, get, said } = await watched([]);
     const [{ id }] = (await get("firmware")).releases;
     expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");

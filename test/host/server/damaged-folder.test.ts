@@ -125,7 +125,7 @@ describe("a gateway that runs alone", () => {
     }
   });
 
-  test.runIf(IS_HUNT)("finds damage while it runs, and repairs its state and its credentials", async () => {
+  test("finds damage while it runs, and repairs its state and its credentials", async () => {
     putBack(alone);
     await alone.start();
     expect(await alone.alerts()).not.toMatch(/CORRUPT|DAMAGED/);

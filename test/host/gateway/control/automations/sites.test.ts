@@ -1,4 +1,4 @@
-// @module-tag hunt
+// @module-tag slow
 /** Simulated sites with kills, partitions, steps of clocks and a change of daylight saving time. */
 import { expect, test } from "vitest";
 import { playSite } from "../../../../support/automations/ledger.ts";
