@@ -58,8 +58,10 @@ export class Gaps {
     this.#reconciler = reconciler;
     this.#allMs = host.clock.monotonicMs();
     this.#alarms = new NamedAlarms(host.clock);
-    // Only the device's owner can tell, so the other nodes learn it from the findings.
-    sources.present.isOverdue = (device) => findings.has(PREFIX + device) && findings.has(`silent ${device}`);
+    // Only the device's owner can tell, so the others ask the findings. An idle device is meant to be silent.
+    const isMissed = (key: string): boolean =>
+      findings.has(key) && !findings.conditions.get(key)?.isOutOfService;
+    sources.present.isOverdue = (device) => findings.has(PREFIX + device) && isMissed(`silent ${device}`);
   }
 
   brokerReturned(): void {

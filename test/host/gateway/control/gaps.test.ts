@@ -71,6 +71,18 @@ describe("a sensor that sleeps", () => {
     expect(pump.isOn).toBe(true);
   });
 
+  test("keeps its state after a gap if an entry of ignore says that it is idle", async () => {
+    const ignore = [{ device: "zigbee2mqtt-floor", unless: `not device("${PLUG}").power` }];
+    const { site, pump, bridge, restart } = await rig({ alerts: { ignore } }, { hasHomeAssistant: false });
+    for (let count = 0; count < 40; count += 1) {
+      bridge.report("floor");
+      await site.pass(300);
+    }
+    await restart();
+    await site.pass(4200);
+    expect(pump.isOn).toBe(true);
+  });
+
   test("is unconfirmed while its bridge is offline, but not after new settings", async () => {
     const { site, bridge, codes } = await rig();
     await site.configure({ interlocks: [{ ...FLOOD, name: "renamed" }] });
