@@ -116,6 +116,10 @@ test("a Sparkplug host follows births, deaths and a rebirth, and misses no readi
     scada.events.length = 0;
   };
   await measure();
+  // A reading is acknowledged before it is applied, and only then does a birth have it.
+  await until("the device shows it", async () =>
+    JSON.stringify(await ask("/api/devices/pump")).includes('"value":1'),
+  );
   await follows();
   await scada.state(true, 10);
   await follows("NBIRTH 0", "DBIRTH pump");

@@ -29,7 +29,12 @@ export default class RunSummary implements Reporter {
     if (!TARDIGRADE_PROGRESS_FD) return;
     const path = relative(process.cwd(), module.moduleId);
     const failed = [...module.children.allTests("failed")];
-    for (const { fullName } of failed) print(`FAILED ${path} > ${fullName}`);
+    for (const test of failed) {
+      // The whole report comes only at the end of the run, which can be half an hour later.
+      const { message = "", stacks = [] } = test.result().errors?.[0] ?? {};
+      const line = stacks.find(({ file }) => file === module.moduleId)?.line;
+      print(`FAILED ${path} > ${test.fullName}\n  ${line ? `line ${line}: ` : ""}${message.split("\n")[0]}`);
+    }
     if (failed.length === 0 && !module.ok()) print(`FAILED ${path}`);
     this.#ended += 1;
     const nowMs = performance.now();
