@@ -27,6 +27,7 @@ type Host = Pick<GatewayHost, "clock" | "time">;
 export class SiteTime {
   readonly clock: Host["clock"];
   readonly #takeStep: TakeStep;
+  readonly #startMs: number;
   #offsetMs: number;
   #edition = 0;
   #setMs = -NEVER;
@@ -34,6 +35,7 @@ export class SiteTime {
   constructor({ clock, time }: Host) {
     this.clock = clock;
     this.#takeStep = time.follow();
+    this.#startMs = this.nowMs();
     this.#offsetMs = Math.round(clock.wallMs() - this.nowMs());
   }
 
@@ -71,6 +73,11 @@ export class SiteTime {
   /** Returns the age of a stored wall time. One in the future is as doubtful as one equally long ago. */
   ageOf(wallMs: number): number {
     return Math.abs(this.clock.wallMs() - wallMs);
+  }
+
+  /** Works like ageOf(), but is never longer than this node has run, because the clock may just have been set. */
+  leastAgeOf(wallMs: number): number {
+    return Math.min(this.ageOf(wallMs), this.nowMs() - this.#startMs);
   }
 
   /** Returns the moment that has this time by the present wall clock. */

@@ -28,9 +28,7 @@ export function alwaysAnswers({ app, board }: DeviceRow): boolean {
   return ALWAYS_ANSWERING.has(app) || ALWAYS_ANSWERING.has(board);
 }
 
-/**
- * "untimed" means that the device's timer could be neither set nor cancelled, so another write must follow.
- */
+/** "untimed" means that the device's timer could be neither set nor cancelled, so another write must follow. */
 type Written = WriteOutcome | "untimed";
 
 /** What the channel needs of the device's reconciler. */
@@ -170,12 +168,8 @@ export class AdapterChannel {
 
   /** Returns whether the device has the value already, and is of a kind that would not say so again. */
   #isUnchanged({ state, value, decision, output, delivery }: Unsent): boolean {
-    if (
-      alwaysAnswers(this.#device.row) ||
-      this.#host.presence(this.#device.id) !== "online" ||
-      delivery.failure
-    )
-      return false;
+    const { row, id } = this.#device;
+    if (alwaysAnswers(row) || this.#host.presence(id) !== "online" || delivery.failure) return false;
     // A setting is spared a needless write. A switch gets one, because the report of a change may be lost.
     const isSetting = decision.id === SLOTS.desired && typeof value !== "boolean";
     const isTried = delivery.sends > 0 || isSetting;

@@ -46,15 +46,13 @@ export function isAdopted(output: Output, stored: Value | undefined): boolean {
   );
 }
 
+type Stored = { readonly state: string; readonly stored: Value | undefined; readonly isUncertain: boolean };
+
 /** Makes a decision of a desired value that an older version has written, or that has won a conflict. */
 export function adopt(
   host: GatewayHost,
   row: DeviceRow,
-  {
-    state,
-    stored,
-    isUncertain,
-  }: { readonly state: string; readonly stored: Value | undefined; readonly isUncertain: boolean },
+  { state, stored, isUncertain }: Stored,
   output: Output,
   nowMs: number,
 ): Output {

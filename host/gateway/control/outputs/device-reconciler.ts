@@ -79,8 +79,6 @@ export interface OffWithoutRun {
 
 export class DeviceReconciler {
   readonly id: string;
-  /** It is monotonic. */
-  readonly openedMs: number;
   /** Nothing is pending, timed or doubtful, so only an event needs a pass. */
   isIdle = false;
   /** They are called after each pass. */
@@ -105,7 +103,6 @@ export class DeviceReconciler {
 
   constructor(id: string, parts: ReconcilerParts) {
     this.id = id;
-    this.openedMs = parts.host.clock.monotonicMs();
     this.#parts = parts;
     this.#takeEdit = followDeadlines(parts.host);
     this.relays = new Relays(parts.host, parts.time, this);

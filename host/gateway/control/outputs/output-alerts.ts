@@ -46,7 +46,7 @@ export function raiseOutputAlerts(reconciler: Reconciler, { host, findings, aler
 }
 
 function* problemsOf(
-  { host }: Reconciler,
+  { host, time }: Reconciler,
   findings: AlertParts["findings"],
   device: DeviceReconciler,
   state: string,
@@ -118,8 +118,7 @@ function* problemsOf(
       yield { ...uncertain, isDue: false };
     return;
   }
-  // The time also has to pass by the monotonic clock, because the wall clock may just have been set.
-  const ageMs = Math.min(Math.abs(now.wallMs - atMs), now.monotonicMs - device.openedMs);
+  const ageMs = time.leastAgeOf(atMs);
   // The alert about a step of the clock, or about a run that was cut short, lists the output. It is not told again.
   const causes = { shortened: [findings.own("clock set")], "cut-short": [winner.by] }[reason as string] ?? [];
   const follows = causes.filter((key) => findings.explains(key));

@@ -9,9 +9,7 @@ import { PAST_SETTINGS_MAX } from "../../../data/state/past-settings.ts";
 import { appendEdit, versionFor } from "../../../feature-api/append-edit.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import type { Point, ReadingWriter } from "./reading-writer.ts";
-
-/** Results have 12 digits. An integral that goes on from a stored one can differ in the last. */
-const ROUNDING = 2e-11;
+import { atStoredTimes, begunBy, isSame } from "./results.ts";
 
 export interface Correction {
   readonly range: Span;
@@ -44,8 +42,7 @@ export class ResultStore {
     const metric = this.#metric;
     const nowMs = Math.floor(clock.wallMs());
     const { revision = 0, periods = [] } = this.#row.formulas?.find((one) => one.metric === metric) ?? {};
-    // The clock may have been set back since a period began.
-    const known = periods.map((one) => ({ ...one, sinceMs: Math.min(one.sinceMs, nowMs) }));
+    const known = begunBy(nowMs, periods);
     if (textOf(known.at(-1)?.entry) === textOf(entry)) return known;
     const all = [...known, { sinceMs: known.length === 0 ? 0 : nowMs, entry }].slice(-PAST_SETTINGS_MAX);
     const formulas = { metric, revision: revision + 1, periods: all };
@@ -118,28 +115,6 @@ export class ResultStore {
 
 function entryOf({ timeMs, value }: Point): Entry {
   return [timeMs, Number.isFinite(value) ? value : null];
-}
-
-/** A step of the clock moves results off the multiples of `stepMs`. One that is computed again keeps its time. */
-function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): readonly Point[] {
-  const byTime = new Map(points.map((point) => [point.timeMs, point]));
-  for (const entry of stored) {
-    const [timeMs] = entry;
-    if (byTime.has(timeMs)) continue;
-    const near = [Math.floor, Math.ceil].map((round) => byTime.get(stepMs * round(timeMs / stepMs)));
-    const same = near.find((point) => isSame(entry, point));
-    if (same === undefined) continue;
-    byTime.delete(same.timeMs);
-    byTime.set(timeMs, { ...same, timeMs });
-  }
-  return [...byTime.values()].sort((a, b) => a.timeMs - b.timeMs);
-}
-
-function isSame([, value, summary]: Entry, point: Point | undefined): boolean {
-  if (point === undefined || summary !== undefined) return false;
-  return value === null
-    ? !Number.isFinite(point.value)
-    : Math.abs(value - point.value) <= ROUNDING * Math.abs(value);
 }
 
 function textOf(entry: Computed | undefined): string {

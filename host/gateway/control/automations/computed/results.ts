@@ -1,6 +1,7 @@
-/** Says when a computed metric has a result, and what that is. The present and the past both use it. */
+/** Says when a computed metric has a result, and what that is, also after a step of the clock. */
 
 import { type Computed, DEFAULTS, INTEGRAL_MS } from "../../../../model/service/automations.ts";
+import type { Entry } from "../../../../store/history/entries.ts";
 import type { GatewayHost } from "../../../feature-api/feature.ts";
 import { compile } from "../../expressions/expression.ts";
 import { Formula, type FormulaOptions } from "../../expressions/formula.ts";
@@ -9,6 +10,8 @@ import type { Sources } from "../../expressions/sources.ts";
 import { resultUnitOf, typeOf } from "./entry.ts";
 import type { Point } from "./reading-writer.ts";
 
+/** Results have 12 digits. An integral that goes on from a stored one can differ in the last. */
+const ROUNDING = 2e-11;
 const MINUTE_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -128,4 +131,31 @@ export function isOnline({ queries }: GatewayHost, { device }: Source): boolean 
 export function dueMsOf(source: Source, timeMs: number): number {
   const at = source.indexAt(timeMs);
   return at === source.samples.length - 1 && !source.goesOn ? source.dueAfter(at) : NEVER;
+}
+
+/** The clock may have been set back since a period of the settings began. */
+export function begunBy<Period extends { sinceMs: number }>(nowMs: number, all: readonly Period[]): Period[] {
+  return all.map((one) => ({ ...one, sinceMs: Math.min(one.sinceMs, nowMs) }));
+}
+
+/** A step of the clock moves results off the multiples of `stepMs`. One that is computed again keeps its time. */
+export function atStoredTimes(points: readonly Point[], stored: readonly Entry[], stepMs: number): Point[] {
+  const byTime = new Map(points.map((point) => [point.timeMs, point]));
+  for (const entry of stored) {
+    const [timeMs] = entry;
+    if (byTime.has(timeMs)) continue;
+    const near = [Math.floor, Math.ceil].map((round) => byTime.get(stepMs * round(timeMs / stepMs)));
+    const same = near.find((point) => isSame(entry, point));
+    if (same === undefined) continue;
+    byTime.delete(same.timeMs);
+    byTime.set(timeMs, { ...same, timeMs });
+  }
+  return [...byTime.values()].sort((a, b) => a.timeMs - b.timeMs);
+}
+
+export function isSame([, value, summary]: Entry, point: Point | undefined): boolean {
+  if (point === undefined || summary !== undefined) return false;
+  return value === null
+    ? !Number.isFinite(point.value)
+    : Math.abs(value - point.value) <= ROUNDING * Math.abs(value);
 }
