@@ -39,6 +39,8 @@ export interface Absence {
   readonly metric: string;
   /** How long ago the last good reading came, or the board started if there was none. */
   readonly ageMs: number;
+  /** How old that reading was when it came. */
+  readonly lagMs: number;
   /** For how long the device has been able to deliver to this node. */
   readonly presentMs: number;
   readonly cache: { evidence?: Evidence };
@@ -51,10 +53,12 @@ export function shortestAbsenceMs(row: DeviceRow): number {
 
 /** The summary follows "temperature of DEVICE". */
 export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | undefined {
-  const [{ host, settings }, { row, metric, ageMs, presentMs, cache }] = [parts, absence];
+  const [{ host, settings }, { row, metric, presentMs, cache }] = [parts, absence];
+  // A board sends in order, so behind an error no older reading waits, and the last one counts with its true age.
+  const ageOf = ({ error }: Evidence): number => absence.ageMs + (error ? absence.lagMs : 0);
   const [heard, newest, isBoard] = [host.heard(row.id), row.values[metric], row.model === undefined];
   const known = cache.evidence?.errors === row.counts.errors ? cache.evidence : undefined;
-  if (heard === undefined || (known && ageMs < limitMsOf(known))) return undefined;
+  if (heard === undefined || (known && ageOf(known) < limitMsOf(known))) return undefined;
   const device = { device: row.id, tags: row.tags ?? [], place: row.place ?? "" };
   const rules = settings().rules.filter(
     (rule) => matches(rule, device) && keyOfName(rule.metric ?? "") === keyOfName(metric),
@@ -63,6 +67,7 @@ export function judgeAbsence(parts: WatchParts, absence: Absence): Finding | und
   if (!isBoard && !isMeasured && rules.length === 0) return undefined;
   cache.evidence = known?.newestMs === (newest?.timeMs ?? 0) ? known : readEvidence(parts, absence);
   const { pauseMs, isScheduled, isEven, repeats, error } = cache.evidence;
+  const ageMs = ageOf(cache.evidence);
   const limitMs = limitMsOf(cache.evidence) + (error ? 0 : uploadLagMsOf(row, cache.evidence));
   if (ageMs < limitMs || presentMs < graceMsOf(cache.evidence)) return undefined;
   const outlivedMs = ageMs - (host.clock.monotonicMs() - (heard.aliveMs ?? heard.atMs));

@@ -17,6 +17,8 @@ interface Sensor {
   check: SensorCheck | undefined;
   /** When its last good reading arrived. */
   goodMs: number;
+  /** How long that reading had waited on its board. */
+  lagMs: number;
   /** A good reading has arrived since the last look. */
   isFresh: boolean;
   /** No reading has arrived since the start, so `goodMs` follows from the wall clock. */
@@ -43,7 +45,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
     if (known !== undefined) return known;
     const lastMs = row.values[metric]?.timeMs ?? bootOf(row)?.originMs ?? clock.wallMs();
     const goodMs = clock.monotonicMs() - Math.max(clock.wallMs() - lastMs, 0);
-    const sensor = { check: checkOf(row, metric), goodMs, isFresh: false, isInferred: true };
+    const sensor = { check: checkOf(row, metric), goodMs, lagMs: 0, isFresh: false, isInferred: true };
     sensors.set(metric, sensor);
     return sensor;
   };
@@ -59,6 +61,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
         sensor.check?.add(value, timeMs);
         if (Number.isNaN(value)) continue;
         sensor.goodMs = nowMs;
+        sensor.lagMs = one.row.model === undefined ? Math.max(clock.wallMs() - timeMs, 0) : 0;
         sensor.isFresh = true;
         sensor.isInferred = false;
       }
@@ -71,7 +74,7 @@ export function sensorsWatch(parts: WatchParts): Watch {
     if (isTroubled && findings.has(`silent ${row.id}`)) watched.presentSinceMs = nowMs;
     for (const { name: metric } of bootOf(row)?.metrics ?? []) {
       const sensor = sensorOf(row, watched, metric);
-      const { isFresh, evidence, goodMs } = sensor;
+      const { isFresh, evidence, goodMs, lagMs } = sensor;
       sensor.isFresh = false;
       let verdict = sensor.check?.verdict();
       const standing = isTroubled ? findings.conditions.get(`${GROUP} ${row.id} ${metric}`) : undefined;
@@ -79,7 +82,8 @@ export function sensorsWatch(parts: WatchParts): Watch {
       if (typeof verdict !== "object" && nowMs - goodMs >= shortestAbsenceMs(row) && reads < READS_MAX) {
         const presentMs = nowMs - watched.presentSinceMs;
         verdict =
-          judgeAbsence(parts, { row, metric, ageMs: nowMs - goodMs, presentMs, cache: sensor }) ?? verdict;
+          judgeAbsence(parts, { row, metric, ageMs: nowMs - goodMs, lagMs, presentMs, cache: sensor }) ??
+          verdict;
         if (sensor.evidence !== evidence) reads += 1;
       }
       if (typeof verdict === "object") raise(parts, row, metric, verdict);

@@ -60,6 +60,20 @@ test("a restart does not restart the wait for a dead probe", async () => {
   expect(told("READING_STALE")).toHaveLength(1);
 });
 
+test("a last reading that has waited on its board does not restart the wait for a dead probe", async () => {
+  const { board, loseProbe, pass, powerCut, told } = await withBoard();
+  board.disconnect();
+  board.telemetry([50]);
+  await pass(2 * MINUTE);
+  loseProbe();
+  await pass(HOUR);
+  await powerCut();
+  board.connect();
+  // After ten minutes, a rule that reads the probe would raise an alert of its own.
+  await pass(8 * MINUTE);
+  expect(told("READING_STALE")).toHaveLength(1);
+});
+
 test("a restart does not announce a step of the clock again", async () => {
   const { world, pass, powerCut, jumpWall, told } = await withBoard();
   jumpWall(HOUR);
