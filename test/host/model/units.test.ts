@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { parseObject, problemOf } from "../../../host/model/outside-values.ts";
 import { converted, spellingOf, ucumOf } from "../../../host/model/units.ts";
+import { METRIC_CLASSES } from "../../../host/model/value-classes.ts";
 import { acceptedValue, type Declaration, misfitText } from "../../../host/model/variable-values.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../protocols/table.ts";
@@ -34,12 +35,37 @@ test.each([
   [36, "km/h", "m/s", 10],
   [1, "mph", "km/h", 1.60934],
   [1, "kn", "km/h", 1.852],
+  [1.5, "in", "mm", 38.1],
+  [1, "inch", "in", 1],
+  [1, "in/h", "mm/d", 609.6],
+  [100, "ft³", "m³", 2.8316846592],
+  [1, "CCF", "gal", 748.051948052],
+  [1, "lb", "oz", 16],
+  [1, "kg", "lb", 2.20462],
+  [3.6, "MJ", "kWh", 1],
+  [1, "therm", "kWh", 29.3071070172],
+  [1, "mi", "yd", 1760],
+  [1, "ha", "ac", 2.47105],
+  [1, "gal/min", "l/h", 227.125],
+  [1, "MiB", "kbit", 8388.61],
+  [1, "mS/cm", "µS/cm", 1000],
+  [50, "Fahrenheit", "degC", 10],
+  [1, "dB", "dBm", undefined],
   [5, "own", "own", 5],
   [1, "W", "V", undefined],
   [1, "own", "W", undefined],
   [1, "W", "own", undefined],
 ])("%d %s in %s is %s", (value, from, to, wanted) => {
   expect(converted(value, ucumOf(from), ucumOf(to))).toBe(wanted);
+});
+
+test("all units of one of Home Assistant's classes can be converted, unless they measure different things", () => {
+  const mixed = [...METRIC_CLASSES].filter(([, { units }]) =>
+    units.some((unit) => converted(1, ucumOf(unit), ucumOf(units.at(-1) ?? "")) === undefined),
+  );
+  expect(mixed.map(([name]) => name).join(" ")).toBe(
+    "blood_glucose_concentration carbon_monoxide energy_distance power_factor signal_strength sound_pressure speed wind_speed",
+  );
 });
 
 test("a code is written as people write it", () => {

@@ -2,8 +2,7 @@
  * Decides how two numbers with units are brought to one unit. A formula that converts by hand, such as
  * `watts / 1000 + kilowatts`, keeps its meaning, because each number remembers what it was multiplied by.
  */
-import { rounded, scaleOf, spellingOf, ucumOf } from "../../../model/units.ts";
-import { METRIC_CLASSES } from "../../../model/value-classes.ts";
+import { knownUnitOf, rounded, scaleOf, spellingOf } from "../../../model/units.ts";
 
 /** The unit of `hour()` and of `07:30`, which count the hours since midnight. */
 export const TIME_OF_DAY = "time of day";
@@ -30,28 +29,15 @@ export type Doubt = (message: string) => void;
 
 /** A smaller number of kelvins is a difference, such as a hysteresis. */
 const KELVIN_MIN = 100;
-const POWERS = ["W", "V.A", "var"];
-const OTHER_UNITS = new Set([
-  ...[...METRIC_CLASSES.values()].flatMap(({ units }) => units.map(ucumOf)),
-  ..."deg rpm [pH] Ohm kOhm".split(" "),
-]);
-const TYPED = new Map(
-  Object.entries({
-    kw: "kW",
-    KW: "kW",
-    v: "V",
-    hpa: "hPa",
-    ml: "mL",
-    percent: "%",
-    degrees: "deg",
-    degC: "Cel",
-  }),
-);
+/** Formulas rightly combine these, as in a signal's margin over the noise. */
+const RELATED = [
+  ["W", "V.A", "var"],
+  ["dB", "dBm", "dBA"],
+];
 
 /** Returns the code of a unit that stands behind a number, if it is one. */
 export function typedUnitOf(typed: string): string | undefined {
-  const unit = TYPED.get(typed) ?? ucumOf(typed);
-  return unit !== "" && unit !== "in" && (scaleOf(unit) || OTHER_UNITS.has(unit)) ? unit : undefined;
+  return typed === "in" ? undefined : knownUnitOf(typed);
 }
 
 /** Returns a time of day in hours. The same second always gives the same number, so `==` works. */
@@ -134,9 +120,10 @@ export function conversionOf(one: Quantity, to: Quantity, doubt?: Doubt): Conver
   const isUnscaled = factor === 1 && (to.factor ?? 1) === 1;
   if (convert === undefined) {
     const bases = [baseOf(unit), baseOf(to.unit)];
-    const isSure = constant === undefined ? !bases.includes(undefined) : unit !== "deg";
-    if (isSure && isUnscaled && !bases.every((base) => POWERS.includes(base ?? "")))
-      doubt?.(`${both}, which measures something else; check the name and the unit`);
+    const isSure = constant === undefined ? unit !== "1" && to.unit !== "1" : unit !== "deg";
+    const isRelated = RELATED.some((group) => bases.every((base) => group.includes(base ?? "")));
+    const why = bases.includes(undefined) ? "and one cannot be converted" : "which measures something else";
+    if (isSure && isUnscaled && !isRelated) doubt?.(`${both}, ${why}; check the name and the unit`);
     return undefined;
   }
   if (isConvertedByHand(one, to)) return undefined;

@@ -222,7 +222,9 @@ export class DeviceValues {
     // Readings without a unit were stored as they came, so that metric must never be converted.
     const unit = known === undefined ? preferredUnit(sentUnit) : known.unit || sentUnit;
     const value = converted(reading.value, sentUnit, unit);
-    if (value === undefined) return "other quantity";
+    // A unit that an earlier version could not convert has its own metric already, which rules may read.
+    if (value === undefined || (sentUnit !== unit && this.#metrics.of(`${field} in ${reading.unit}`)))
+      return "other quantity";
     const meant = reading.isUndeclared && known !== undefined ? known : reading;
     const label = labelOf(reading.label, wanted, known?.label);
     const isSame =

@@ -172,3 +172,19 @@ test("an inspection says what became of each field", () => {
     16_383,
   ]);
 });
+
+test("a unit that has got its own metric from an earlier version keeps it", () => {
+  const metrics = [
+    { name: "rain", unit: "mm" },
+    { name: "rain-in", unit: "in", field: "rain in in" },
+  ];
+  const placed = [metrics, metrics.slice(0, 1)].map((known) =>
+    new DeviceValues(fake({ metrics: [], model: { metrics: known } })).place(
+      reading({ metric: "rain", unit: "in", value: 2 }),
+    ),
+  );
+  expect(placed).toMatchObject([
+    { metric: { name: "rain-in" }, value: 2 },
+    { metric: { name: "rain" }, value: 50.8 },
+  ]);
+});
