@@ -295,7 +295,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
   }
 
   /** Returns the time of a live message. That is its arrival if the device's clock has fallen back. */
-  timeOfLive({ states, time, readings }: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+  timeOfLive(decoded: Decoded, stated: MessageTime, arrivedMs: number): MessageTime {
+    const { states, time, readings, mayBeResent } = decoded;
     // Some of its readings are timed by their arrival, so the stored time says nothing about its clock.
     if (time === undefined && readings.length > 0 && this.#newestMs === this.#storedMs) this.#newestMs = 0;
     if (time === undefined || stated.isTooOld) return stated;
@@ -311,7 +312,8 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       return timeMs < (this.#stateTimes.get(name) ?? 0) && this.states[name] !== state.value;
     });
     this.#clockBehind ??= new ClockBehind(this.id, this.#host.monitor);
-    if (!this.#clockBehind.isPresent(timeMs, arrivedMs, losesState)) return stated;
+    // A sender that repeats whole batches also repeats states that have changed since.
+    if (!this.#clockBehind.isPresent(timeMs, arrivedMs, losesState && !mayBeResent)) return stated;
     this.#newestMs = arrivedMs;
     return { note: "The device's clock has fallen back, so the time of arrival counts." };
   }

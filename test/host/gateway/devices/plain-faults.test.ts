@@ -1,5 +1,6 @@
 /** Third-party devices whose bridge restarts, whose clock falls back, or whose unit is a setting. */
 import { expect, test } from "vitest";
+import { influx } from "../../../../host/gateway/devices/plain/families/influx.ts";
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
 import { ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
@@ -40,6 +41,18 @@ test("a clock that falls back is reported at once, and does not hide a leak", as
   await report(true, 120);
   expect(await report(true, 120)).toEqual(["WATER_LEAK", "CLOCK_DRIFT"]);
   expect(await report(true, 0)).toEqual(["WATER_LEAK"]);
+});
+
+test("a batch that InfluxDB's sender repeats is no sign of a wrong clock, although its texts are outdated", async () => {
+  const { say, world } = await openedPlain(() => [new PlainSource([influx("influx/{device}")])]);
+  const batch = [3, 2, 1].map((back) => ({
+    measurement: "system",
+    fields: { uptime_format: `${9 - back} min` },
+    time: world.clock.wallMs() - back * 60_000,
+  }));
+  for (const point of [...batch, ...batch]) await say("influx/pi/system", point);
+  await world.clock.advance(2000);
+  expect([world.gateway.devices().length, world.gateway.alerts()]).toEqual([1, []]);
 });
 
 test("readings of a clock that has fallen back become the present again", async () => {
