@@ -135,6 +135,13 @@ function checkAlertRule(rule: Rule, at: At): void {
   }
   const [first = ""] = units;
   const other = [...units].find((unit) => converterOf(unit, first));
+  const odd = [...units].find((unit) => unit !== first && !converterOf(unit, first));
+  // A rule for all devices also meets metrics that only share the name.
+  if (odd !== undefined && (above || below))
+    reportFor()(
+      `its devices report ${spellingOf(first)} and ${spellingOf(odd)}, which cannot be converted; use a rule for each`,
+      !hasSelector(rule),
+    );
   if (other === undefined || !(above || below)) return;
   const example = `${input.key.replaceAll("-", "_")} ${above ? `> ${above}` : `< ${below}`} ${spellingOf(first)}`;
   reportFor()(

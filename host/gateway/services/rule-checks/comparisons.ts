@@ -191,7 +191,7 @@ export function truthInputsIn(term: Term, isTruth: boolean): readonly Term[] {
   );
 }
 
-function termsIn(term: Term): readonly Term[] {
+export function termsIn(term: Term): readonly Term[] {
   return [term, ...term.args.flatMap(termsIn)];
 }
 

@@ -13,6 +13,7 @@ import { type Input, keyOfName, TRIGGER_DEVICE } from "../../control/expressions
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { Comparisons, truthInputsIn } from "./comparisons.ts";
 import type { SiteModel } from "./site-model.ts";
+import { checkSunTimes } from "./sun-checks.ts";
 import { canBe, modelOf, type Report, type ValueModel } from "./value-model.ts";
 
 export interface Checking {
@@ -42,6 +43,7 @@ export function checkExpression(expression: Expression, checking: Checking, unit
   const { root, type, inputs, comments } = expression;
   const own = inputs.some(isOwn) ? site.rowsOf(match) : [];
   for (const input of inputs) checkInput(input, checking);
+  checkSunTimes(root, site.settings, reportFor());
   for (const comment of comments) {
     const [, word = ""] = /^\(?([\w.]+) *(?:$|[<>)*/+]|[=!]=)/.exec(comment) ?? [];
     const isValue = own.some((row) => modelOf(row, { key: keyOfName(word) }, site.meanings));

@@ -15,6 +15,7 @@ export interface RuleSettings extends AutomationSettings {
   readonly alerts?: { readonly rules: readonly Rule[]; readonly ignore?: AlertSettings["ignore"] };
   readonly meanings?: readonly GivenMeaning[];
   readonly location?: SiteLocation;
+  readonly timeZone?: string;
 }
 
 /** A rule is checked against this many kinds of devices, and not against further ones. */

@@ -24,14 +24,14 @@ function device(id: string, units: Record<string, string>, choices: string[]): [
   return [id, row];
 }
 const ROWS = new Map([
-  device("a", { t: "Cel", power: "W", level: "" }, ["auto", "heat"]),
-  device("b", { t: "Cel", power: "kW" }, ["auto", "warm"]),
+  device("a", { t: "Cel", power: "W", level: "", rain: "mm", tips: "buckets", n: "1" }, ["auto", "heat"]),
+  device("b", { t: "Cel", power: "kW", rain: "in", tips: "mm" }, ["auto", "warm"]),
 ]);
 
 /** An unsure doubt ends with "?". */
 function doubts(settings: object): string[] {
   const config = loadConfig(
-    JSON.stringify({ location: { latitude: 52, longitude: 13 }, ...settings }),
+    JSON.stringify({ timeZone: "Europe/Berlin", location: { latitude: 52, longitude: 13 }, ...settings }),
     "t.yaml",
   );
   return checkRules(config, ROWS).map(
@@ -90,6 +90,14 @@ test.each<[string, ...RegExp[]]>([
   ['device("b").mode == "heat"', /never true/],
   ["t > 1 // level", /counts as a comment/],
   ["t > 1 // high"],
+  ['rain + device("b").rain > 1 inch'],
+  ["rain + tips > 1", /tips is in buckets, but rain is in mm, and one cannot be converted.* !$/],
+  ["rain + tips * 0.2 > n"],
+  ["hour() >= sunset() and hour() < sunset() + 3h", /sunset\(\) \+ 3h is after midnight on some days.* \?$/],
+  ["hour() >= sunset() and hour() < sunset() + 2h"],
+  ["hour() < sunset() + 3h or hour() < sunset() - 21h"],
+  ["hour() > sunrise() - 5h", /is before midnight on some days/],
+  ["hour() > sunrise() - 1h"],
 ])("the condition %s", (when, ...patterns) => {
   expect(doubts({ alerts: { rules: [{ name: "r", device: "a", when }] } })).toEqual(matching(patterns));
 });
@@ -105,6 +113,7 @@ test.each<[object, ...RegExp[]]>([
   [{ device: "a", metric: "gone", above: 1 }, /^alerts.rules.0: .* \?$/],
   [{ metric: "power", below: 5 }, /report W and kW; write when: power < 5 W !/],
   [{ metric: "t", below: 5 }],
+  [{ tag: "all", metric: "tips", above: 5 }, /report buckets and mm, which cannot be converted.* !$/],
   [{ device: "a", metric: "t", below: 5, unless: "mode" }, /^alerts.rules.0.unless: /],
 ])("the alert rule %j", (rule, ...patterns) => {
   expect(doubts({ alerts: { rules: [{ name: "r", ...rule }] } })).toEqual(matching(patterns));
