@@ -114,6 +114,7 @@ export function dataParts(
     if (options.copies !== undefined) appender.onSafe((entries) => tracer.covered(entries));
   }
   appender.onDurable((entries) => projection.push(entries));
+  const meanings = new Meanings(options.meanings);
   const copies =
     options.copies === undefined || siteClock === undefined
       ? undefined
@@ -129,6 +130,7 @@ export function dataParts(
           runs: projection.runs,
           monitor,
           projection,
+          meanings,
           retentionMs,
           onError: (error) => failed("copies", error),
         });
@@ -139,7 +141,6 @@ export function dataParts(
     interpreter: projection.interpreter,
     onError: (error) => failed("events", error),
   });
-  const meanings = new Meanings(options.meanings);
   return { history, retentionMs, row, projection, state, time, appender, tracer, copies, events, meanings };
 }
 

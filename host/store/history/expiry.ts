@@ -8,6 +8,7 @@ import { headerOf } from "./chunk.ts";
 import { ChunkBuilder } from "./chunk-builder.ts";
 import { Corrections, correctClock } from "./clocks.ts";
 import { expireOld } from "./format1.ts";
+import { hasKeyReadings, keepKeyReadings, type Meters } from "./key-readings.ts";
 import { allFiles, keysOf } from "./periods.ts";
 import { rebase } from "./rebase.ts";
 import {
@@ -33,6 +34,8 @@ const PARTS: readonly (Stream | Resolution | "open" | "files")[] = [
 ];
 /** A chunk whose span is over for so long grows no more, mostly because its device is gone. */
 const SETTLE_MS = 2 * DAY_MS;
+/** Keeping the key readings of a chunk takes as long as looking at this many entries. */
+const KEEPING_COST = 100;
 
 export class Expiry {
   readonly #retentionMs: Readonly<Record<Resolution, number>>;
@@ -50,14 +53,14 @@ export class Expiry {
 
   /** Looks at `keysMax` entries at most and goes on there next time. True at the end. */
   run(transaction: StateTransaction, options: ExpiryOptions): boolean {
-    const { nowMs, keysMax } = options;
+    const { nowMs, keysMax, meters } = options;
     if (this.#part === 0 && this.#from === "") this.#firstClock = options.firstClock;
     const firstClock = this.#firstClock;
     const corrections = new Corrections(transaction);
     // A chunk of a run that is over may stand anywhere.
     const isSettled = [...corrections.clocks].every((clock) => clock >= firstClock);
     const leastOffMs = isSettled ? Math.min(...corrections.values) : Number.NEGATIVE_INFINITY;
-    const look = { transaction, nowMs, corrections, firstClock, leastOffMs, withoutFiles: true };
+    const look = { transaction, nowMs, corrections, firstClock, leastOffMs, meters, withoutFiles: true };
     let left = keysMax;
     while (left > 0) {
       const part = PARTS[this.#part] as (typeof PARTS)[number];
@@ -96,53 +99,58 @@ export class Expiry {
   #full(prefix: string, look: Look): number {
     return this.#each(prefix, look, (key, chunk) => {
       const place = placeOf(key);
-      if (place === undefined) return true;
+      if (place === undefined) return 1;
       const { stream } = place;
       const beforeMs = look.nowMs - keptMsOf(stream, this.#retentionMs);
       const startMs = place.span * stream.spanMs;
       // They stand in the order of their spans: behind this one nothing is old.
-      if (startMs + look.leastOffMs > beforeMs) return false;
+      if (startMs + look.leastOffMs > beforeMs) return 0;
       const { clock, last } = headerOf(chunk);
       const offMs = look.corrections.of(clock);
       const endMs = startMs + (last + 1) * stream.unitMs + offMs;
       const isOver = offMs !== 0 && clock < look.firstClock;
       if (endMs <= beforeMs || isOver) look.transaction.delete(key);
       if (endMs > beforeMs && isOver) rebase(look.transaction, place, chunk, offMs);
-      return true;
+      if (endMs > beforeMs || !hasKeyReadings(place, look.meters)) return 1;
+      keepKeyReadings(look.transaction, { place, chunk, offMs }, look.meters);
+      return KEEPING_COST;
     });
   }
 
   #open(look: Look): number {
     return this.#each(OPEN_PREFIX, look, (key, chunk) => {
       const place = placeOf(key);
-      if (place === undefined) return true;
+      if (place === undefined) return 1;
       const { clock } = headerOf(chunk);
       const offMs = look.corrections.of(clock);
       const endMs = (place.span + 1) * place.stream.spanMs + offMs;
       const isOver = offMs !== 0 && clock < look.firstClock;
-      if (endMs + SETTLE_MS > look.nowMs && !isOver) return true;
+      if (endMs + SETTLE_MS > look.nowMs && !isOver) return 1;
       // Where it goes its times are still those of its clock.
       if (isOver) this.#growing.add(clock);
       look.transaction.delete(key);
       closeChunk(look.transaction, place, new ChunkBuilder(clock).addChunk(chunk, place.stream));
-      return true;
+      return 1;
     });
   }
 
-  /** Visits entries until `visit` says that it is enough. */
-  #each(prefix: string, look: Look, visit: (key: string, chunk: Uint8Array) => boolean): number {
+  /** Visits entries until `visit` returns 0. Otherwise it returns how many entries its work counts for. */
+  #each(prefix: string, look: Look, visit: (key: string, chunk: Uint8Array) => number): number {
     let looked = 0;
     // One of the first entries is usually too young, and then the others need not be read.
     while (looked < look.keysMax) {
-      const until = Math.min(4 * looked + 1, look.keysMax);
+      const limit = Math.min(3 * looked + 1, look.keysMax - looked);
       const from = this.#from > prefix ? this.#from : prefix;
-      const span = { from, to: endOf(prefix), limit: until - looked, withoutFiles: look.withoutFiles };
-      for (const [key, chunk] of look.transaction.range(span)) {
-        if (!visit(key, chunk)) return looked;
-        looked += 1;
+      const page = [
+        ...look.transaction.range({ from, to: endOf(prefix), limit, withoutFiles: look.withoutFiles }),
+      ];
+      for (const [key, chunk] of page) {
+        const cost = looked < look.keysMax ? visit(key, chunk) : 0;
+        if (cost === 0) return looked;
+        looked += cost;
         this.#from = `${key}\0`;
       }
-      if (looked < until) break;
+      if (page.length < limit) break;
     }
     return looked;
   }
@@ -153,9 +161,12 @@ export interface ExpiryOptions {
   readonly keysMax: number;
   /** What clocks before this one were off is final. */
   readonly firstClock: number;
+  /** These series keep their key readings. */
+  readonly meters?: Meters | undefined;
 }
 
 interface Look {
+  readonly meters: Meters | undefined;
   readonly withoutFiles: boolean;
   readonly firstClock: number;
   readonly transaction: StateTransaction;

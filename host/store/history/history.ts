@@ -173,9 +173,9 @@ export class History {
   expire(
     transaction: StateTransaction,
     nowMs: number,
-    { keysMax = EXPIRE_KEYS_DEFAULT, firstClock = 0 }: Partial<Omit<ExpiryOptions, "nowMs">> = {},
+    { keysMax = EXPIRE_KEYS_DEFAULT, firstClock = 0, meters }: Partial<Omit<ExpiryOptions, "nowMs">> = {},
   ): boolean {
-    return this.#expiry.run(transaction, { nowMs, keysMax, firstClock });
+    return this.#expiry.run(transaction, { nowMs, keysMax, firstClock, meters });
   }
 }
 

@@ -1,8 +1,9 @@
 /** Reads a series from the top down: its hours, the minutes of an hour, and the readings of a minute. */
 import type { StateReader } from "../state-store.ts";
 import { type History, type RawPoint, type Resolution, TIME_MS_MAX } from "./history.ts";
+import { readKeyReadings } from "./key-readings.ts";
 import { SeriesReader } from "./read.ts";
-import { type Span, STREAM_OF, seriesKey } from "./streams.ts";
+import { DAY_MS, type Span, STREAM_OF, seriesKey } from "./streams.ts";
 
 /** The finite readings of an hour or a minute, or one reading. */
 export interface Summary {
@@ -29,6 +30,8 @@ export type Parts = readonly Summary[] | undefined;
 export interface Summaries {
   hoursFrom(fromMs: number): Iterable<Summary>;
   partsOf(whole: Summary): Parts | Promise<Parts>;
+  /** Returns what is left of a meter's readings once the parts have expired (key-readings.ts). */
+  keyReadingsOf?(whole: Summary): Parts;
 }
 
 type Whole = Pick<Summary, "resolution" | "fromMs" | "toMs" | "count">;
@@ -45,6 +48,8 @@ export class SummaryReader {
   readonly #state: StateReader;
   readonly #series: { readonly device: string; readonly metric: string };
   readonly #nowMs: number;
+  /** The key readings of the last day that was asked for. */
+  #keys: { readonly dayMs: number; readonly points: readonly RawPoint[] } | undefined;
 
   constructor(
     history: History,
@@ -68,6 +73,23 @@ export class SummaryReader {
     return this.#completeParts(whole, whole.resolution === "hour" ? "minute" : "raw", (finer) =>
       this.#read(finer, whole),
     );
+  }
+
+  /** The result always ends with the roll-up's last reading. */
+  keyReadingsOf({ fromMs, lastMs, min, max, last }: Summary): Parts {
+    const dayMs = fromMs - (fromMs % DAY_MS);
+    if (this.#keys?.dayMs !== dayMs) {
+      const series = seriesKey(this.#series.device, this.#series.metric);
+      this.#keys = {
+        dayMs,
+        points: readKeyReadings(this.#state, series, { fromMs: dayMs, toMs: dayMs + DAY_MS }),
+      };
+    }
+    const points = this.#keys.points.filter(({ timeMs }) => timeMs >= fromMs && timeMs <= lastMs);
+    // The roll-up may be of other readings by now, if it came from a node that has replaced them.
+    if (points.length === 0 || points.some(({ value }) => value < min || value > max)) return undefined;
+    const end = points.at(-1)?.timeMs === Math.floor(lastMs) ? [] : [{ timeMs: lastMs, value: last }];
+    return [...points, ...end].map(summaryOfReading);
   }
 
   /** Returns a reader for opening roll-ups in order. It reads ahead, and skips minutes if it can. */

@@ -17,6 +17,7 @@ import type { StateStore, StateTransaction } from "../../../store/state-store.ts
 import { adoptReplaced, refreshNewest } from "../state/apply-history.ts";
 import type { DeviceRow } from "../state/device-row.ts";
 import type { BackfillProgress } from "../state/holes.ts";
+import type { Meanings } from "../state/meanings.ts";
 import { mergeRow } from "../state/merge-row.ts";
 import type { Projection } from "../state/projection.ts";
 import { FIRST_CURSOR, readStatePage, type StateCursor } from "../state/state-pages.ts";
@@ -35,6 +36,7 @@ export interface BackfillParts {
   readonly clock: Clock;
   readonly state: StateStore;
   readonly projection: Projection;
+  readonly meanings: Meanings;
   readonly retentionMs: Readonly<Record<Resolution, number>>;
   /** All other gateways of the site. */
   readonly peers: () => readonly CopyPeer[];
@@ -78,12 +80,12 @@ export class Backfill {
   }
 
   async #answer(peer: CopyPeer, request: FrameOf<"pullState">): Promise<void> {
-    const { state, projection } = this.#parts;
+    const { state, projection, meanings } = this.#parts;
     await peer.budget.ready();
     if (this.#isClosed) return;
     const withStates = peer.version >= STATES_VERSION;
     const isPacked = peer.version >= PACKED_PAGES_VERSION;
-    const page = readStatePage({ state, rows: projection.rows }, request, { withStates, isPacked });
+    const page = readStatePage({ state, rows: projection.rows, meanings }, request, { withStates, isPacked });
     const places = [...projection.runs.all].map(({ run, place }) => [run, place] as const);
     peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, isPacked, ...page }));
   }

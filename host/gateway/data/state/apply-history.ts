@@ -9,6 +9,7 @@ import {
   writeEntries,
 } from "../../../store/history/entries.ts";
 import { eraseRange } from "../../../store/history/erase.ts";
+import { keySeriesOf } from "../../../store/history/key-readings.ts";
 import type { RecentReadings } from "../../../store/history/recent.ts";
 import {
   isIn,
@@ -105,7 +106,8 @@ function erase({ transaction, recent, row }: Editing, metric: string, told: read
   const news = newsIn(told, known);
   if (news.length === 0) return news;
   recent.merge(transaction, row.id);
-  for (const range of news) eraseRange(transaction, series, range);
+  for (const range of news)
+    for (const one of [series, keySeriesOf(series)]) eraseRange(transaction, one, range);
   saveReplaced(transaction, series, withNews(known, news));
   return news;
 }

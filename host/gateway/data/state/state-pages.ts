@@ -1,7 +1,9 @@
 /** A gateway's state in pages, for another that lacks some: devices, then history from coarse to fine. */
 
+import { isMeter } from "../../../model/service/consumption.ts";
 import { headerOf } from "../../../store/history/chunk.ts";
 import { type HistorySlice, readSlice } from "../../../store/history/exchange.ts";
+import { keyMetricOf } from "../../../store/history/key-readings.ts";
 import { type Replaced, replacedOf } from "../../../store/history/replaced.ts";
 import type { Series } from "../../../store/history/series.ts";
 import {
@@ -13,6 +15,7 @@ import {
 } from "../../../store/history/streams.ts";
 import type { StateReader } from "../../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
+import type { Meanings } from "./meanings.ts";
 
 const PARTS = ["devices", "hour", "minute", "raw"] as const;
 const PAGE_BYTES = 64 * 1024;
@@ -58,10 +61,11 @@ export interface StatePage {
 export interface StateSource {
   readonly state: StateReader;
   readonly rows: ReadonlyMap<string, DeviceRow>;
+  readonly meanings: Meanings;
 }
 
 export function readStatePage(
-  { state, rows }: StateSource,
+  { state, rows, meanings }: StateSource,
   { cursor, sinceMs }: StateRequest,
   { withStates, isPacked }: { readonly withStates: boolean; readonly isPacked: boolean },
 ): StatePage {
@@ -77,7 +81,11 @@ export function readStatePage(
   const slices: HistorySlice[] = [];
   const replaced: ReplacedSeries[] = [];
   let bytes = 0;
-  for (const series of seriesFrom(rows, cursor, withStates && part === "raw")) {
+  const keysOf = (row: DeviceRow): string[] =>
+    Object.keys(row.values)
+      .filter((metric) => isMeter(meanings.ofMetric(row, metric)))
+      .map(keyMetricOf);
+  for (const series of seriesFrom(rows, cursor, withStates && part === "raw", keysOf)) {
     const ranges = replacedOf(state, seriesKey(series.device, series.metric));
     if (ranges.length > 0) replaced.push({ device: series.device, metric: series.metric, ranges });
     const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
@@ -95,19 +103,23 @@ export function readStatePage(
   return { rows: [], slices, replaced, ...end };
 }
 
+/** `keysOf` returns the series of a device's key readings, which go with its states. */
 export function* seriesFrom(
   rows: StateSource["rows"],
   cursor: SeriesCursor,
   withStates = false,
+  keysOf: (row: DeviceRow) => readonly string[] = () => [],
 ): Generator<SeriesCursor> {
-  for (const { id: device, values, edited = [], stateWords = {} } of rowsFrom(rows, cursor.device))
+  for (const row of rowsFrom(rows, cursor.device)) {
+    const { id: device, values, edited = [], stateWords = {} } = row;
     for (const metric of [
       ...new Set([...Object.keys(values), ...edited.map((one) => one.metric)]),
-      ...(withStates ? Object.keys(stateWords).map(seriesOfState) : []),
+      ...(withStates ? [...Object.keys(stateWords).map(seriesOfState), ...keysOf(row)] : []),
     ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
       else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };
     }
+  }
 }
 
 function rowsFrom(rows: StateSource["rows"], device: string): DeviceRow[] {

@@ -1,7 +1,7 @@
 /**
  * Reads a meter's whole history, only as finely as is needed. An hour's roll-up is enough while the meter
  * runs smoothly. Otherwise the hour's minutes are read, and in the same way a minute's readings. No query has
- * a say in that, so every query sees the same readings.
+ * a say in that, so every query sees the same readings. Where those have expired, the key readings stand in.
  */
 import { listInSteps, STEP_ITEMS, type Steps, waitFor } from "../../../core/steps.ts";
 import type { Correction } from "../../../model/service/consumption.ts";
@@ -10,6 +10,8 @@ import { firstIndex, medianOf, type Sample } from "./pace.ts";
 
 /** The roll-ups that are opened for jitter, and for larger faults. The newest come first. */
 const OPENED_MAX = { jitter: 600, fault: 2000 };
+/** Key readings are few, so this many times as many roll-ups are opened for them. */
+const KEYS_FACTOR = 10;
 /** A roll-up in which the meter has moved this many times as far as in a usual hour may hide a jump. */
 const WIDE_FACTOR = 50;
 /** A counter that grows this many times within a roll-up, as after a reset, seems to jump back from a dip. */
@@ -71,8 +73,8 @@ export class MeterHistory {
     for (let at = summaries.length - 1; at >= 0; at -= 1) {
       const [summary, previous = before] = [summaries[at] as Summary, summaries[at - 1]];
       const trouble = summary.count > 1 && this.#troubleIn(summary, previous);
-      const finer =
-        trouble && this.#opened[trouble]++ < OPENED_MAX[trouble] && (yield* this.#partsOf(summary));
+      const share = trouble ? this.#opened[trouble]++ / OPENED_MAX[trouble] : KEYS_FACTOR;
+      const finer = share < 1 ? yield* this.#partsOf(summary) : share < KEYS_FACTOR && this.#keysOf(summary);
       if (finer) yield* this.#read(finer, previous);
       else this.parts.push(summary);
       if (at % STEP_ITEMS === 0) yield;
@@ -80,7 +82,17 @@ export class MeterHistory {
   }
 
   *#partsOf(summary: Summary): Steps<Parts> {
-    return summary.count > 1 ? yield* waitFor(this.#reader.partsOf(summary)) : undefined;
+    if (summary.count <= 1) return undefined;
+    return (yield* waitFor(this.#reader.partsOf(summary))) ?? this.#keysOf(summary);
+  }
+
+  #keysOf(summary: Summary): Parts {
+    const { resetsMs } = this.#facts;
+    const keys = this.#reader.keyReadingsOf?.(summary);
+    const resetsUntil = (timeMs: number): number => firstIndex(resetsMs, (ms) => ms > timeMs);
+    const resets = resetsUntil(summary.lastMs + RESET_SLACK_MS) - resetsUntil(summary.fromMs);
+    // Of a meter that begins again with every reading, only the roll-up's sum has the whole amount.
+    return keys && (keys.length === summary.count || 2 * resets <= keys.length) ? keys : undefined;
   }
 
   #troubleIn(summary: Summary, previous: Summary | undefined): keyof typeof OPENED_MAX | undefined {

@@ -12,12 +12,14 @@ import type { HistoryFiles } from "../../../store/files/history-files.ts";
 import { expiredFiles } from "../../../store/files/schedule.ts";
 import { afterOldestDay, applyBudget, hasFilesOfDays, noteKeptSince } from "../../../store/history/budget.ts";
 import type { History } from "../../../store/history/history.ts";
+import type { Meters } from "../../../store/history/key-readings.ts";
 import { dueBatch, mergeStep } from "../../../store/history/merge.ts";
 import { isMigrated, migrationStep } from "../../../store/history/migration.ts";
 import { RetentionTime } from "../../data/time/retention-time.ts";
 import type { Feature } from "../../feature-api/feature.ts";
 import { type BudgetOptions, Budgets } from "./budgets.ts";
 import { Filing, type FilingOptions } from "./filing.ts";
+import { keepMetersOf, metersOf } from "./meters.ts";
 import { upkeepNotices } from "./notices.ts";
 
 export const TICK_MS = 10_000;
@@ -50,6 +52,7 @@ export const maintenance: Feature<never, UpkeepOptions> = (host) => {
     historyFiles,
     space,
     ...upkeepNotices(host),
+    meters: metersOf(host),
     mayPack: () => appender.format.isCompact(),
     mayUseFiles: () => appender.format.isNewest(),
     applied: () => Math.min(projection.applied, broker.journal?.neededFrom ?? Number.POSITIVE_INFINITY),
@@ -65,6 +68,8 @@ export interface MaintenanceOptions extends BudgetOptions, FilingOptions {
   readonly history: History;
   /** Without it, all history stays in the state store. */
   readonly historyFiles?: HistoryFiles | undefined;
+  /** These series keep their key readings when the others expire. */
+  readonly meters?: Meters;
   /** Returns whether version 0.3.0 will never read this store again. */
   readonly mayPack?: () => boolean;
   /** The corrections of earlier clocks are final. */
@@ -137,7 +142,7 @@ export class Maintenance {
   }
 
   async #giveUpDay(): Promise<boolean> {
-    const { state, history, historyFiles, clockIsKnown } = this.#options;
+    const { state, history, clockIsKnown } = this.#options;
     if (this.#closed || !clockIsKnown()) return false;
     const nowMs = this.#time.nowMs();
     const sinceMs = afterOldestDay(state, nowMs, this.#givenUpMs);
@@ -146,7 +151,7 @@ export class Maintenance {
     this.#givenUpMs = sinceMs;
     this.#expireMs = 0;
     try {
-      await historyFiles?.expire(expiredFiles(state, nowMs, history.retentionMs));
+      await this.#expireFiles(nowMs);
       await this.#expire();
       await state.flush();
     } catch (error) {
@@ -173,7 +178,7 @@ export class Maintenance {
 
   /** Deletes all history that is too old, if a search is due. Returns whether it has completed one. */
   async #expire(): Promise<boolean> {
-    const { clock, state, history, historyFiles, firstClock, clockIsKnown } = this.#options;
+    const { clock, state, history, meters, firstClock, clockIsKnown } = this.#options;
     let [isKnown, isDone] = [clockIsKnown(), false];
     if (clock.monotonicMs() < this.#expireMs) return false;
     let pauseMs = 0;
@@ -184,7 +189,7 @@ export class Maintenance {
         const nowMs = this.#time.nowMs();
         noteKeptSince(transaction, this.#givenUpMs);
         applyBudget(history, transaction, nowMs);
-        isDone = history.expire(transaction, nowMs, { firstClock: firstClock() });
+        isDone = history.expire(transaction, nowMs, { firstClock: firstClock(), meters });
         if (isDone) this.#time.save(transaction);
       });
       pauseMs = Math.min(pauseMs + EXPIRE_STEP_MS, EXPIRE_MS_MAX);
@@ -193,10 +198,21 @@ export class Maintenance {
       // Settling a clock's times can bring years of chunks back into the database.
       if (!isDone && this.#merging === undefined) await this.#filing?.run(TICK_MS * FILING_SHARE);
     }
-    if (isDone && clockIsKnown())
-      await historyFiles?.expire(expiredFiles(state, this.#time.nowMs(), history.retentionMs));
+    if (isDone && clockIsKnown()) await this.#expireFiles(this.#time.nowMs());
     if (isDone) this.#expireMs = clock.monotonicMs() + Math.max(pauseMs, EXPIRE_MS);
     return isDone;
+  }
+
+  async #expireFiles(nowMs: number): Promise<void> {
+    const { clock, state, history, historyFiles, meters } = this.#options;
+    const files = historyFiles ? expiredFiles(state, nowMs, history.retentionMs) : [];
+    for (const file of files) {
+      for await (const _ of meters ? keepMetersOf(file, state, meters) : []) {
+        await new Promise<void>((resolve) => clock.alarm(0, resolve));
+        if (this.#closed) return;
+      }
+    }
+    await historyFiles?.expire(files);
   }
 }
 

@@ -162,3 +162,47 @@ test.each(STYLES)(
 test("a net meter that is replaced twice, by one that shows nearly the same, is marked", async () => {
   await expect(check(30_432, "net")).resolves.toBeDefined();
 });
+
+test.each(STYLES)(
+  "the hours and days of a faulty %s meter keep their amounts as they age",
+  async (style) => {
+    for (const seed of seedsByTier({ short: 2, hunt: 30 })) {
+      const [timeZone, offset] = ZONES[seed % ZONES.length] as (typeof ZONES)[number];
+      const midnightMs = Date.parse("2026-01-25T00:00Z") - offset * HOUR_MS;
+      const { readings, resetsMs } = generate(seededRandom(seed).fork(style), style, midnightMs);
+      const history = new History({ retentionMs: { raw: 30 * DAY_MS, minute: 90 * DAY_MS } });
+      const [state, series] = [memoryState(), { device: "d", metric: "m" }];
+      await state.transaction((transaction) => {
+        history.appendAll(
+          transaction,
+          readings.map((one) => ({ ...series, ...one })),
+        );
+      });
+      const kind = style === "net" || style === "cycles" ? "total" : "counter";
+      const meaning = {
+        name: "m",
+        unit: "",
+        kind,
+        ...(style === "wrapping" && { wrapsAt: WRAPS_AT }),
+      } as const;
+      const meters = { has: () => true, offsetMs: () => offset * HOUR_MS };
+      const hoursAfter = async (days: number) => {
+        const nowMs = midnightMs + days * DAY_MS;
+        await state.transaction((transaction) => {
+          while (!history.expire(transaction, nowMs, { meters }));
+        });
+        const host = { history, state, timeZone, clock: { wallMs: () => nowMs } as Clock };
+        const query = { ...series, by: "hour", from: "2026-01-25", to: "2026-02-07" } as const;
+        return finish(consumptionOf(host, query, meaning, { resetsMs })).periods;
+      };
+      const [young, old] = [await hoursAfter(DAYS), await hoursAfter(200)];
+      // Where the readings can be understood in several ways, fewer of them may tip the balance.
+      for (const [at, { name, amount = 0, isUncertain }] of young.entries())
+        assert.ok(
+          isUncertain || Math.abs(amount - (old[at]?.amount ?? 0)) < 1e-3,
+          `${style}, seed ${seed}: ${name} had ${amount}, and has ${old[at]?.amount}`,
+        );
+    }
+  },
+  600_000,
+);
