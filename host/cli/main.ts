@@ -15,6 +15,7 @@ import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./argument
 import { addCheck } from "./boards/check-options.ts";
 import { addCluster } from "./cluster/cluster-options.ts";
 import { addConfig } from "./config/config-options.ts";
+import { remarkOnData } from "./data-remark.ts";
 import { addDevelop } from "./develop/options.ts";
 import { addEnrol, enrolOption } from "./enrol/enrol-options.ts";
 import { addExport } from "./export/export-options.ts";
@@ -395,7 +396,8 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
       "Tardigrade builds and simulates microcontroller firmware, and runs gateways that store device readings reliably.",
     )
     .version(packageVersion())
-    .showSuggestionAfterError();
+    .showSuggestionAfterError()
+    .hook("preAction", remarkOnData);
   addStart(program);
   addBuild(program);
   addDevelop(program);

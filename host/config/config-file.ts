@@ -1,16 +1,18 @@
 /** Finds tardigrade.yaml (or .yml): the named file, else the one here, else the defaults. */
 
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { isTimeZone } from "../core/time-zone.ts";
 import { parseTree } from "../io/yaml/tree.ts";
 import { knownIn } from "./access-files.ts";
+import { findDataFolder } from "./data-folder.ts";
 import { configFilesHere } from "./file-names.ts";
 import { type Config, type Environment, givenIn, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";
 import { choicesAt } from "./platform-defaults.ts";
+import { findFilesBeside } from "./references.ts";
 import { effective, latest } from "./versions.ts";
 import { readVersions } from "./versions-file.ts";
 
@@ -56,15 +58,18 @@ export interface ConfigFile {
 /** Read once. Throws CONFIG_INVALID, FILE_UNREADABLE. */
 export function openConfig(place: ConfigPlace, environment: Environment = process.env): ConfigFile {
   const { text, source } = readConfigText(place.config);
+  // The folder is found once, because the gateway itself changes what speaks for it.
+  let data = place.data;
+  const folderOf = (configured: string): string => (data ??= findDataFolder(configured, source).path);
   const load = (overrides: Overrides): Loaded => {
     const loaded = loadLayers(text, source, {
       environment,
-      knownIn: (configured) => knownIn(place.data ?? configured),
-      choicesAt: (configured) => choicesAt(place.data ?? configured),
+      knownIn: (configured) => knownIn(folderOf(configured)),
+      choicesAt: (configured) => choicesAt(folderOf(configured)),
       overrides,
     });
-    const { data } = place;
-    return data === undefined ? loaded : { ...loaded, config: { ...loaded.config, data } };
+    findFilesBeside(loaded.config, source);
+    return { ...loaded, config: { ...loaded.config, data: folderOf(loaded.config.data) } };
   };
   // An editor or a mount may have emptied the file.
   const isEmpty = source !== "defaults" && /^(?:[\s-]|#.*\n)*$/.test(`${text}\n`);
@@ -75,7 +80,7 @@ export function openConfig(place: ConfigPlace, environment: Environment = proces
     given: () => (given ??= givenIn(text, source)),
     warning: isEmpty ? `${source} is empty, so the defaults apply` : undefined,
     load,
-    data: place.data ?? dataIn(text, source, load),
+    data: data ?? folderOf(dataIn(text, source, load)),
   };
 }
 
@@ -95,7 +100,7 @@ function dataIn(text: string, source: string, load: (overrides: Overrides) => Lo
 export function placeOf(options: ConfigPlace): { readonly site: string; readonly data: string } {
   const { text, source } = readConfigText(options.config);
   const place = loadPlace(text, source);
-  const data = options.data ?? place.data;
+  const data = options.data ?? findDataFolder(place.data, source).path;
   const { site } = effective(latest(readVersions(data)));
   return { site: typeof site === "string" ? site : place.site, data };
 }
@@ -104,7 +109,18 @@ export function placeOf(options: ConfigPlace): { readonly site: string; readonly
 export function dataOf(options: ConfigPlace): string {
   if (options.data !== undefined) return options.data;
   const { text, source } = readConfigText(options.config);
-  return loadPlace(text, source).data;
+  return findDataFolder(loadPlace(text, source).data, source).path;
+}
+
+/** Returns what the user should know about a file's data folder. The command itself reports a file that is wrong. */
+export function remarkOnData(config: string): string | undefined {
+  try {
+    // A pipe can be read only once.
+    if (!statSync(config).isFile()) return undefined;
+    return findDataFolder(loadPlace(readConfigText(config).text, config).data, config).remark;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the site's time zone, whatever else the file says. Undefined is the machine's. */

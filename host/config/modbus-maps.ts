@@ -42,7 +42,7 @@ function readMap(file: string): MapConfig {
     throw new TardigradeError(
       "FILE_UNREADABLE",
       `The register map ${file} cannot be read: ${(cause as Error).message}. A relative path starts at the ` +
-        `folder in which the gateway runs, ${process.cwd()}.`,
+        `folder in which the gateway runs, ${process.cwd()}, or else at that of its configuration.`,
       { cause },
     );
   }

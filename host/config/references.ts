@@ -2,7 +2,8 @@
  * Finds what a configuration needs from its machine: files, environment variables and addresses. Nothing is
  * validated, because a backup must also work where a gateway would not start.
  */
-import { normalize } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, normalize, resolve } from "node:path";
 import { isAlias, isScalar, LineCounter, visit } from "yaml";
 import { isMapFile } from "../gateway/devices/modbus/config.ts";
 import { dotted, type Path } from "../io/yaml/path.ts";
@@ -36,9 +37,26 @@ export function settingsIn(text: string, data?: string): unknown {
 }
 
 export function filesNamedIn(settings: unknown): string[] {
-  const isFile = ({ key, value }: Reference): boolean =>
-    MAP_KEY.test(key) ? isMapFile(value) : FILE_KEY.test(key) && value !== AUTO_TLS.cert;
   return valuesOf(stringsIn(settings).filter(isFile));
+}
+
+/** Returns a path as it is, unless the current folder lacks that file and the configuration's folder has it. */
+export function fileBeside(path: string, source: string, current = "."): string {
+  const beside = resolve(dirname(source), path);
+  return !existsSync(resolve(current, path)) && existsSync(beside) ? beside : path;
+}
+
+/** Changes the paths in loaded settings so that they lead to their files from the current folder. */
+export function findFilesBeside(settings: object, source: string): void {
+  if (resolve(dirname(source)) === process.cwd()) return;
+  for (const { path, value } of stringsIn(settings).filter(isFile))
+    Object.assign(Object(valueAt(settings, path.slice(0, -1))), {
+      [String(path.at(-1))]: fileBeside(value, source),
+    });
+}
+
+function isFile({ key, value }: Reference): boolean {
+  return MAP_KEY.test(key) ? isMapFile(value) : FILE_KEY.test(key) && value !== AUTO_TLS.cert;
 }
 
 /** A value that does not look like a variable's name may be the secret itself, so its key stands for it. */
@@ -52,7 +70,9 @@ export function variablesNamedIn(settings: unknown): string[] {
 }
 
 export function listenAddressesIn(settings: unknown): Reference[] {
-  return stringsIn(settings).filter(({ key }) => ADDRESS_KEY.test(key));
+  return stringsIn(settings)
+    .filter(({ key }) => ADDRESS_KEY.test(key))
+    .map(({ key, value }) => ({ key, value }));
 }
 
 /** Returns the text with another data folder and with new paths of files. All other characters stay. */
@@ -88,8 +108,8 @@ function valuesOf(references: readonly Reference[]): string[] {
   return [...new Set(references.map(({ value }) => value))];
 }
 
-function stringsIn(value: unknown, path: Path = []): Reference[] {
-  if (typeof value === "string") return [{ key: dotted(path), value }];
+function stringsIn(value: unknown, path: Path = []): (Reference & { readonly path: Path })[] {
+  if (typeof value === "string") return [{ key: dotted(path), path, value }];
   return Object.entries(Object(value)).flatMap(([name, inside]) =>
     stringsIn(inside, [...path, Array.isArray(value) ? Number(name) : name]),
   );

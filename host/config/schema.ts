@@ -379,7 +379,10 @@ export const ConfigSchema = Type.Object(
       default: "home",
       pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
     }),
-    data: text("Data folder, which holds the log and the state", { default: "./data" }),
+    data: text(
+      "Data folder, which holds the log and the state; a relative path starts at this file's folder",
+      { default: "./data" },
+    ),
     timeZone: Type.Optional(
       text("Time zone of the site, as an IANA name such as Europe/Berlin (default: this machine's)"),
     ),

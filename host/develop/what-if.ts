@@ -2,8 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { readConfigText } from "../config/config-file.ts";
-import { loadPlace } from "../config/load.ts";
+import { dataOf, readConfigText } from "../config/config-file.ts";
 import { readMembership } from "../config/membership-file.ts";
 import { effective, latest } from "../config/versions.ts";
 import { readVersions } from "../config/versions-file.ts";
@@ -35,7 +34,7 @@ export async function whatIfFolder(
   const folder = dirname(file.source);
   if (place.data !== undefined && !existsSync(place.data))
     throw new TardigradeError("FILE_UNREADABLE", `There is no data folder ${place.data}.`);
-  const data = place.data ?? resolve(folder, loadPlace(file.text, file.source).data);
+  const data = resolve(dataOf(place));
   const set = effective(latest(readVersions(data)));
   const { config } = openSimulatedConfig({ file, set, data, hasSerialPorts: true, leftOut: new Set() }).load(
     {},

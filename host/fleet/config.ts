@@ -1,6 +1,6 @@
 /** Reads fleet.yaml, the configuration of a fleet server. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { type Static, type TProperties, Type } from "typebox";
 import { Value } from "typebox/value";
@@ -8,6 +8,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { ROLES } from "../access/access-file.ts";
+import { type DataFolder, findDataFolder } from "../config/data-folder.ts";
 import { type Environment, loadDocument } from "../config/load.ts";
 import { ConfigSchema, TOKEN_CHARS_MIN } from "../config/schema.ts";
 import { Alerts, checkAlerts, checkHeartbeat, Heartbeat, Ignored } from "../gateway/alerts/config.ts";
@@ -87,7 +88,7 @@ const FleetAlerts = Type.Object(
 
 export const FleetFile = Type.Partial(
   Type.Object({
-    data: text("Folder of the embedded database"),
+    data: text("Folder of the embedded database; a relative path starts at this file's folder"),
     database: secret("URL such as postgres://user@host/fleet (default: the embedded database)", {
       pattern: "^postgres(ql)?://",
     }),
@@ -154,10 +155,30 @@ export type FleetUser = Static<typeof User>;
 /** Without a path, it reads ./fleet.yaml if that exists. Throws CONFIG_INVALID or FILE_UNREADABLE. */
 export function readFleetConfig(path: string | undefined, { onlyDatabase = false } = {}): FleetConfig {
   const name = path ?? "fleet.yaml";
-  if (existsSync(name))
-    return loadFleetConfig(savedText(readFileSync(name), { name }), name, process.env, onlyDatabase);
-  if (path === undefined) return {};
-  throw new TardigradeError("FILE_UNREADABLE", `The configuration ${name} does not exist.`);
+  if (path === undefined && !existsSync(name)) return {};
+  const config = readFile(name, onlyDatabase);
+  const data = dataFolderOf(config, name)?.path;
+  return data === undefined || data === DEFAULTS.data ? config : { ...config, data };
+}
+
+/** Returns what the user should know about the embedded database's folder. The command reports a wrong file. */
+export function remarkOnFleetData(path: string): string | undefined {
+  try {
+    // A pipe can be read only once.
+    return statSync(path).isFile() ? dataFolderOf(readFile(path, true), path)?.remark : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function readFile(name: string, onlyDatabase: boolean): FleetConfig {
+  if (!existsSync(name))
+    throw new TardigradeError("FILE_UNREADABLE", `The configuration ${name} does not exist.`);
+  return loadFleetConfig(savedText(readFileSync(name), { name }), name, process.env, onlyDatabase);
+}
+
+function dataFolderOf({ database, data = DEFAULTS.data }: FleetConfig, name: string): DataFolder | undefined {
+  return database === undefined ? findDataFolder(data, name) : undefined;
 }
 
 /** Reads a file that names its database even if it has a mistake elsewhere, and reports that mistake. */

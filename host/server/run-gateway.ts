@@ -6,7 +6,7 @@ import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import type { RunningGateway } from "../gateway/assembly/options.ts";
 import { guardedBroker } from "../io/boundary.ts";
-import { noteOrigin } from "./data/config-origin.ts";
+import { noteOrigin, pointToData } from "./data/config-origin.ts";
 import { startScans } from "./data/scan.ts";
 import { closedOnFailure } from "./node/closers.ts";
 import { systemMachine } from "./node/machine.ts";
@@ -37,6 +37,7 @@ async function serve(
   const { gateway, broker, shared, certificates, token, core, clock, logger, metrics, closers } = node;
   try {
     if (place !== undefined) noteOrigin(config.data, place.config);
+    if (place?.config !== undefined && place.data === undefined) pointToData(config.data, place.config);
   } catch (error) {
     logger.warn(`backups may lack the configuration until the next start: ${(error as Error).message}`);
   }

@@ -33,10 +33,7 @@ async function gatewayFor(
   // Loading the configuration's schema takes a moment, so that waits until there is a file.
   if (config !== undefined || configFilesHere().length > 0) {
     const { gatewayOfFolder, stateOfFolder } = await import("../../server/access/folder-gateway.ts");
-    if (config !== undefined) {
-      const { findData } = await import("../../server/data/config-origin.ts");
-      return withSavedLogin(gatewayOfFolder({ config, data: findData(config) }));
-    }
+    if (config !== undefined) return withSavedLogin(gatewayOfFolder({ config }));
     const state = stateOfFolder();
     if (state !== "unused")
       try {

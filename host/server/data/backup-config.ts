@@ -9,7 +9,7 @@ import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve, sep, win32 } from "node:path";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { loadDocument } from "../../config/load.ts";
-import { filesNamedIn, settingsIn, variablesNamedIn } from "../../config/references.ts";
+import { fileBeside, filesNamedIn, settingsIn, variablesNamedIn } from "../../config/references.ts";
 import { MapFile } from "../../gateway/devices/modbus/config.ts";
 import { findOrigin } from "./config-origin.ts";
 
@@ -51,11 +51,12 @@ export async function collectConfig(data: string, into: string, choice: ConfigCh
   const ofText = filesNamedIn(settingsIn(text));
   const paths = [...new Set([...ofText, ...filesNamedIn(settings)])];
   for (const [index, path] of paths.entries()) {
-    const bytes = await readSmallFile(resolve(folder, path)).catch(warnOf(path));
+    const found = resolve(folder, fileBeside(path, config, folder));
+    const bytes = await readSmallFile(found).catch(warnOf(path));
     if (bytes === undefined) continue;
     // An admin can put any path into a setting, and must not be able to read the machine's files that way.
     // A key outside the site's folder may also serve other programs.
-    const isOwn = ofText.includes(path) && resolve(folder, path).startsWith(resolve(dirname(config)) + sep);
+    const isOwn = ofText.includes(path) && found.startsWith(resolve(dirname(config)) + sep);
     if (choice.isDownload && !isOwn && !isPublic(bytes)) continue;
     await write(copyPathOf(path, index), bytes);
   }

@@ -1,5 +1,3 @@
-/** What `tardi doctor` and `tardi test` say about a file that differs from its gateway. */
-import { dirname, resolve } from "node:path";
 import { openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
 import { someOf } from "../../gateway/services/declared/items.ts";
@@ -31,9 +29,9 @@ export async function findDifferences(source: string, data: string): Promise<rea
 }
 
 /** Returns warnings if the gateway in the file's folder has other rules than the file. */
-export function rulesNotInForce(source: string, data: string): readonly string[] {
+export function rulesNotInForce(source: string): readonly string[] {
   try {
-    const file = openConfig({ config: source, data: resolve(dirname(source), data) }, ANY_ENVIRONMENT);
+    const file = openConfig({ config: source }, ANY_ENVIRONMENT);
     const found = findingsOf(differencesIn(file).filter(({ key }) => TESTED.test(key)));
     return found.map(({ detail, advice }) => `${source}: ${detail} ${advice}`);
   } catch (error) {

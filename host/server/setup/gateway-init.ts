@@ -1,8 +1,9 @@
 /** Sets up a new gateway: a configuration with TLS, a certificate authority and a first admin. */
 import { appendFileSync, existsSync, unlinkSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, sep } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { loginName } from "../../access/password.ts";
 import { readConfigText } from "../../config/config-file.ts";
+import { findDataFolder } from "../../config/data-folder.ts";
 import { CONFIG_FILES } from "../../config/file-names.ts";
 import { loadConfig } from "../../config/load.ts";
 import { readText } from "../../io/access-store.ts";
@@ -80,16 +81,21 @@ function hideFromGit(config: string, data: string): void {
     appendFileSync(path, `${before.at(-1) ? "\n" : ""}# These hold secrets.\n${lines.join("\n")}\n`);
 }
 
-export async function initGateway(options: GatewayInitOptions): Promise<InitializedGateway> {
-  const { config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = options;
+export async function initGateway(given: GatewayInitOptions): Promise<InitializedGateway> {
+  const { config: path = CONFIG_FILES.find(existsSync) ?? "tardigrade.yaml" } = given;
+  // The path of --data starts at the current folder, whereas a path in the file starts at the file's.
+  const isElsewhere = resolve(dirname(path)) !== process.cwd();
+  const options = isElsewhere && given.data !== undefined ? { ...given, data: resolve(given.data) } : given;
   const before = existsSync(path) ? readConfigText(options.config).text : undefined;
   const isExtended = before !== undefined;
   const template = configText(options, "0.0.0.0");
   const { text, onLoopback } = isExtended
     ? secureFile(path, before, template, options)
     : { text: template, onLoopback: configText(options, "127.0.0.1") };
-  const config = loadConfig(onLoopback, path);
-  const { data } = config;
+  const loaded = loadConfig(onLoopback, path);
+  const beside = isElsewhere ? resolve(dirname(path), loaded.data) : loaded.data;
+  const data = isExtended ? findDataFolder(loaded.data, path).path : beside;
+  const config = { ...loaded, data };
   writePrivately();
   const admin = loginName(options.admin) ?? "";
   const credentials = new Credentials(data, (error) =>

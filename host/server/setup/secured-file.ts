@@ -1,5 +1,7 @@
 /** Adds the settings of `tardi gateway init` to a tardigrade.yaml that leaves its ports at the defaults. */
+import { dirname, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { findDataFolder } from "../../config/data-folder.ts";
 import { givenIn, loadPlace } from "../../config/load.ts";
 import { overridden, valueAt } from "../../config/overrides.ts";
 import { effective, latest } from "../../config/versions.ts";
@@ -36,7 +38,7 @@ export function secureFile(path: string, before: string, template: string, place
   }))
     if (typeof (section ?? {}) !== "object" || Array.isArray(section))
       throw refusal(path, `${name} must have keys with values. \`tardi doctor\` names the line`);
-  const versions = readVersions(place.data ?? loadPlace(before, path).data);
+  const versions = readVersions(place.data ?? findDataFolder(loadPlace(before, path).data, path).path);
   mustBeUnset(path, overridden(given, effective(latest(versions))), place);
   const secure = read(template);
   const own: unknown[] = [given.mqtt?.listeners ?? []].flat();
@@ -70,7 +72,11 @@ function mustBeUnset(path: string, settings: unknown, place: Place): void {
     );
   for (const key of ["site", "data"] as const) {
     const value = valueAt(settings, [key]);
-    if (value !== undefined && place[key] !== undefined && value !== place[key])
+    if (
+      value !== undefined &&
+      place[key] !== undefined &&
+      ![value, key === "data" && resolve(dirname(path), String(value))].includes(place[key])
+    )
       throw refusal(
         path,
         `its setting ${key} is "${value}". Leave out --${key}, or change that setting first`,

@@ -145,7 +145,7 @@ function configIn(entry: YamlEntry, file: string): { config: Config; notInForce:
     people: true,
     clients: true,
   }));
-  return { config, notInForce: rulesNotInForce(path, config.data) };
+  return { config, notInForce: rulesNotInForce(path) };
 }
 
 function localMsIn(entry: YamlEntry | undefined): number {

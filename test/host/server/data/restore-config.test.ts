@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { collectConfig } from "../../../../host/server/data/backup-config.ts";
-import { findData, findOrigin, noteOrigin } from "../../../../host/server/data/config-origin.ts";
+import { findOrigin, noteOrigin } from "../../../../host/server/data/config-origin.ts";
 import { adviceForMachine } from "../../../../host/server/data/restore-advice.ts";
 import { restoreConfig, takeSavedConfig } from "../../../../host/server/data/restore-config.ts";
 import { enterFolderWith, folderWith } from "../../../support/folder-with.ts";
@@ -129,7 +129,6 @@ test("a backup names what it cannot bring along", async () => {
 test("a data folder remembers the configuration of its last start, from any current folder", () => {
   const root = enterFolderWith({ "site/tardigrade.yaml": "site: farm", "site/data/x": "", "data/x": "" });
   const config = join(root, "site", "tardigrade.yaml");
-  expect(findData(config)).toBe("./data");
   process.chdir("site");
   expect([findOrigin("data", undefined).config, findOrigin("../data", undefined).config]).toEqual([
     "tardigrade.yaml",
@@ -137,8 +136,5 @@ test("a data folder remembers the configuration of its last start, from any curr
   ]);
   noteOrigin("data");
   process.chdir(root);
-  expect([findOrigin("site/data", undefined), findData(config)]).toEqual([
-    { config, folder: join(root, "site") },
-    join(root, "site", "data"),
-  ]);
+  expect(findOrigin("site/data", undefined)).toEqual({ config, folder: join(root, "site") });
 });
