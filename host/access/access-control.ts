@@ -111,41 +111,43 @@ export class AccessControl {
   async byPassword(typed: string, password: string, { address }: Attempt): Promise<Principal | undefined> {
     const name = loginName(typed);
     if (name === undefined || !isPassword(password)) return undefined;
-    const { access, secrets, failures, addressFailures } = this.#options;
+    const { access, failures, addressFailures } = this.#options;
     const network = networkOf(address);
     const key = `${network} user ${name}`;
     requireRoom(addressFailures, network);
     requireRoom(failures, key);
-    await this.#turn();
-    try {
+    return this.#inTurn(async () => {
       // Others may have failed while this one waited.
       requireRoom(addressFailures, network);
       requireRoom(failures, key);
       const user = credentialsOf(access()).users.get(name);
-      for (const form of passwordForms(password)) {
-        const right = await secrets.verifyPassword(form, user?.password ?? NOBODY);
-        if (right && user?.password !== undefined) return asUser(user);
-      }
+      if ((await this.#verify(password, user?.password ?? NOBODY)) && user?.password !== undefined)
+        return asUser(user);
       failures.take(key);
       addressFailures.take(network);
       return undefined;
-    } finally {
-      this.#hashing -= 1;
-      this.#waiting.shift()?.();
-    }
+    });
   }
 
   /**
-   * A device's generated secret: one cheap hash, for two thousand of them may come back at once. Throws
-   * RATE_LIMITED.
+   * A generated password costs one cheap hash, because two thousand devices may come back at once. A chosen one
+   * waits for its turn at scrypt. Rejects with RATE_LIMITED.
    */
-  byDeviceSecret(id: string, secret: string, { address }: Attempt): Principal | undefined {
+  async byDeviceSecret(id: string, secret: string, { address }: Attempt): Promise<Principal | undefined> {
     const { access, secrets, failures } = this.#options;
     const device = credentialsOf(access()).devices.get(id);
     if (device === undefined || !isPassword(secret)) return undefined;
     const key = `${networkOf(address)} device ${id}`;
     requireRoom(failures, key);
-    if (secrets.matches(secret, device.hash)) return asDevice(device);
+    const { password, hash } = device;
+    const isRight =
+      password === undefined
+        ? secrets.matches(secret, hash)
+        : await this.#inTurn(() => {
+            requireRoom(failures, key);
+            return this.#verify(secret, password);
+          });
+    if (isRight) return asDevice(device);
     failures.take(key);
     return undefined;
   }
@@ -203,6 +205,22 @@ export class AccessControl {
     failures.take(`${network} ${hash}`);
     addressFailures.take(network);
     return undefined;
+  }
+
+  async #verify(typed: string, known: HashedPassword): Promise<boolean> {
+    for (const form of passwordForms(typed))
+      if (await this.#options.secrets.verifyPassword(form, known)) return true;
+    return false;
+  }
+
+  async #inTurn<T>(hash: () => Promise<T>): Promise<T> {
+    await this.#turn();
+    try {
+      return await hash();
+    } finally {
+      this.#hashing -= 1;
+      this.#waiting.shift()?.();
+    }
   }
 
   #turn(): Promise<void> | undefined {

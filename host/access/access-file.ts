@@ -1,7 +1,7 @@
 /**
  * Who may use a gateway: users, tokens and devices, as one JSON file in the data folder. Pure: text in, value
  * out; each change gives a new value. Nothing in it opens anything: passwords are there as scrypt, secrets of
- * 256 random bits as SHA-256 (there is nothing to guess, so a slow hash would only help who floods us), and,
+ * many random bits as SHA-256 (there is nothing to guess, so a slow hash would only help who floods us), and,
  * for mosquitto, as its own salted hash.
  */
 import { TardigradeError } from "../../protocols/error.ts";
@@ -51,7 +51,10 @@ export interface Token extends Shown, Limited {
 
 export interface DeviceCredential extends Shown {
   readonly id: string;
+  /** SHA-256 of a generated password. With a chosen one, it is of a secret that nobody knows. */
   readonly hash: string;
+  /** A chosen password, which may be guessable and so needs the slow hash. */
+  readonly password?: HashedPassword;
   readonly mosquitto: string;
   /**
    * Filters it may publish and subscribe besides its own topics: a Tasmota plug's `tele/plug/#` and two more.
@@ -175,12 +178,15 @@ function withChanged(access: AccessFile, name: string, edit: (user: User) => Use
 export function withNewKey(
   access: AccessFile,
   id: string,
-  key: Pick<DeviceCredential, "hash" | "mosquitto" | "shownTo">,
+  key: Pick<DeviceCredential, "hash" | "password" | "mosquitto" | "shownTo">,
 ): AccessFile {
   if (!access.devices.some((known) => known.id === id)) throw unknown("device", id);
   return {
     ...access,
-    devices: access.devices.map((known) => (known.id === id ? { ...known, ...key } : known)),
+    devices: access.devices.map((known) => {
+      const { password: _old, ...kept } = known;
+      return known.id === id ? { ...kept, ...key } : known;
+    }),
   };
 }
 
@@ -236,17 +242,19 @@ const isRole = (value: unknown): boolean => (ROLES as readonly unknown[]).includ
 
 function isUser(user: User): boolean {
   const { name, role, password, mosquitto, createdMs } = user;
-  const hashed =
-    password === undefined ||
-    (isObject(password) && isHex(password.salt) && isHex(password.hash) && isScryptCost(password));
   return (
     typeof name === "string" &&
     NAME.test(name) &&
     isRole(role) &&
-    hashed &&
+    isHashedOrAbsent(password) &&
     (mosquitto === undefined || isText(mosquitto)) &&
     Number.isFinite(createdMs)
   );
+}
+
+function isHashedOrAbsent(password: HashedPassword | undefined): boolean {
+  if (password === undefined) return true;
+  return isObject(password) && isHex(password.salt) && isHex(password.hash) && isScryptCost(password);
 }
 
 /** A file that asks for gigabytes is no file of ours. */
@@ -266,10 +274,11 @@ function isToken({ id, name, role, hash, createdMs, expiresMs }: Token): boolean
   );
 }
 
-function isDevice({ id, hash, mosquitto, topics, createdMs }: DeviceCredential): boolean {
+function isDevice({ id, hash, password, mosquitto, topics, createdMs }: DeviceCredential): boolean {
   return (
     isDeviceId(String(id)) &&
     isHex(hash) &&
+    isHashedOrAbsent(password) &&
     isText(mosquitto) &&
     Array.isArray(topics) &&
     topics.every((filter) => typeof filter === "string" && isSafeFilter(filter)) &&

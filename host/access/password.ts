@@ -7,6 +7,8 @@ import { requestError } from "../../protocols/error.ts";
 export const PASSWORD_CHARS_MIN = 12;
 /** Longer ones would only cost time to hash. */
 export const PASSWORD_CHARS_MAX = 512;
+/** Many firmwares keep only 23 to 32 characters of a password. Twenty letters and digits have 119 random bits. */
+export const DEVICE_PASSWORD_CHARS = 20;
 const NAME_CHARS_MAX = 64;
 
 /** The name that a typed one means; undefined when it can be nobody's. */
@@ -32,6 +34,13 @@ export function newPassword(typed: string): string {
     `Nothing was changed: a password must have ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} ` +
       `characters, but this one has ${chars}.`,
   );
+}
+
+/** `secret` returns random base64url. Its two signs are left out, because some firmwares' forms refuse them. */
+export function newDevicePassword(secret: () => string): string {
+  let password = "";
+  while (password.length < DEVICE_PASSWORD_CHARS) password += secret().slice(0, -1).replace(/[-_]/g, "");
+  return password.slice(0, DEVICE_PASSWORD_CHARS);
 }
 
 /** What a typed one may be stored as: version 0.1.0 kept it as it was typed. */

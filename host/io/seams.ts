@@ -98,8 +98,8 @@ export interface Secrets {
   /** scrypt, for passwords: some 50 ms and 16 MB each. */
   hashPassword(password: string): Promise<HashedPassword>;
   verifyPassword(password: string, known: HashedPassword): Promise<boolean>;
-  /** Hash for a line of mosquitto's password file: PBKDF2 with SHA-512. */
-  mosquittoHash(secret: string): string;
+  /** Hash for a line of mosquitto's password file: PBKDF2 with SHA-512. A chosen one gets many more rounds. */
+  mosquittoHash(secret: string, isChosen?: boolean): string;
 }
 
 export interface HashedPassword {

@@ -10,6 +10,8 @@ const SECRET_BYTES = 32;
 const SCRYPT_BYTES_MAX = 512 * 1024 * 1024;
 /** What mosquitto_passwd 2.0 uses. */
 const MOSQUITTO_ROUNDS = 101;
+/** mosquitto checks a password in its only thread, and this takes it some 50 ms. */
+const MOSQUITTO_CHOSEN_ROUNDS = 50_000;
 const MOSQUITTO_SALT_BYTES = 12;
 const MOSQUITTO_HASH_BYTES = 64;
 
@@ -31,10 +33,11 @@ export function systemSecrets(): Secrets {
         Buffer.from(known.hash, "hex"),
       );
     },
-    mosquittoHash: (secret) => {
+    mosquittoHash: (secret, isChosen) => {
+      const rounds = isChosen ? MOSQUITTO_CHOSEN_ROUNDS : MOSQUITTO_ROUNDS;
       const salt = randomBytes(MOSQUITTO_SALT_BYTES);
-      const hash = pbkdf2Sync(secret, salt, MOSQUITTO_ROUNDS, MOSQUITTO_HASH_BYTES, "sha512");
-      return `$7$${MOSQUITTO_ROUNDS}$${salt.toString("base64")}$${hash.toString("base64")}`;
+      const hash = pbkdf2Sync(secret, salt, rounds, MOSQUITTO_HASH_BYTES, "sha512");
+      return `$7$${rounds}$${salt.toString("base64")}$${hash.toString("base64")}`;
     },
   };
 }

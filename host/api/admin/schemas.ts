@@ -52,6 +52,7 @@ export const NewDevice = fields({
       description: "The topics of a third-party device, such as tele/plug/#, stat/plug/#, cmnd/plug/#",
     }),
   ),
+  password: Type.Optional(text("At least 12 characters; without it, one is generated", 512)),
 });
 
 export const Access = Type.Object({

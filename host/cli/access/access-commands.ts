@@ -101,22 +101,32 @@ export async function tokenAdd(
 
 export async function deviceAdd(
   id: string,
-  options: AccessOptions & { readonly topic?: readonly string[] },
+  options: AccessOptions & PasswordOptions & { readonly topic?: readonly string[] },
 ): Promise<void> {
-  const password = await credentials(options).addDevice(id, options.topic ?? []);
+  const password = await credentials(options).addDevice(
+    id,
+    options.topic ?? [],
+    await typedPassword(options),
+  );
   showSecret(id, password, options);
 }
 
-export async function deviceRekey(id: string, options: AccessOptions): Promise<void> {
-  const password = await credentials(options).rekeyDevice(id);
+export async function deviceRekey(id: string, options: AccessOptions & PasswordOptions): Promise<void> {
+  const password = await credentials(options).rekeyDevice(id, await typedPassword(options));
   showSecret(id, password, options);
   await confirmInSite(options, "the old password");
 }
 
-function showSecret(id: string, password: string, { json }: AccessOptions): void {
-  if (json) return printJson({ id, username: id, password });
+function showSecret(
+  id: string,
+  password: string,
+  { json, passwordStdin }: AccessOptions & PasswordOptions,
+): void {
+  if (json) return printJson({ id, username: id, ...(!passwordStdin && { password }) });
   print(`Device ${id} logs in to MQTT with user name ${id}.`);
-  print(`Password (shown only once): ${password}`);
+  if (passwordStdin)
+    note("A Pico W cannot use a chosen password, because its key is made from a generated one.");
+  else print(`Password (shown only once): ${password}`);
 }
 
 /** Whether HTTP and MQTT ask who comes, and who could log in. */

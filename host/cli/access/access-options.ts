@@ -4,6 +4,8 @@ import type { Command } from "commander";
 import { integer } from "../arguments.ts";
 import { type AccountHome, addAccountCommands, addListAndRevoke } from "./account-options.ts";
 
+const CHOSEN = "read the password from the first line of standard input instead of generating one";
+
 /** With the data folder, in which whatever the command writes is its owner's alone. */
 async function located<T extends { readonly data?: string; readonly config?: string }>(options: T) {
   (await import("../../server/data/private-files.ts")).writePrivately();
@@ -26,6 +28,7 @@ export function addAccess(program: Command): void {
   addAccountCommands(program, home);
   const device = program.commands.find((command) => command.name() === "device") as Command;
   folder(device.command("add <id>").description("create a password for a device, which is shown only once"))
+    .option("--password-stdin", CHOSEN)
     .option(
       "--topic <filter>",
       "MQTT topic filter that a third-party device may use, such as tele/plug/#; repeat the option for more",
@@ -43,7 +46,9 @@ export function addAccess(program: Command): void {
     device
       .command("rekey <id>")
       .description("replace a device's password; the old one stops working immediately"),
-  ).action(async (id, options) => (await commands()).deviceRekey(id, await located(options)));
+  )
+    .option("--password-stdin", CHOSEN)
+    .action(async (id, options) => (await commands()).deviceRekey(id, await located(options)));
   const access = program.command("access").description("show or turn off authentication");
   folder(
     access

@@ -36,7 +36,8 @@ export interface WifiSetOptions extends PicoChoice {
   readonly tls: boolean;
 }
 
-const DEVICE_PASSWORD = /^[\w-]{43}$/;
+/** Up to version 0.5.0, generated passwords had 43 characters. */
+const DEVICE_PASSWORD = /^(?:[A-Za-z\d]{20}|[\w-]{43})$/;
 
 /**
  * `askPasswords` returns the password of the network and that of the device. The result finds the board's
@@ -57,7 +58,7 @@ export async function savePicoWifi(
   if (!DEVICE_PASSWORD.test(secret.trim()))
     throw new TardigradeError(
       "ARGUMENT",
-      `A device password has 43 characters. Create one on the gateway with \`tardi device add ${device}\`.`,
+      `A Pico W needs a generated device password, which has 20 characters. Create one on the gateway with \`tardi device add ${device}\`.`,
     );
   await target.write(
     encodeWifiSettings({ ...place, password, key: wifiKey(systemSecrets().hash(secret.trim())) }),

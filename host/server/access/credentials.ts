@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import {
   type AccessFile,
+  type DeviceCredential,
   EMPTY_ACCESS,
   parseAccess,
   serializeAccess,
@@ -14,6 +15,7 @@ import {
 } from "../../access/access-file.ts";
 import { type AccountStore, Accounts } from "../../access/accounts.ts";
 import { hasSomebody, WAYS_IN, type WayIn } from "../../access/authentication.ts";
+import { newDevicePassword, newPassword } from "../../access/password.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../../config/access-files.ts";
 import { readMembership } from "../../config/membership-file.ts";
 import { changeText, readText } from "../../io/access-store.ts";
@@ -80,17 +82,17 @@ export class Credentials {
       if (former?.startsWith(`tardi_${id}_`)) await this.accounts.revoke("token", id);
   }
 
-  /** Returns the device's password. */
-  async addDevice(id: string, topics: readonly string[]): Promise<string> {
-    const { password, ...hashes } = deviceSecret();
+  /** Returns the device's password, which is generated unless one is `chosen`. */
+  async addDevice(id: string, topics: readonly string[], chosen?: string): Promise<string> {
+    const { password, hashes } = await deviceSecret(chosen);
     const device = { id, ...hashes, topics, shownTo: this.#shownTo, createdMs: systemClock().wallMs() };
     await this.#change("device add", id, (access) => withDevice(access, device));
     return password;
   }
 
   /** Returns the device's new password. The connection that was opened with the old one ends. */
-  async rekeyDevice(id: string): Promise<string> {
-    const { password, ...hashes } = deviceSecret();
+  async rekeyDevice(id: string, chosen?: string): Promise<string> {
+    const { password, hashes } = await deviceSecret(chosen);
     await this.#change("device rekey", id, (access) =>
       withNewKey(access, id, { ...hashes, shownTo: this.#shownTo }),
     );
@@ -149,8 +151,14 @@ function countsOf({ users, tokens, devices }: AccessFile): CredentialCounts {
   return { users: users.length, tokens: tokens.length, devices: devices.length };
 }
 
-function deviceSecret(): { readonly password: string; readonly hash: string; readonly mosquitto: string } {
+async function deviceSecret(chosen: string | undefined): Promise<{
+  readonly password: string;
+  readonly hashes: Pick<DeviceCredential, "hash" | "password" | "mosquitto">;
+}> {
   const secrets = systemSecrets();
-  const password = secrets.secret();
-  return { password, hash: secrets.hash(password), mosquitto: secrets.mosquittoHash(password) };
+  const generated = newDevicePassword(secrets.secret);
+  const password = chosen ?? generated;
+  const slow = chosen !== undefined && { password: await secrets.hashPassword(newPassword(chosen)) };
+  const mosquitto = secrets.mosquittoHash(password, chosen !== undefined);
+  return { password, hashes: { hash: secrets.hash(generated), ...slow, mosquitto } };
 }

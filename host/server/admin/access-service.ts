@@ -21,6 +21,9 @@ export function accessService(data: string): AccessService {
   };
   return {
     ...accountService({ store: credentials.store, secrets: systemSecrets(), clock: systemClock(), applied }),
-    addDevice: async ({ id, topics = [] }, caller) => applied(await seenBy(caller).addDevice(id, topics)),
+    addDevice: async ({ id, topics = [], password: chosen }, caller) => {
+      const password = await seenBy(caller).addDevice(id, topics, chosen);
+      return applied(chosen === undefined ? password : undefined);
+    },
   };
 }

@@ -136,7 +136,7 @@ describe("accounts", () => {
     const { at } = folderWith("devices", "");
     await says(`device list ${at}`, "There is no device. Add one with `tardi device add NAME --data");
     expect(flat(await tardi(`device add a --topic x/# --topic y ${at}`))).toMatch(
-      /^Device a logs in to MQTT with user name a. Password \(shown only once\): \S{43}$/,
+      /^Device a logs in to MQTT with user name a. Password \(shown only once\): [A-Za-z\d]{20}$/,
     );
     await prints(`device list ${at}`, "id topics created a x/# y 0 s ago");
     await prints(

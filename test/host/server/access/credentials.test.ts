@@ -1,8 +1,11 @@
 /** Changes of the credentials in a data folder. */
 import { expect, test } from "vitest";
+import { AccessControl } from "../../../../host/access/access-control.ts";
 import { searchAudit } from "../../../../host/io/audit/search.ts";
+import { systemSecrets } from "../../../../host/io/secrets.ts";
 import { Credentials } from "../../../../host/server/access/credentials.ts";
 import { folderWith } from "../../../support/folder-with.ts";
+import { standIn } from "../../../support/stand-in.ts";
 
 test("authentication is required from the first credential on, until it is turned off without any", async () => {
   const data = folderWith();
@@ -38,4 +41,23 @@ test("a new local token replaces this folder's own, and no other", async () => {
   const [other, first] = ids();
   await credentials.renewLocalToken();
   expect(ids()).toEqual([other, expect.not.stringMatching(`${first}`)]);
+});
+
+test("a device logs in with a short generated password or a chosen one, which gets no fast hash", async () => {
+  const credentials = new Credentials(folderWith());
+  const secrets = systemSecrets();
+  const limiter = { take: () => true, waitMs: () => 0 };
+  const control = new AccessControl(
+    standIn({ access: () => credentials.read(), secrets, failures: limiter }),
+  );
+  const accepts = async (password: string) =>
+    (await control.byDeviceSecret("lock", password, { address: "127.0.0.1" })) !== undefined;
+  const chosen = "door-of-the-barn";
+  await expect(credentials.addDevice("lock", ["lock/#"], "short")).rejects.toThrow("must have 12 to 512");
+  await credentials.addDevice("lock", ["lock/#"], chosen);
+  expect([await accepts(chosen), await accepts(`${chosen}x`)]).toEqual([true, false]);
+  expect(JSON.stringify(credentials.read())).not.toContain(secrets.hash(chosen));
+  const generated = await credentials.rekeyDevice("lock");
+  expect(generated).toMatch(/^[A-Za-z\d]{20}$/);
+  expect([await accepts(generated), await accepts(chosen)]).toEqual([true, false]);
 });
