@@ -89,6 +89,8 @@ export interface DeviceModel {
 
 /** A third-party device can have so many metrics, and so many states and events. */
 export const MODEL_VALUES_MAX = 512;
+/** The name of a third-party device's metric can be this long. A board's has at most 24 bytes. */
+export const MODEL_NAME_BYTES_MAX = 64;
 /** Home Assistant allows a state 255 characters. */
 export const STATE_TEXT_BYTES_MAX = 1024;
 export const MODEL_UNIT_BYTES_MAX = 32;

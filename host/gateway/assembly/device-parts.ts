@@ -2,11 +2,17 @@
  * The way from a device to the log. Links bring its messages, and ingest checks and appends them. Only send()
  * goes the other way.
  */
+
 import { encodeMessage } from "../../../protocols/message.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
 import { guarded } from "../../io/boundary.ts";
-import { DIGESTS_VERSION, FIRST_VERSION, STATES_AT_ENTRY_VERSION } from "../data/copies/versions.ts";
+import {
+  DIGESTS_VERSION,
+  FIRST_VERSION,
+  LONG_NAMES_VERSION,
+  STATES_AT_ENTRY_VERSION,
+} from "../data/copies/versions.ts";
 import { Ingest } from "../data/ingest/ingest.ts";
 import type { CopiedDevice } from "../data/ingest/ingest-options.ts";
 import { PresenceBoard } from "../data/presence/presence.ts";
@@ -91,6 +97,7 @@ export function deviceParts(options: GatewayOptions, parts: Earlier): DevicePart
     time,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
+    takesLongNames: () => (copies?.siteVersion ?? LONG_NAMES_VERSION) >= LONG_NAMES_VERSION,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     reportedMs: (device) => stampedMs(row(device), "reported"),
     onMeasured: (device, metric, value, timeMs) => features.tell("measured", device, metric, value, timeMs),

@@ -163,8 +163,8 @@ test("a gateway runs on that folder, takes an edit, and is backed up from it", {
   expect(existsSync(join(data, "log"))).toBe(true);
   await check([
     ["export ../files/all.csv", "Wrote 0 rows"],
-    ["repair", /log +ok/],
-    ["what-if", "Simulating"],
+    ["repair", /log +whole +[1-9]/],
+    ["what-if disk", "Simulating"],
     ["restore ../files/backup.tar.gz", data],
   ]);
   for (const [line, expected] of [

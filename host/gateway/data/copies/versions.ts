@@ -8,11 +8,13 @@
  *   4  records have the compact format; once a site writes it, no node can go back (ingest/log-format.ts)
  *   5  the node that a third-party device is connected to stores its states (host/gateway/devices/plain/stored-states.ts);
  *      closed periods of the history are files, its ranges can be replaced, and no node can go back
+ *   6  the metrics of third-party devices can have long names (host/gateway/devices/plain/device-values.ts)
  */
 import type { StateStore } from "../../../store/state-store.ts";
 
 export const FIRST_VERSION = 1;
-export const NEWEST_VERSION = 5;
+export const NEWEST_VERSION = 6;
+export const LONG_NAMES_VERSION = 6;
 export const STATES_AT_ENTRY_VERSION = 5;
 export const HISTORY_FILES_VERSION = 5;
 export const COMPACT_RECORDS_VERSION = 4;

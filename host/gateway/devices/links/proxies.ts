@@ -56,6 +56,8 @@ export interface ProxiesOptions extends Pick<ProxyHost, Passed | "discards" | "h
   readonly storing: Storing;
   /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
   readonly slot: () => number;
+  /** Returns whether every node of the site takes metrics with long names. */
+  readonly takesLongNames: () => boolean;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
   readonly devicesMax: () => number;
   /** What is known of the device. */
@@ -80,6 +82,8 @@ interface Adapter {
 
 export class Proxies {
   readonly #options: ProxiesOptions;
+  /** The names of all metrics when the first long name was wanted. */
+  #formerNames: ReadonlySet<string> | undefined;
   #sources: readonly ProxySource[] = [];
   readonly #devices = new Map<string, Adapter>();
 
@@ -229,6 +233,14 @@ export class Proxies {
     return nextAdapterBoot(highest, { slot: slot(), wallMs: clock.wallMs(), random });
   }
 
+  /** A name that any device has stays in use, because rules and cards for a tag need the same name on each. */
+  #needsHashedName(name: string): boolean {
+    const { takesLongNames, rows } = this.#options;
+    if (!takesLongNames()) return true;
+    this.#formerNames ??= new Set([...rows.values()].flatMap(({ values }) => Object.keys(values)));
+    return this.#formerNames.has(name);
+  }
+
   #host(): ProxyHost {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
@@ -267,6 +279,7 @@ export class Proxies {
         };
       },
       knownOf: (app) => [...this.#options.rows.values()].filter((row) => row.app === app).map(({ id }) => id),
+      needsHashedName: (name) => this.#needsHashedName(name),
       wasGone: (id) => {
         if (this.#options.rows.has(id) && storing.attends(id)) presence.wasGone(id);
       },

@@ -2,7 +2,12 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Hello } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
-import { type DeviceModel, MODEL_UNIT_BYTES_MAX, MODEL_VALUES_MAX } from "../../../model/device-model.ts";
+import {
+  type DeviceModel,
+  MODEL_NAME_BYTES_MAX,
+  MODEL_UNIT_BYTES_MAX,
+  MODEL_VALUES_MAX,
+} from "../../../model/device-model.ts";
 import type { ProxyDescription } from "./proxy-port.ts";
 
 /** The room that a hello has for the names and units of metrics. */
@@ -30,8 +35,7 @@ export function checkedDescription(description: ProxyDescription, device: string
     if (bytes(name) > LIMITS.NAME_BYTES_MAX) wrong(`"${name}" has more than ${LIMITS.NAME_BYTES_MAX} bytes`);
   }
   for (const { name, unit } of metrics) {
-    if (name === "" || bytes(name) > LIMITS.METRIC_NAME_BYTES_MAX)
-      wrong(`"${name}" is not a valid metric name`);
+    if (name === "" || bytes(name) > MODEL_NAME_BYTES_MAX) wrong(`"${name}" is not a valid metric name`);
     if (bytes(unit) > MODEL_UNIT_BYTES_MAX) wrong(`the unit "${unit}" is too long`);
   }
   const told = label === undefined || label === "" ? {} : { label };
@@ -57,7 +61,7 @@ export function helloMetrics({ metrics }: DeviceModel): Hello["metrics"] {
   for (const { name, unit: whole } of metrics.slice(0, LIMITS.PROXY_METRICS_MAX)) {
     const unit = bytes(whole) > LIMITS.UNIT_BYTES_MAX ? "" : whole;
     room -= bytes(name) + bytes(unit) + METRIC_HEAD_BYTES;
-    if (room < 0) break;
+    if (room < 0 || bytes(name) > LIMITS.METRIC_NAME_BYTES_MAX) break;
     listed.push({ name, unit });
   }
   return listed;

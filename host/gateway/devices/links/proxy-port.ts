@@ -173,6 +173,8 @@ export interface ProxyHost {
   known(id: string): KnownDevice | undefined;
   /** Returns the ids of all stored devices of an app. */
   knownOf(app: string): readonly string[];
+  /** Returns whether a new metric must take this name with a hash, which version 0.5.0 would have given it. */
+  needsHashedName?(name: string): boolean;
   /** Takes the last will of a stored device that has not spoken since this gateway started. */
   wasGone?(id: string): void;
   /** Takes a device off all lists until it speaks again, as `tardi device remove` does. */

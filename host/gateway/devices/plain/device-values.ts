@@ -5,6 +5,9 @@
  * - Two fields never share a name. The second one to want a name gets a suffix.
  * - A metric keeps its unit. A value in another unit is converted, or else starts a metric of its own.
  * - What a device has declared still holds while its description is missing.
+ *
+ * A state or an event has at most 24 characters, as on a board. A metric gets its whole name if abbreviations
+ * cannot make it that short. Up to version 0.5.0 it got a hash instead, which stays wherever something relies on it.
  */
 
 import anyAscii from "any-ascii";
@@ -13,13 +16,14 @@ import {
   type DeviceModel,
   type EventModel,
   type MetricModel,
+  MODEL_NAME_BYTES_MAX,
   MODEL_VALUES_MAX,
   type StateModel,
   VALUE_LABEL_CHARS_MAX,
 } from "../../../model/device-model.ts";
 import { converted, preferredUnit } from "../../../model/units.ts";
 import { interned } from "../../data/interned.ts";
-import type { KnownDevice } from "../links/proxy-port.ts";
+import type { KnownDevice, ProxyHost } from "../links/proxy-port.ts";
 import { isSameAccepted } from "./accepted.ts";
 import { type DecodedEvent, type DecodedReading, type DecodedState, slugOf } from "./decoder.ts";
 import { hashed } from "./names.ts";
@@ -50,9 +54,11 @@ class Entries<Entry extends Named> {
   #deleted: Set<string> | undefined;
   /** Names with a history. Early versions cut long names, and those stay. */
   readonly #stored: readonly string[];
+  readonly #needsHash: (name: string) => boolean;
   #isChanged = false;
 
-  constructor(stored: readonly string[]) {
+  constructor(stored: readonly string[], needsHash: (name: string) => boolean = always) {
+    this.#needsHash = needsHash;
     this.#stored = stored.filter((name) => name.length === NAME_CHARS_MAX);
   }
 
@@ -121,21 +127,32 @@ class Entries<Entry extends Named> {
     const cut = whole.slice(0, NAME_CHARS_MAX);
     const choices =
       whole === cut || this.#stored.includes(cut) ? [cut, shortNameOf(whole)] : [shortNameOf(whole)];
+    const short =
+      choices.find((name) => !this.#names.has(name)) ??
+      hashed(whole, { of: field, charsMax: NAME_CHARS_MAX });
+    if (whole === cut || [cut, abbreviated(whole)].includes(short) || this.#needsHash(short)) return short;
+    const fits = (name: string): boolean => name.length <= MODEL_NAME_BYTES_MAX && !this.#names.has(name);
     return (
-      choices.find((name) => !this.#names.has(name)) ?? hashed(whole, { of: field, charsMax: NAME_CHARS_MAX })
+      [whole, abbreviated(whole)].find(fits) ?? hashed(whole, { of: field, charsMax: MODEL_NAME_BYTES_MAX })
     );
   }
+}
+
+const always = (): boolean => true;
+
+function abbreviated(name: string): string {
+  return name.replace(/[a-z]+/g, (word) => ABBREVIATED.get(word) ?? word);
 }
 
 function nameOf(wanted: string): string {
   return slugOf(wanted) || slugOf(anyAscii(wanted)) || "value";
 }
 
-/** Returns the name that a value gets if no other has taken it. */
+/** Returns the name that a state gets if no other has taken it. */
 export function shortNameOf(wanted: string): string {
   const name = nameOf(wanted);
   if (name.length <= NAME_CHARS_MAX) return name;
-  const short = name.replace(/[a-z]+/g, (word) => ABBREVIATED.get(word) ?? word);
+  const short = abbreviated(name);
   return short.length <= NAME_CHARS_MAX ? short : hashed(name, { of: name, charsMax: NAME_CHARS_MAX });
 }
 
@@ -167,8 +184,8 @@ export class DeviceValues {
   readonly #events = new Entries<EventModel>([]);
   #absorbed: DeviceModel | undefined;
 
-  constructor(known: KnownDevice | undefined) {
-    this.#metrics = new Entries(known?.metrics ?? []);
+  constructor(known: KnownDevice | undefined, needsHashedName?: ProxyHost["needsHashedName"]) {
+    this.#metrics = new Entries(known?.metrics ?? [], needsHashedName);
     this.#states = new Entries(known?.metrics ?? []);
     this.absorb(known?.model);
   }

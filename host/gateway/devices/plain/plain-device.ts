@@ -100,7 +100,7 @@ export class PlainDevice implements ControlledDevice, CheckedDevice {
       { isFree: true, ...(silentSeconds && { silenceMs: 1000 * silentSeconds }) },
     );
     const known = host.known(id);
-    this.values = new DeviceValues(known);
+    this.values = new DeviceValues(known, host.needsHashedName);
     this.switches = new Switches(known?.model?.switches);
     const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
     this.#newestMs = newestMs;

@@ -362,7 +362,8 @@ export class PlainDevices {
   #keepInReserve(id: string, decoded: Decoded, { decoder, delivery, waitedMs }: Received): void {
     const { isLate = false } = delivery;
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
-    const values = this.#devices.get(id)?.values ?? new DeviceValues(this.#host.known(id));
+    const values =
+      this.#devices.get(id)?.values ?? new DeviceValues(this.#host.known(id), this.#host.needsHashedName);
     const time = timeOfMessage({}, decoded.time, { arrivedMs, isLate });
     const readings = decoded.readings.flatMap((reading) => {
       const placed = values.isState(reading) ? undefined : values.place(reading);

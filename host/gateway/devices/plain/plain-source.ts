@@ -52,6 +52,7 @@ type Heard = Omit<Received, "waitedMs">;
 
 export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
+  readonly #isInSettings: (name: string) => boolean;
   readonly #refused = new Set<string>();
   readonly #unmatched = new UnmatchedTopics();
   readonly #queues = new Map<Decoder, DecodeQueue>();
@@ -65,13 +66,18 @@ export class PlainSource implements ProxySource {
   #host!: ProxyHost;
   #devices: PlainDevices | undefined;
 
-  constructor(decoders: readonly Decoder[]) {
+  /** `isInSettings` says whether the settings mention a metric's name that ends in a hash. */
+  constructor(decoders: readonly Decoder[], isInSettings: (name: string) => boolean = () => false) {
     this.#decoders = decoders;
+    this.#isInSettings = isInSettings;
   }
 
   async listen(host: ProxyHost): Promise<void> {
     this.#host = host;
-    const devices = new PlainDevices(host);
+    const devices = new PlainDevices({
+      ...host,
+      needsHashedName: (name) => host.needsHashedName?.(name) !== false || this.#isInSettings(name),
+    });
     this.#devices = devices;
     host.broker.onUnheard?.((delivery) => this.#notMatched(delivery, NO_DECODER));
     for (const decoder of this.#decoders) {

@@ -13,13 +13,23 @@ export interface PluginMachine {
 export async function plainSource(
   { families, topics = {}, rules, controls, plugins }: Static<typeof Plain>,
   machine: PluginMachine,
+  allSettings: () => object,
 ): Promise<PlainSource> {
   const own = rules.length === 0 ? [] : [ruleDecoder({ rules, controls } as RuleSet)];
   const engine = families.includes("homeassistant") ? await import("../../../io/templates.ts") : undefined;
   const known = decodersOf(families, { topics, ...(engine && { templates: engine.openTemplates() }) });
-  return new PlainSource([
-    ...own,
-    ...known,
-    ...(plugins.length === 0 ? [] : await machine.loadPlugins(plugins)),
-  ]);
+  return new PlainSource(
+    [...own, ...known, ...(plugins.length === 0 ? [] : await machine.loadPlugins(plugins))],
+    (name) => hashesIn(allSettings()).has(name.slice(name.lastIndexOf("-") + 1)),
+  );
+}
+
+const hashesBySettings = new WeakMap<object, ReadonlySet<string>>();
+
+/** Only the hash at a name's end is looked for, because an expression may spell the rest in another way. */
+function hashesIn(settings: object): ReadonlySet<string> {
+  const hashes =
+    hashesBySettings.get(settings) ?? new Set(JSON.stringify(settings).match(/(?<=[-_])[\da-f]{6}\b/g));
+  hashesBySettings.set(settings, hashes);
+  return hashes;
 }

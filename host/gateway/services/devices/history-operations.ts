@@ -1,8 +1,9 @@
 /** The operations that read what devices have sent: readings, states, histograms and logs. */
+
 import { Type } from "typebox";
 import { requestError } from "../../../../protocols/error.ts";
-import { LIMITS } from "../../../../protocols/table.ts";
 import { checkDeviceId } from "../../../../protocols/topic.ts";
+import { MODEL_NAME_BYTES_MAX } from "../../../model/device-model.ts";
 import { knownDevice } from "../../../model/known-device.ts";
 import { operation } from "../../../model/operations/operation.ts";
 import {
@@ -60,7 +61,7 @@ export const HISTORY_OPERATIONS = [
       fields: {
         metric: Type.String({
           minLength: 1,
-          maxLength: LIMITS.METRIC_NAME_BYTES_MAX,
+          maxLength: MODEL_NAME_BYTES_MAX,
           description: "Metric name",
         }),
         from: time("Start time, as ISO 8601 or ms since 1970 (default: an hour before `to`)"),

@@ -5,7 +5,9 @@ import { decodersOf } from "../../../../host/gateway/devices/plain/families.ts";
 import { namedTopics } from "../../../../host/gateway/devices/plain/named-topics.ts";
 import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source.ts";
 import { type Rule, ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
+import { plainSource } from "../../../../host/gateway/devices/plain/start.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
+import { standIn } from "../../../support/stand-in.ts";
 
 const rules: Rule[] = [
   {
@@ -72,13 +74,43 @@ test("a Tilt's gravity gets a readable name, unless it has a series already", as
     await say(`homeassistant/sensor/${colour}/sp_gravity/config`, config, { retain: true });
     await say(config.stat_t, gravity);
   };
-  // Under another name, the device gets the series that version 0.4.0 gave it.
+  // Under another name, nothing can be left out of the entity's name.
   await report("Red", "Old", 1.06);
   await world.clock.advance(2000);
   await world.crash("kill", { sources: plainSources() });
   for (const colour of ["Red", "Blue"]) await report(colour, `Tilt ${colour}`, 1.05);
   expect(world.gateway.devices().map(({ id }) => metrics(id))).toEqual([
-    { "tilt-specific-gra-6a7a2d": [1.05, expect.any(String)] },
+    { "tilt-specific-gravity-red": [1.05, expect.any(String)] },
     { "specific-gravity": [1.05, expect.any(String)] },
   ]);
+});
+
+const POINT = { measurement: "cpu", tags: { cpu: "cpu0", host: "raspberrypi" } };
+const [HASHED, WHOLE] = ["cpu-cpu0-raspberr-2fedf7", "cpu-cpu0-raspberrypi-usage-"];
+
+test("a long name is kept whole, unless a device of the site has it with a hash already", async () => {
+  const { world, say, metrics } = await openedPlain(() => [
+    new PlainSource(decodersOf(["influx"]), () => true),
+  ]);
+  await say("influx/old/cpu", { ...POINT, fields: { usage_idle: 90 } });
+  await world.clock.advance(2000);
+  await world.crash("kill", { sources: plainSources() });
+  for (const device of ["old", "new"])
+    await say(`influx/${device}/cpu`, { ...POINT, fields: { usage_idle: 80, usage_user: 7 } });
+  await world.clock.advance(2000);
+  await world.crash("kill", { sources: plainSources() });
+  await say("influx/new/cpu", { ...POINT, fields: { usage_user: 8 } });
+  expect([metrics("influx-old"), metrics("influx-new")]).toEqual([
+    { [HASHED]: [80, ""], [`${WHOLE}user`]: [7, ""] },
+    { [HASHED]: [80, ""], [`${WHOLE}user`]: [8, ""] },
+  ]);
+});
+
+test("settings that name a metric with its hash still fit on a new gateway", async () => {
+  const settings = { alerts: { rules: [{ metric: HASHED }] } };
+  const plain = { families: ["influx"], rules: [], plugins: [] };
+  const source = await plainSource(standIn(plain), standIn({}), () => settings);
+  const { say, metrics } = await openedPlain(() => [source]);
+  await say("influx/pi/cpu", { ...POINT, fields: { usage_idle: 80, usage_user: 7 } });
+  expect(Object.keys(metrics("influx-pi"))).toEqual([HASHED, `${WHOLE}user`]);
 });
