@@ -380,7 +380,7 @@ export const ConfigSchema = Type.Object(
       pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
     }),
     data: text(
-      "Data folder, which holds the log and the state; a relative path starts at this file's folder",
+      "Data folder, which holds the log and the state; a relative path starts beside this configuration",
       { default: "./data" },
     ),
     timeZone: Type.Optional(

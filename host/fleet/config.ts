@@ -88,7 +88,7 @@ const FleetAlerts = Type.Object(
 
 export const FleetFile = Type.Partial(
   Type.Object({
-    data: text("Folder of the embedded database; a relative path starts at this file's folder"),
+    data: text("Folder of the embedded database; a relative path starts beside this configuration"),
     database: secret("URL such as postgres://user@host/fleet (default: the embedded database)", {
       pattern: "^postgres(ql)?://",
     }),
