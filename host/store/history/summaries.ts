@@ -76,7 +76,8 @@ export class SummaryReader {
   }
 
   /** The result always ends with the roll-up's last reading. */
-  keyReadingsOf({ fromMs, lastMs, min, max, last }: Summary): Parts {
+  keyReadingsOf(whole: Summary): Parts {
+    const { fromMs, lastMs, min, max, last } = whole;
     const dayMs = fromMs - (fromMs % DAY_MS);
     if (this.#keys?.dayMs !== dayMs) {
       const series = seriesKey(this.#series.device, this.#series.metric);
@@ -85,7 +86,12 @@ export class SummaryReader {
         points: readKeyReadings(this.#state, series, { fromMs: dayMs, toMs: dayMs + DAY_MS }),
       };
     }
-    const points = this.#keys.points.filter(({ timeMs }) => timeMs >= fromMs && timeMs <= lastMs);
+    // Readings past their time wait for a day or so until they are deleted, and have no key readings until then.
+    const keptMs = this.#history.retentionMs[whole.resolution === "hour" ? "minute" : "raw"];
+    const waiting = whole.toMs < this.#nowMs - keptMs ? this.#read("raw", whole) : [];
+    const points = [...this.#keys.points, ...waiting.map((one) => ({ timeMs: one.lastMs, value: one.last }))]
+      .filter(({ timeMs }) => timeMs >= fromMs && timeMs <= lastMs)
+      .sort((a, b) => a.timeMs - b.timeMs);
     // The roll-up may be of other readings by now, if it came from a node that has replaced them.
     if (points.length === 0 || points.some(({ value }) => value < min || value > max)) return undefined;
     const end = points.at(-1)?.timeMs === Math.floor(lastMs) ? [] : [{ timeMs: lastMs, value: last }];

@@ -57,6 +57,8 @@ test.each([true, false])("days keep their amounts, with files: %s", async (usesF
   const young = daysOf(state, history, 6.51);
   expect(young[1]).toMatchObject({ resets: 3 });
   history.shortenRetention(DAY_MS);
+  // The readings are past their time, but are not deleted yet.
+  expect(daysOf(state, history, 200)).toEqual(young);
   await maintain(6.52, node);
   expect(history.raw(state, { device: "plug", metric: "energy", ...ALL }).points.length).toBe(0);
   expect(daysOf(state, history, 200)).toEqual(young);
