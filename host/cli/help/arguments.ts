@@ -93,7 +93,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "fleet retire": ["name of the site"],
   report: ["id of a device, or tag:NAME (default: all devices)", "name of a metric (default: all metrics)"],
   consumption: [DEVICE, "name of a metric that is a counter, such as energy"],
-  "history import": ["a CSV file with a header line"],
+  "history import": ["a CSV file or an Excel workbook"],
   "history join": ["id of the device that was replaced", "id of the device that has taken its place"],
   "history delete": [DEVICE, "name of the metric"],
   "corrections list": [DEVICE],

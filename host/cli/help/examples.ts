@@ -117,7 +117,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "history import": [
     "tardi history import week.csv --dry-run",
     "tardi history import logger.csv --device freezer-1 --column Temp=temperature",
+    "tardi history import usage.xlsx --device meter-1 --column Usage=energy --values amounts",
   ],
+  "history undo": ["tardi history undo --dry-run"],
   "history join": ["tardi history join freezer-old freezer-1"],
   "history delete": ["tardi history delete freezer-1 temperature --on 2026-03-01 --dry-run"],
   "corrections set": ["tardi corrections set meter-1 water 2026-03-01T14:30 425.31 --comment misread"],

@@ -10,13 +10,30 @@ export function addHistory(program: Command): void {
     withSite(history.command(usage)).option("--dry-run", "show what would change, and change nothing");
   const collect = (one: string, all: readonly string[] = []): string[] => [...all, one];
   editing("import <file>")
-    .description("add the readings of a CSV file, at the times that the history lacks")
+    .description("add the readings of a CSV file or a workbook, at the times that the history lacks")
     .option("--device <id>", "device that gets the readings (default: the file's column `device`)")
     .option(
-      "--column <heading[=metric]>",
-      "import only this column, as this metric; can be repeated",
+      "--column <name[=metric]>",
+      "import only this column or series, as this metric; can be repeated",
       collect,
     )
+    .option("--where <heading=text>", "import only the rows that have this text; can be repeated", collect)
+    .option("--series <heading>", "column that says which series a row belongs to; can be repeated", collect)
+    .option("--ignore <heading>", "column to leave out; can be repeated", collect)
+    .option(
+      "--unit <[name=]unit>",
+      "unit of all values, or of this column or series; can be repeated",
+      collect,
+    )
+    .addOption(
+      new Option("--values <kind>", "a meter's readings, or the amounts from or until each time").choices([
+        "readings",
+        "amounts",
+        "amounts-until",
+      ]),
+    )
+    .option("--time <heading>", "column with the time; repeat it if the time is spread over several", collect)
+    .option("--time-format <pattern>", "form of an unusual time, such as DDMMYYYY HHmm")
     .option("--time-zone <name>", "zone of times without an offset, such as UTC (default: the site's)")
     .addOption(
       new Option("--date-order <order>", "how to read a date such as 01/02/2026").choices(["dmy", "mdy"]),
@@ -24,8 +41,16 @@ export function addHistory(program: Command): void {
     .addOption(
       new Option("--decimal <mark>", "how to read a number such as 1,234").choices(["point", "comma"]),
     )
+    .option("--missing <text>", "cell that means no value, such as ERR; can be repeated", collect)
+    .option("--header <headings>", "headings for a file without them, such as time,temperature")
+    .option("--sheet <name>", "name or number of a workbook's sheet (default: the one with a table)")
     .option("--encoding <name>", "encoding of the file (default: UTF-8, UTF-16 or windows-1252)")
-    .action(async (file, options) => (await commands()).importCommand(file, withPassword(options)));
+    .action(async (file, options) =>
+      (await import("./import-command.ts")).importCommand(file, withPassword(options)),
+    );
+  editing("undo")
+    .description("remove the readings that the last import has added")
+    .action(async (options) => (await commands()).undoCommand(withPassword(options)));
   editing("join <old> <new>")
     .description("copy a replaced device's readings to the time before the new device's first ones")
     .option(

@@ -13,6 +13,11 @@ const common = {
   dryRun: Type.Optional(Type.Boolean({ description: "Only counts, and changes nothing" })),
 };
 
+const Unit = Type.Optional(
+  Type.String({ maxLength: 32, description: "Unit of the rows, which are converted to the metric's" }),
+);
+const ImportId = Type.String({ ...Word, description: "Requests with the same id are undone together" });
+
 export const Deletion = fields({
   ...common,
   fromMs: time("Start of the range"),
@@ -28,11 +33,52 @@ export const Join = fields({
 
 export const Import = fields({
   ...common,
-  unit: Type.Optional(Type.String({ maxLength: 32, description: "It must agree with the metric's unit" })),
+  unit: Unit,
+  importId: Type.Optional(ImportId),
   resolution: Type.Optional(oneOf(["raw", "minute", "hour"] as const)),
   rows: Type.Array(Type.Array(Type.Number(), { minItems: 2, maxItems: 5 }), {
     description: "Each row is [timeMs, value], or [timeMs, mean, min, max, count] for a minute or an hour",
   }),
+});
+
+export const Undo = fields({
+  ...common,
+  importId: ImportId,
+  toMs: Type.Optional(time("Only earlier readings are removed")),
+});
+
+export const TargetQuery = fields({
+  device: Word,
+  metric: Type.String({ ...Word, description: "Name of the metric, which may be a new one" }),
+  unit: Unit,
+  fromMs: Type.Optional(time("First time of the import")),
+  toMs: Type.Optional(time("Last time of the import")),
+});
+
+const reading = (description: string) =>
+  Type.Optional(Type.Object({ timeMs: TimeMs("Its time"), value: Type.Number() }, { description }));
+
+export const Target = Type.Object({
+  unit: Type.String({ description: "The unit in which the readings would be stored" }),
+  kind: Type.String({ description: "The kind that the metric has, or would have" }),
+  before: reading("The newest reading up to `fromMs`"),
+  first: reading("The oldest reading after `fromMs`"),
+  last: reading("The newest reading before `toMs`"),
+  after: reading("The oldest reading from `toMs` on"),
+});
+
+export const LastImport = Type.Object({
+  series: Type.Array(
+    Type.Object({
+      importId: Type.String(),
+      device: Type.String(),
+      metric: Type.String(),
+      storedMs: TimeMs("When it was imported"),
+      fromMs: TimeMs("Time of its first reading"),
+      toMs: TimeMs("First time after its readings"),
+      readings: Type.Integer(),
+    }),
+  ),
 });
 
 export const Edited = Type.Object(
@@ -40,7 +86,9 @@ export const Edited = Type.Object(
     readings: Type.Integer({
       description: "Readings that were added or deleted, including those in summaries",
     }),
-    skipped: Type.Integer({ description: "Readings whose time has a reading already" }),
+    skipped: Type.Integer({
+      description: "Readings whose time has a reading already, or that cannot be undone",
+    }),
     expired: Type.Integer({ description: "Readings that are older than the history is kept" }),
     firstMs: Type.Optional(TimeMs("Time of the first changed reading")),
     lastMs: Type.Optional(TimeMs("Time of the last changed reading")),
@@ -49,13 +97,22 @@ export const Edited = Type.Object(
   { title: "HistoryEdited" },
 );
 
-export const Metrics = Type.Object({ timeZone: Type.String(), metrics: Type.Array(Type.String()) });
+export const Metrics = Type.Object({
+  timeZone: Type.String(),
+  metrics: Type.Array(Type.String()),
+  units: Type.Optional(Type.Record(Type.String(), Type.String(), { description: "The unit of each metric" })),
+});
 
 export type EditOutcome = Static<typeof Edited>;
+
+export type ImportTarget = Static<typeof Target>;
 
 export interface HistoryEditService {
   metrics(device: string | undefined): Static<typeof Metrics>;
   delete(request: Static<typeof Deletion>): Promise<EditOutcome>;
   join(request: Static<typeof Join>): Promise<EditOutcome>;
   import(request: Static<typeof Import>): Promise<EditOutcome>;
+  target(request: Static<typeof TargetQuery>): ImportTarget;
+  lastImport(): Static<typeof LastImport>;
+  undo(request: Static<typeof Undo>): Promise<EditOutcome>;
 }

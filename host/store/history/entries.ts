@@ -82,6 +82,20 @@ export function entryBefore(reader: StateReader, series: string, toMs = TIME_MS_
   return undefined;
 }
 
+/** Returns the oldest entry from a time on. */
+export function entryFrom(reader: StateReader, series: string, fromMs: number): Entry | undefined {
+  const stored = new SeriesReader(reader, series);
+  for (const span of stored.spans("hour", { fromMs: startOf(fromMs, HOUR_MS), toMs: TIME_MS_MAX }))
+    for (const { timeMs } of stored.rollups("hour", span)) {
+      const [found] = readEntries(reader, series, {
+        fromMs: Math.max(timeMs, fromMs),
+        toMs: timeMs + HOUR_MS,
+      });
+      if (found !== undefined) return found;
+    }
+  return undefined;
+}
+
 /** Returns those of the sorted entries whose time, minute or hour the series has nothing for. */
 export function lackedEntries(
   reader: StateReader,

@@ -74,7 +74,7 @@ describe("history", () => {
     await says("history join old other", "old and other have no metric in common.");
   });
 
-  test("import takes the device's spelling, and fills requests without dividing an instant", async () => {
+  test("import into a gateway of 0.5.0 takes the device's spelling, and fills requests without dividing an instant", async () => {
     const file = join(folder, "a.csv");
     // Each row takes 18 bytes of a request's 14,000, and three rows share each second.
     writeFileSync(
@@ -85,10 +85,9 @@ describe("history", () => {
       "history/metrics": { ...zone, metrics: ["air-temp"] },
       "history/import": ({ rows }: { rows: unknown[] }) => ({ ...NONE, readings: rows.length }),
     };
-    await prints(
+    await says(
       `history import ${file} --device a`,
-      `Columns left out because they have no numbers: text. Cells left out because they have no value: 1599.
-      "new" is a new metric of a, which has: air-temp. device metric imported first (Asia/Tokyo) last a air-temp 1600 – – a new 1 – –`,
+      `Columns left out because they have no numbers: text. Cells left out because they have no value: 1599. "new" is a new metric of a, which has: air-temp. device metric imported first (Asia/Tokyo) last a air-temp 1600 – – a new 1 – –`,
     );
     expect(
       bodiesOf("history/import").map(({ rows, dryRun }) => (dryRun ? `try ${rows.length}` : rows.length)),

@@ -22,6 +22,8 @@ export interface HistoryEdit extends Replaced {
   readonly replaces: boolean;
   /** The entries follow from a device's late readings, so rules judge them like a backlog. */
   readonly isNews?: boolean;
+  /** The entries are a part of this import, which can be undone (store/history/last-import.ts). */
+  readonly importId?: string | undefined;
   /** What the first and the last hour have outside the range, for a receiver without single readings. */
   readonly rest?: readonly Total[];
 }

@@ -10,6 +10,7 @@ import {
 } from "../../../store/history/entries.ts";
 import { eraseRange } from "../../../store/history/erase.ts";
 import { keySeriesOf } from "../../../store/history/key-readings.ts";
+import { forgetImported, noteImported } from "../../../store/history/last-import.ts";
 import type { RecentReadings } from "../../../store/history/recent.ts";
 import {
   isIn,
@@ -42,7 +43,7 @@ export function applyHistoryEdit(
   { offset, wallMs, clock }: { readonly offset: number; readonly wallMs: number; readonly clock: number },
 ): Applied[] {
   const { transaction, row } = editing;
-  const { metric, unit, fromMs, toMs, version, isNews = false } = edit;
+  const { metric, unit, fromMs, toMs, version, importId, isNews = false } = edit;
   const series = seriesKey(row.id, metric);
   const applied: Applied[] = [{ type: "history", offset, row, metric, fromMs, isNews }];
   unlessDamaged(() => {
@@ -58,6 +59,8 @@ export function applyHistoryEdit(
       timed.filter(([timeMs]) => timeMs >= 0),
       clock,
     );
+    if (importId !== undefined)
+      noteImported(transaction, series, { importId, device: row.id, metric, storedMs: wallMs }, added);
     const imported = isNews || added.length === 0 ? undefined : spanOf(added);
     noteEdit(row, metric, { storedMs: wallMs, fromMs, imported });
     if (isNews && added.length > 0) {
@@ -106,8 +109,10 @@ function erase({ transaction, recent, row }: Editing, metric: string, told: read
   const news = newsIn(told, known);
   if (news.length === 0) return news;
   recent.merge(transaction, row.id);
-  for (const range of news)
+  for (const range of news) {
     for (const one of [series, keySeriesOf(series)]) eraseRange(transaction, one, range);
+    forgetImported(transaction, series, range);
+  }
   saveReplaced(transaction, series, withNews(known, news));
   return news;
 }

@@ -1,5 +1,5 @@
 /**
- * Deletes, joins and imports history. A request works through short pages, each of which is applied before
+ * Deletes, joins and imports history, and undoes an import. A request works through short pages, each of which is applied before
  * the next is read. It can be repeated after any interruption, and then does only what is left.
  */
 import type { Static } from "typebox";
@@ -12,18 +12,24 @@ import {
   END_MS,
   type HistoryEditService,
   type Import,
+  type ImportTarget,
   type Join,
+  type TargetQuery,
+  type Undo,
 } from "../../../model/schemas/history-edits.ts";
 import { isMeter } from "../../../model/service/consumption.ts";
-import { ucumOf } from "../../../model/units.ts";
+import { converted, spellingOf, ucumOf } from "../../../model/units.ts";
 import {
   type Entry,
+  entryBefore,
+  entryFrom,
   lackedEntries,
   pagesOf,
   readEntries,
   spanOf,
   startOf,
 } from "../../../store/history/entries.ts";
+import { importedIn, lastImportOf, newestImport } from "../../../store/history/last-import.ts";
 import { DAY_MS, HOUR_MS, type Span, STREAM_OF, seriesKey } from "../../../store/history/streams.ts";
 import type { HistoryEdit } from "../../data/ingest/history-edit.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -31,6 +37,7 @@ import { editsOf } from "../../data/state/edited-series.ts";
 import { appendEdit, versionFor } from "../../feature-api/append-edit.ts";
 import type { Serving } from "../../feature-api/declaration.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import { stretchesOf } from "./stretches.ts";
 
 /** After this time, a request answers with what it has done, and says where to go on. */
 const REQUEST_MS = 10_000;
@@ -46,10 +53,17 @@ type Target = Pick<Static<typeof Deletion>, "device" | "metric" | "dryRun">;
 export const openHistoryEdits: Serving<HistoryEditService> = (host) => ({
   name: "history edits",
   service: {
-    metrics: (device) => ({
-      timeZone: nameOfZone(host.timeZone),
-      metrics: device === undefined ? [] : Object.keys(rowOf(host, device).values),
-    }),
+    metrics: (device) => {
+      const values = Object.entries(device === undefined ? {} : rowOf(host, device).values);
+      return {
+        timeZone: nameOfZone(host.timeZone),
+        metrics: values.map(([name]) => name),
+        units: Object.fromEntries(values.map(([name, { unit }]) => [name, unit])),
+      };
+    },
+    target: (request) => targetOf(host, request),
+    lastImport: () => ({ series: newestImport(host.state).filter(({ readings }) => readings > 0) }),
+    undo: (request) => host.longReads.run(undo(host, request)),
     delete: (request) => host.longReads.run(deleteRange(host, request)),
     join: (request) => host.longReads.run(join(host, request)),
     import: (request) => host.longReads.run(importRows(host, request)),
@@ -95,23 +109,21 @@ function* join(host: GatewayHost, request: Static<typeof Join>): Steps<EditOutco
   mustHave(old, oldMetric);
   if (oldSeries === job.series)
     throw requestError("The old and the new series are the same. Name two devices.");
-  const unit = agreedUnit(rowOf(host, device), metric, old.values[oldMetric]?.unit);
-  const all = { device, metric, fromMs: 0, toMs: END_MS };
-  const [hour] = host.history.rollup(host.state, { ...all, resolution: "hour", limit: 1 }).points;
-  const first = hour && job.read(job.series, { fromMs: hour.timeMs, toMs: hour.timeMs + HOUR_MS })[0];
+  const { unit, convert } = agreedUnit(rowOf(host, device), metric, old.values[oldMetric]?.unit);
+  const first = entryFrom(host.state, job.series, 0);
   const toMs = Math.min(first?.[0] ?? Math.floor(host.clock.wallMs()), request.toMs ?? END_MS);
   // The newest readings come first, so the new series' first reading always says how far the join is.
   for (const page of pagesOf(host.state, oldSeries, { fromMs: 0, toMs })) {
-    yield* job.add(job.read(oldSeries, page), unit);
+    yield* job.add(job.read(oldSeries, page).map(convert), { unit });
     if (job.isOverdue && page.fromMs > 0) return { ...job.outcome, restToMs: page.fromMs };
   }
   return job.outcome;
 }
 
 function* importRows(host: GatewayHost, request: Static<typeof Import>): Steps<EditOutcome> {
-  const { device, metric, resolution = "raw", rows } = request;
+  const { device, metric, resolution = "raw", rows, importId } = request;
   const job = new Job(host, request);
-  const unit = agreedUnit(rowOf(host, device), metric, request.unit);
+  const { unit, convert } = agreedUnit(rowOf(host, device), metric, request.unit);
   const { unitMs } = STREAM_OF[resolution];
   const nowMs = Math.floor(host.clock.wallMs());
   const described = host.queries.device(device)?.metrics.find(({ name }) => name === metric);
@@ -138,10 +150,57 @@ function* importRows(host: GatewayHost, request: Static<typeof Import>): Steps<E
     const last = described && isMeter(described) ? max : value;
     return [Math.min(timeMs + unitMs - 1, nowMs), last, { unitMs, count, min, max, sum: value * count }];
   });
-  yield* job.add(
-    entries.sort(([a], [b]) => a - b),
-    unit,
-  );
+  yield* job.add(entries.sort(([a], [b]) => a - b).map(convert), { unit, importId });
+  return job.outcome;
+}
+
+function targetOf(host: GatewayHost, request: Static<typeof TargetQuery>): ImportTarget {
+  const { device, metric, fromMs, toMs } = request;
+  const row = rowOf(host, device);
+  const series = seriesKey(device, metric);
+  const { unit } = agreedUnit(row, metric, request.unit);
+  const { kind = "measurement" } = host.meanings.ofMetric(row, metric, unit);
+  if (fromMs === undefined || toMs === undefined) return { unit, kind };
+  const readingOf = (find: (timeMs: number) => Entry | undefined, startMs: number, skipMs: number) => {
+    let entry = find(startMs);
+    // A failed reading says nothing about where a counter stood.
+    while (entry?.[1] === null) entry = find(entry[0] + skipMs);
+    return entry && { timeMs: entry[0], value: entry[1] ?? 0 };
+  };
+  const until = (endMs: number) => readingOf((ms) => entryBefore(host.state, series, ms), endMs, 0);
+  const from = (startMs: number) => readingOf((ms) => entryFrom(host.state, series, ms), startMs, 1);
+  const around = { before: until(fromMs + 1), first: from(fromMs + 1), last: until(toMs), after: from(toMs) };
+  return { unit, kind, ...Object.fromEntries(Object.entries(around).filter(([, reading]) => reading)) };
+}
+
+/** Replaces each stretch that has imported readings by its other ones. */
+function* undo(host: GatewayHost, request: Static<typeof Undo>): Steps<EditOutcome> {
+  const job = new Job(host, request);
+  const last = lastImportOf(host.state, job.series);
+  if (last?.importId !== request.importId)
+    throw requestError(
+      `That is not the last import of ${request.metric} of ${request.device}, so it cannot be undone.`,
+    );
+  const range = { fromMs: last.fromMs, toMs: Math.min(last.toMs, request.toMs ?? END_MS) };
+  const edit = {
+    version: versionFor(host, job.series, range),
+    unit: host.row(request.device)?.values[request.metric]?.unit ?? "",
+    replaces: true,
+  };
+  for (const page of pagesOf(host.state, job.series, range)) {
+    const { stretches, staying } = stretchesOf(
+      page,
+      job.read(job.series, page),
+      importedIn(host.state, job.series, page),
+    );
+    job.outcome.skipped += staying;
+    yield;
+    for (const { removed, ...rest } of stretches.reverse()) {
+      job.count(removed);
+      yield* job.write({ ...edit, ...rest });
+    }
+    if (job.isOverdue && page.fromMs > range.fromMs) return { ...job.outcome, restToMs: page.fromMs };
+  }
   return job.outcome;
 }
 
@@ -191,7 +250,7 @@ class Job {
   }
 
   /** Adds those of the sorted entries that the series lacks. */
-  *add(given: readonly Entry[], unit: string): Steps<void> {
+  *add(given: readonly Entry[], about: Pick<HistoryEdit, "unit" | "importId">): Steps<void> {
     const { state, clock, history } = this.#host;
     const oldestMs = clock.wallMs() - Math.max(...Object.values(history.retentionMs));
     const kept = given.filter(([timeMs]) => timeMs >= oldestMs);
@@ -207,7 +266,7 @@ class Job {
         yield* this.write({
           ...span,
           version: versionFor(this.#host, this.series, span),
-          unit,
+          ...about,
           entries,
           replaces: false,
         });
@@ -241,18 +300,31 @@ function mustHave(row: DeviceRow, metric: string): void {
   );
 }
 
-/** Returns the unit for readings that are added to a metric, which may be a new one. */
-function agreedUnit({ id, values }: DeviceRow, metric: string, given = ""): string {
+/** Returns the unit for readings that are added to a metric, which may be a new one, and what converts them. */
+function agreedUnit(
+  { id, values }: DeviceRow,
+  metric: string,
+  given = "",
+): { readonly unit: string; readonly convert: (entry: Entry) => Entry } {
   if (metric in Object.prototype || /\p{Cc}/u.test(metric))
     throw requestError(`${JSON.stringify(metric)} cannot be the name of a metric. Choose another.`);
   const own = values[metric]?.unit;
   if (own === undefined && Object.keys(values).length >= METRICS_MAX)
     throw requestError(`${id} has ${METRICS_MAX} metrics already. Use one of those.`);
-  if (own && given && ucumOf(own) !== ucumOf(given))
+  if (!own || !given || ucumOf(own) === ucumOf(given))
+    return { unit: own ?? ucumOf(given), convert: (entry) => entry };
+  if (converted(1, given, own) === undefined)
     throw requestError(
-      `${metric} of ${id} is in ${own}, but these readings are in ${given}. Convert them in a spreadsheet, and import that.`,
+      `${metric} of ${id} is in ${spellingOf(own)}, but these readings are in ${spellingOf(given)}, which cannot be converted. Choose another metric, or correct an import's unit with --unit.`,
     );
-  return own ?? ucumOf(given);
+  const inOwn = (value: number): number => converted(value, given, own) as number;
+  const convert = ([timeMs, value, summary]: Entry): Entry => {
+    const last = value === null ? null : inOwn(value);
+    if (summary === undefined) return [timeMs, last];
+    const { count, min, max, sum } = summary;
+    return [timeMs, last, { ...summary, min: inOwn(min), max: inOwn(max), sum: inOwn(sum / count) * count }];
+  };
+  return { unit: own, convert };
 }
 
 function readingsIn(entries: readonly Entry[]): number {

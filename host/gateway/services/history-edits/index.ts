@@ -1,14 +1,18 @@
 /** Edits of the history: an admin deletes a range, joins a replaced device's readings, or imports some. */
 import { Type } from "typebox";
 import { operationsOn } from "../../../model/operations/operation.ts";
-import { fields, Word } from "../../../model/operations/schema-parts.ts";
+import { fields, NoFields, Word } from "../../../model/operations/schema-parts.ts";
 import {
   Deletion,
   Edited,
   type HistoryEditService,
   Import,
   Join,
+  LastImport,
   Metrics,
+  Target,
+  TargetQuery,
+  Undo,
 } from "../../../model/schemas/history-edits.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
 
@@ -51,6 +55,33 @@ export const historyEdits = declareFeature({
       mqtt: { verb: "history/import" },
       http: { method: "POST", path: "/api/devices/:id/history/import", id: "importHistory" },
       handle: (request, { service }) => service.import(request),
+    }),
+    operation({
+      summary: "Returns the unit and the kind of a metric, and its readings around the time of an import",
+      role: "viewer",
+      input: TargetQuery,
+      output: Target,
+      mqtt: { verb: "history/target" },
+      http: { method: "GET", path: "/api/devices/:id/history/target", id: "getImportTarget" },
+      handle: (request, { service }) => service.target(request),
+    }),
+    operation({
+      summary: "Returns the metrics that have readings of the last import",
+      role: "viewer",
+      input: NoFields,
+      output: LastImport,
+      mqtt: { verb: "history/imported" },
+      http: { method: "GET", path: "/api/history/last-import", id: "getLastImport" },
+      handle: (_, { service }) => service.lastImport(),
+    }),
+    operation({
+      summary: "Removes the readings that the last import has added to a metric",
+      role: "admin",
+      input: Undo,
+      output: Edited,
+      mqtt: { verb: "history/undo" },
+      http: { method: "POST", path: "/api/devices/:id/history/undo", id: "undoImport" },
+      handle: (request, { service }) => service.undo(request),
     }),
   ] as const,
   start: async () => (await import("./history-edits.ts")).openHistoryEdits,

@@ -65,6 +65,8 @@ const LATER: typeof RELEASED = {
   "state/history": { device, state: "s", fromMs: 0, toMs: 1, limit: 1 },
   "history/delete": { device, metric: "m", fromMs: 0, toMs: 1 },
   "history/import": { device, metric: "m", rows: [] },
+  "history/target": { device, metric: "m", fromMs: 0, toMs: 1 },
+  "history/undo": { device, metric: "m", importId: "a", toMs: 1 },
   "history/join": { device, metric: "m", oldDevice: "a", toMs: 1 },
   notes: { device, fromMs: 0, toMs: 1 },
   "notes/save": { device, version: 0, fromMs: 0, toMs: 1, value: 1, isPeriod: true },

@@ -98,7 +98,7 @@ test("an import adds what is missing and not too old, in order", async () => {
     },
   ]);
   expect([service.metrics("new"), service.metrics(undefined).metrics]).toEqual([
-    { timeZone: "UTC", metrics: ["t"] },
+    { timeZone: "UTC", metrics: ["t"], units: { t: "Cel" } },
     [],
   ]);
 });
@@ -142,7 +142,7 @@ test.each<[object, string]>([
   [hourly(1, 1, 1, 2 ** 24), "does not fit"],
   [hourly(1e308, 1, 1, 9), "does not fit"],
   [{ resolution: "hour", rows: [[AT + MINUTE, 1, 1, 1, 1]] }, "does not fit"],
-  [{ unit: "W" }, "is in Cel"],
+  [{ unit: "W" }, "is in °C"],
   [{ metric: "constructor" }, "cannot be the name"],
   [{ metric: "a\n" }, "cannot be the name"],
   [{ device: "full" }, "256 metrics"],

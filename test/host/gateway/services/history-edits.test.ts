@@ -52,7 +52,7 @@ test("importing or joining twice changes nothing, and summaries are joined too",
     ["join", { oldDevice: "s-z" }, "No device s-z"],
     ["import", { rows: [[nowMs + DAY_MS, 1]] }, "in the future"],
     ["import", { rows: [[nowMs, 1]], resolution: "hour" }, "does not fit"],
-    ["import", { rows: [], unit: "kW" }, "is in W"],
+    ["import", { rows: [], unit: "V" }, "is in W"],
     ["import", { rows: [], metric: "__proto__" }, "cannot be the name"],
   ] as const)
     await expect(site.request(`history/${verb}`, { ...A, ...request })).rejects.toThrow(message);
@@ -166,4 +166,23 @@ test.each([
   );
   await world.pass(1000);
   expect(codes).toEqual([code]);
+});
+
+test("an undo survives a power cut, reaches every node, and leaves the device's own readings", async () => {
+  const { site, send, stored, nowMs } = await openLoggers({}, 3);
+  const sent = evenly(nowMs - 60_000, 2000, 20);
+  await send("a", sent);
+  await site.request("history/import", {
+    ...A,
+    importId: "i",
+    rows: evenly(nowMs - 61_000, 1000, 30, () => 99),
+  });
+  await site.pass(5);
+  site.cutPower(1);
+  await site.pass(60);
+  expect(await site.request("history/imported", {})).toMatchObject({ series: [{ ...A, readings: 15 }] });
+  expect(await site.request("history/undo", { ...A, importId: "i" })).toMatchObject({ readings: 15 });
+  await site.pass(20);
+  for (const node of site.nodes) expect(stored("s-a", "v", "raw", node)).toEqual(sent);
+  await expect(site.request("history/undo", { ...A, importId: "j" })).rejects.toThrow("not the last import");
 });

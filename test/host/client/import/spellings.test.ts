@@ -1,11 +1,12 @@
 /** CSV files as spreadsheets, loggers and `tardi export` write them. */
 import { expect, test } from "vitest";
-import { type CsvOptions, readCsv } from "../../../host/client/csv/readings.ts";
-import { TEXT_FORMATS } from "../../../host/observe/history-text.ts";
+import type { ImportOptions } from "../../../../host/client/import/options.ts";
+import { TEXT_FORMATS } from "../../../../host/observe/history-text.ts";
+import { readFile } from "../../../support/imported-file.ts";
 
 const TIME_MS = Date.parse("2026-03-13T13:00Z");
-const read = (text: string | Buffer, options: Partial<CsvOptions> = {}) =>
-  readCsv(Buffer.from(text), { timeZone: "Europe/Berlin", device: "a", ...options }).series;
+const read = async (text: string | Buffer, options: Partial<ImportOptions> = {}) =>
+  (await readFile(text, { timeZone: "Europe/Berlin", device: "a", ...options })).series;
 
 test.each([
   "time,Kühl (°C)\n2026-03-13T13:00:00Z,-1234.5",
@@ -16,19 +17,19 @@ test.each([
     "latin1",
   ),
   Buffer.from("\uFEFFtime\tKühl (°C)\n13-Mar-2026 14:00\t-1234,5\n", "utf16le"),
-])("spelling %# gives the same reading", (text) => {
-  expect(read(text)).toEqual([
-    { device: "a", metric: "Kühl", unit: "°C", resolution: "raw", rows: [[TIME_MS, -1234.5]] },
+])("spelling %# gives the same reading", async (text) => {
+  expect(await read(text)).toMatchObject([
+    { device: "a", metric: "Kühl", unit: "Cel", resolution: "raw", rows: [[TIME_MS, -1234.5]] },
   ]);
 });
 
-test.each(["raw", "minute", "hour"] as const)("an export by %s is read back", (resolution) => {
+test.each(["raw", "minute", "hour"] as const)("an export by %s is read back", async (resolution) => {
   const timeMs = TIME_MS + (resolution === "hour" ? 0 : 60_000);
   const { header, lines } = TEXT_FORMATS.csv;
   const text =
     header(resolution) +
     lines({ device: "a", metric: "-x,y" }, resolution, [{ timeMs, sum: 2.468, count: 2, min: 1, max: 2 }]);
-  expect(read(text)).toMatchObject([
+  expect(await read(text)).toMatchObject([
     { metric: "-x,y", resolution, rows: [resolution === "raw" ? [timeMs, 2.468] : [timeMs, 1.234, 1, 2, 2]] },
   ]);
 });
@@ -36,11 +37,11 @@ test.each(["raw", "minute", "hour"] as const)("an export by %s is read back", (r
 test.each([
   [["1:00", "2:00", "2:00", "3:00"], 60],
   [["1:30", "2:00", "2:30", "2:00", "2:30", "3:00"], 30],
-])("the rows' order divides the hour that repeats: %j", (clocks, minutes) => {
+])("the rows' order divides the hour that repeats: %j", async (clocks, minutes) => {
   const lines = clocks.map((clock, at) => `2026-10-25 ${clock},${at}`);
   const rows = clocks.map((_, at) => [Date.parse("2026-10-25T00:00Z") + (at - 1) * minutes * 60_000, at]);
   for (const order of [lines, lines.toReversed()])
-    expect(read(`time,t\n${order.join("\n")}`)[0]?.rows).toEqual(rows);
+    expect((await read(`time,t\n${order.join("\n")}`))[0]?.rows).toEqual(rows);
 });
 
 test.each([
@@ -56,13 +57,13 @@ test.each([
   ["time,metric,mean,min,max,count\n2026-01-02,t,1,1,1,1", /not of minutes or hours/],
   ["2026-01-02,1\n2026-01-03,2", /needs a header/],
   ["PK\u0003\u0004", /workbook/],
-])("%j is refused with its cause", (text, message) => {
-  expect(() => read(text)).toThrow(message);
+])("%j is refused with its cause", async (text, message) => {
+  await expect(read(text)).rejects.toThrow(message);
 });
 
-test("options decide what the file leaves open", () => {
+test("options decide what the file leaves open", async () => {
   const options = { dateOrder: "mdy", decimal: "comma", timeZone: "UTC", column: ["t=inside"] } as const;
-  expect(read("time;T;U\n01/02/2026;1,234;5", options)).toMatchObject([
+  expect(await read("time;T;U\n01/02/2026;1,234;5", options)).toMatchObject([
     { metric: "inside", rows: [[Date.UTC(2026, 0, 2), 1.234]] },
   ]);
 });

@@ -1,0 +1,208 @@
+/**
+ * The second pass over a table. It reads each row's time and values into typed arrays, which are outside the
+ * heap and take eight bytes for a number. The rows that have the same names form a group, and share its times.
+ */
+import { requestError } from "../../../protocols/error.ts";
+import { converted } from "../../model/units.ts";
+import type { Layout } from "./layout.ts";
+import { isMissing, numberOf, partsOf } from "./numbers.ts";
+import { type ImportOptions, listText, optionText } from "./options.ts";
+import type { Row } from "./source.ts";
+import { type Column, copyOf } from "./survey.ts";
+import type { Table } from "./table.ts";
+import { chooseTimes, type TwoTimes } from "./times.ts";
+
+const GROUPS_MAX = 5000;
+/** A doubtful column is a remark if it seldom changes, and the rows keep their interval where it does. */
+const REMARK = { changesShare: 0.5, regularShare: 0.8, jitter: 0.1 };
+
+/** One column of one group. A cell without a value is NaN. */
+export class Values {
+  numbers: Float64Array = new Float64Array(0);
+  count = 0;
+  missing = 0;
+  /** That of the first cell with a number other than 0. */
+  unit: string | undefined;
+  /** The first cell that cannot be read. It matters only if the series is imported. */
+  fault: string | undefined;
+}
+
+export interface Group {
+  readonly device: string;
+  /** The cells of the layout's keys. */
+  readonly names: readonly string[];
+  /** Each field's cell in its column of units. */
+  readonly units: readonly string[];
+  /** They are sorted. */
+  times: Float64Array;
+  /** How long each row's period is, if the table has periods. */
+  lengths: Float64Array | undefined;
+  /** Where each row stood in the file. It is absent if the rows were in order. */
+  order: Uint32Array | undefined;
+  /** They follow the columns of the layout's fields. */
+  readonly values: readonly Values[];
+}
+
+interface Growing extends Group {
+  length: number;
+  readonly twoTimes: TwoTimes[];
+  readonly doubts: { readonly column: Column; text: string; changes: number; regular: number }[];
+}
+
+/** `rows` is the survey's count. Throws REQUEST_INVALID. */
+export async function collect(
+  table: Table,
+  layout: Layout,
+  rows: number,
+  options: ImportOptions,
+): Promise<Group[]> {
+  const { device, keys, fields, time } = layout;
+  const columns = fields.flatMap((field) => field.columns);
+  const naming = [device, ...keys, ...fields.map(({ unitColumn }) => unitColumn)].filter(
+    (one) => one?.isVarying || (one && one.filled < rows),
+  );
+  const groups = new Map<string, Growing>();
+  const missing = new Set(options.missing);
+  const groupOf = ({ line, cells }: Row): Growing => {
+    const key = naming.length === 0 ? "" : naming.map((one) => cells[one?.at ?? -1]).join("\0");
+    const known = groups.get(key);
+    if (known !== undefined) return known;
+    if (groups.size === GROUPS_MAX)
+      throw requestError(
+        `The file has more than ${GROUPS_MAX} series. Choose some with --where, or use --ignore for a column that names none.`,
+      );
+    const cellOf = (column: Column | undefined): string => copyOf(cells[column?.at ?? -1] ?? "");
+    const group: Growing = {
+      device: options.device ?? cellOf(device),
+      names: keys.map(cellOf),
+      units: fields.map(({ unitColumn }) => cellOf(unitColumn)),
+      times: new Float64Array(0),
+      lengths: time.endOf && new Float64Array(0),
+      order: undefined,
+      values: columns.map(() => new Values()),
+      length: 0,
+      twoTimes: [],
+      doubts: layout.doubtful.map((column) => ({ column, text: cellOf(column), changes: 0, regular: 0 })),
+    };
+    if (group.device === "" || (layout.isOwn && group.names.every((name) => name === "")))
+      throw requestError(`Line ${line} lacks its device or its metric. Fill in every row.`);
+    groups.set(copyOf(key), group);
+    return group;
+  };
+  for await (const page of table.pages())
+    for (const row of page) {
+      const group = groupOf(row);
+      const at = group.length;
+      if (at === group.times.length)
+        resize(group, Math.min(rows, naming.length === 0 ? rows : Math.ceil(16 + 1.3 * at)));
+      if (!addTime(group, row, layout)) continue;
+      for (let index = 0; index < columns.length; index += 1) {
+        const text = row.cells[(columns[index] as Column).at] ?? "";
+        const values = group.values[index] as Values;
+        values.numbers[at] = valueIn(missing.has(text) ? "" : text, values, row.line, layout);
+      }
+      if (group.doubts.length > 0) noteDoubts(group, row);
+      group.length += 1;
+    }
+  for (const group of groups.values()) finish(group, layout);
+  return [...groups.values()];
+}
+
+/** Returns false for a row that is left out. */
+function addTime(group: Growing, { line, cells }: Row, { time, fields }: Layout): boolean {
+  const text = time.startOf(cells);
+  const [early, late] = time.reader.timesOf(text, line);
+  // A table of periods may list the hour that summer time skips.
+  if (
+    early === undefined &&
+    time.endOf &&
+    fields.every(({ columns }) => !/[1-9]/.test(cells[columns[0].at] ?? ""))
+  )
+    return false;
+  if (early === undefined) throw time.reader.skipped(text, line);
+  if (late !== undefined) group.twoTimes.push({ line, at: group.length, early, late });
+  group.times[group.length] = early;
+  if (group.lengths && time.endOf)
+    group.lengths[group.length] = time.reader.lengthMs(text, time.endOf(cells), line);
+  return true;
+}
+
+function valueIn(text: string, values: Values, line: number, { mark }: Layout): number {
+  let value = numberOf(text, mark);
+  let unit = "";
+  if (Number.isNaN(value)) {
+    if (isMissing(text)) {
+      values.missing += 1;
+      return Number.NaN;
+    }
+    const parts = partsOf(text);
+    value = numberOf(parts?.digits ?? "", mark);
+    unit = parts?.unit ?? "";
+  }
+  if (!Number.isFinite(value)) {
+    values.fault ??= copyOf(
+      `Line ${line}: "${text.slice(0, 40)}" is not a number with a decimal ${mark}. Correct that cell, or add ${optionText("missing", text.slice(0, 40))} if it means that there is no value.`,
+    );
+    return Number.NaN;
+  }
+  values.count += 1;
+  if (value === 0 && unit === "") return value;
+  // Grafana chooses a prefix for each cell, as in 800 W and 1.2 kW.
+  values.unit ??= unit;
+  const same = converted(value, unit, values.unit);
+  if (same === undefined)
+    values.fault ??= copyOf(
+      `Line ${line}: "${text.slice(0, 40)}" does not have the unit of the cells above it. Export the numbers without formatting.`,
+    );
+  return same ?? Number.NaN;
+}
+
+function noteDoubts({ doubts, times, length }: Growing, { cells }: Row): void {
+  const stepMs = (at: number): number => (times[at] as number) - (times[at - 1] as number);
+  for (const doubt of doubts) {
+    const text = cells[doubt.column.at] ?? "";
+    if (text === doubt.text) continue;
+    doubt.text = copyOf(text);
+    doubt.changes += 1;
+    if (Math.abs(stepMs(length) / stepMs(length - 1) - 1) <= REMARK.jitter) doubt.regular += 1;
+  }
+}
+
+function finish(group: Growing, { time }: Layout): void {
+  const { length } = group;
+  for (const { column, changes, regular } of group.doubts)
+    if (changes >= REMARK.changesShare * length || regular < REMARK.regularShare * changes)
+      throw undecided(column);
+  resize(group, length);
+  chooseTimes(group.times, group.twoTimes, time.endOf !== undefined);
+  const { times } = group;
+  if (times.every((timeMs, at) => at === 0 || timeMs >= (times[at - 1] as number))) return;
+  const order = Uint32Array.from(times.keys());
+  // The library's sort needs the heap, and most files that are not in order begin with their newest row.
+  if (times.every((timeMs, at) => at === 0 || timeMs <= (times[at - 1] as number))) order.reverse();
+  else order.sort((a, b) => (times[a] as number) - (times[b] as number) || a - b);
+  group.order = order;
+  eachArray(group, (numbers) => numbers.map((_, at) => numbers[order[at] as number] as number));
+}
+
+/** Returns the question whether a column names series. */
+export function undecided({ heading, texts }: Column): Error {
+  return requestError(
+    `The column "${heading}" has ${listText(texts, 4)}, and may say which series a row belongs to. If it does, add ${optionText("series", heading)}. If not, add ${optionText("ignore", heading)}.`,
+  );
+}
+
+function resize(group: Growing, length: number): void {
+  eachArray(group, (numbers) => {
+    if (length <= numbers.length) return numbers.subarray(0, length);
+    const larger = new Float64Array(length);
+    larger.set(numbers);
+    return larger;
+  });
+}
+
+function eachArray(group: Group, change: (numbers: Float64Array) => Float64Array): void {
+  group.times = change(group.times);
+  group.lengths &&= change(group.lengths);
+  for (const values of group.values) values.numbers = change(values.numbers);
+}

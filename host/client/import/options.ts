@@ -1,0 +1,48 @@
+/** What a user can say about a file. Each option decides something that the file may leave open. */
+
+export type DateOrder = "dmy" | "mdy";
+export type DecimalMark = "point" | "comma";
+/** The time of an amount is the start of its period, or with `amounts-until` its end. */
+export type ValueKind = "readings" | "amounts" | "amounts-until";
+
+export interface ImportOptions {
+  readonly timeZone: string;
+  readonly device?: string;
+  /** Each is a heading or the name of a series, with or without =METRIC. */
+  readonly column?: readonly string[];
+  /** The headings of the columns that together have the time. */
+  readonly time?: readonly string[];
+  /** A pattern such as DDMMYYYY HHmm. */
+  readonly timeFormat?: string;
+  readonly series?: readonly string[];
+  readonly ignore?: readonly string[];
+  /** Each is HEADING=TEXT. */
+  readonly where?: readonly string[];
+  /** Each is a unit, or NAME=UNIT. */
+  readonly unit?: readonly string[];
+  readonly missing?: readonly string[];
+  readonly values?: ValueKind;
+  /** The headings of a file that has none, with commas between them. */
+  readonly header?: string;
+  readonly sheet?: string;
+  readonly dateOrder?: DateOrder;
+  readonly decimal?: DecimalMark;
+  readonly encoding?: string;
+}
+
+export function isSameName(one: string, other: string): boolean {
+  return one.trim().toLowerCase() === other.trim().toLowerCase();
+}
+
+/** Returns an option as it must be typed in a shell. */
+export function optionText(option: string, value: string): string {
+  return `--${option} ${/^[\p{L}\w.=/-]+$/u.test(value) ? value : JSON.stringify(value)}`;
+}
+
+/** Lists some of many names. */
+export function listText(names: Iterable<string>, countMax = 12): string {
+  const all = [...names].map((name) => name.slice(0, 60));
+  return (
+    all.slice(0, countMax).join(", ") + (all.length > countMax ? ` and ${all.length - countMax} more` : "")
+  );
+}
