@@ -43,7 +43,7 @@ async function open(stored: Readonly<Record<string, readonly Entry[]>> = {}) {
   const durable = () =>
     state.transaction((transaction) => {
       clock.nowMs += 1;
-      const editing = { transaction, row, recent: fake({ merge: () => {} }) } as never;
+      const editing = { transaction, row, recent: { merge: () => {} } } as never;
       for (const edit of edits.splice(0))
         applyHistoryEdit(editing, edit, { offset: 0, wallMs: clock.nowMs, clock: 0 });
     });
