@@ -67,6 +67,7 @@ const TYPED = new Map(
     K: "Kelvin kelvin",
     W: "Watt Watts watts",
     kW: "kw KW",
+    "kW.h": "kilowatt-hours",
     V: "v Volts volts",
     A: "amps Amps",
     hPa: "hpa HPa",

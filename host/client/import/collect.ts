@@ -3,14 +3,16 @@
  * heap and take eight bytes for a number. The rows that have the same names form a group, and share its times.
  */
 import { requestError } from "../../../protocols/error.ts";
-import { converted } from "../../model/units.ts";
+import { converted, scaleOf } from "../../model/units.ts";
+import { HOUR_MS } from "../../store/history/streams.ts";
+import { HEADINGS } from "./headings.ts";
 import type { Layout } from "./layout.ts";
 import { isMissing, numberOf, partsOf } from "./numbers.ts";
 import { type ImportOptions, listText, optionText } from "./options.ts";
 import type { Row } from "./source.ts";
 import { type Column, copyOf } from "./survey.ts";
 import type { Table } from "./table.ts";
-import { chooseTimes, type TwoTimes } from "./times.ts";
+import { chooseTimes, type TimeReader, type TwoTimes } from "./times.ts";
 
 const GROUPS_MAX = 5000;
 /** A doubtful column is a remark if it seldom changes, and the rows keep their interval where it does. */
@@ -31,8 +33,6 @@ export interface Group {
   readonly device: string;
   /** The cells of the layout's keys. */
   readonly names: readonly string[];
-  /** Each field's cell in its column of units. */
-  readonly units: readonly string[];
   /** They are sorted. */
   times: Float64Array;
   /** How long each row's period is, if the table has periods. */
@@ -58,13 +58,17 @@ export async function collect(
 ): Promise<Group[]> {
   const { device, keys, fields, time } = layout;
   const columns = fields.flatMap((field) => field.columns);
-  const naming = [device, ...keys, ...fields.map(({ unitColumn }) => unitColumn)].filter(
-    (one) => one?.isVarying || (one && one.filled < rows),
-  );
+  // A series goes on when its unit changes from Wh to kWh. But with one column of values, kvarh is another series.
+  const unitKey = fields.length === 1 && fields[0]?.unitColumn?.isVarying ? fields[0].unitColumn : undefined;
+  const naming = [device, ...keys, unitKey].filter((one) => one?.isVarying || (one && one.filled < rows));
+  const keyOf = (column: Column | undefined, cells: Row["cells"]): string => {
+    const text = cells[column?.at ?? -1] ?? "";
+    return column === unitKey && columns.length === 1 ? (scaleOf(text)?.base ?? text) : text;
+  };
   const groups = new Map<string, Growing>();
   const missing = new Set(options.missing);
   const groupOf = ({ line, cells }: Row): Growing => {
-    const key = naming.length === 0 ? "" : naming.map((one) => cells[one?.at ?? -1]).join("\0");
+    const key = naming.length === 0 ? "" : naming.map((one) => keyOf(one, cells)).join("\0");
     const known = groups.get(key);
     if (known !== undefined) return known;
     if (groups.size === GROUPS_MAX)
@@ -75,7 +79,6 @@ export async function collect(
     const group: Growing = {
       device: options.device ?? cellOf(device),
       names: keys.map(cellOf),
-      units: fields.map(({ unitColumn }) => cellOf(unitColumn)),
       times: new Float64Array(0),
       lengths: time.endOf && new Float64Array(0),
       order: undefined,
@@ -99,7 +102,8 @@ export async function collect(
       for (let index = 0; index < columns.length; index += 1) {
         const text = row.cells[(columns[index] as Column).at] ?? "";
         const values = group.values[index] as Values;
-        values.numbers[at] = valueIn(missing.has(text) ? "" : text, values, row.line, layout);
+        const unit = row.cells[fields[index]?.unitColumn?.at ?? row.cells.length];
+        values.numbers[at] = valueIn(missing.has(text) ? "" : text, unit, values, row.line, layout);
       }
       if (group.doubts.length > 0) noteDoubts(group, row);
       group.length += 1;
@@ -111,11 +115,11 @@ export async function collect(
 /** Returns false for a row that is left out. */
 function addTime(group: Growing, { line, cells }: Row, { time, fields }: Layout): boolean {
   const text = time.startOf(cells);
-  const [early, late] = time.reader.timesOf(text, line);
+  const [early = changeOfClocks(group, text, line, time.reader), late] = time.reader.timesOf(text, line);
   // A table of periods may list the hour that summer time skips.
   if (
     early === undefined &&
-    time.endOf &&
+    time.hasPeriods &&
     fields.every(({ columns }) => !/[1-9]/.test(cells[columns[0].at] ?? ""))
   )
     return false;
@@ -127,9 +131,32 @@ function addTime(group: Growing, { line, cells }: Row, { time, fields }: Layout)
   return true;
 }
 
-function valueIn(text: string, values: Values, line: number, { mark }: Layout): number {
+/**
+ * A portal may write 02:00 for the instant at which the clocks go on to 03:00. A log that ignores summer time
+ * has that row too, but if its rows are less than an hour apart, the next one gives it away.
+ */
+function changeOfClocks(
+  { times, length }: Growing,
+  text: string,
+  line: number,
+  reader: TimeReader,
+): number | undefined {
+  const timeMs = reader.endOfWinter(text, line);
+  return timeMs !== undefined && Math.abs(timeMs - (times[length - 1] ?? 0)) <= HOUR_MS / 2
+    ? timeMs
+    : undefined;
+}
+
+/** `rowUnit` is the cell of a column of units. */
+function valueIn(
+  text: string,
+  rowUnit: string | undefined,
+  values: Values,
+  line: number,
+  { mark }: Layout,
+): number {
   let value = numberOf(text, mark);
-  let unit = "";
+  let unit = rowUnit === "" ? (values.unit ?? "") : (rowUnit ?? "");
   if (Number.isNaN(value)) {
     if (isMissing(text)) {
       values.missing += 1;
@@ -137,7 +164,7 @@ function valueIn(text: string, values: Values, line: number, { mark }: Layout): 
     }
     const parts = partsOf(text);
     value = numberOf(parts?.digits ?? "", mark);
-    unit = parts?.unit ?? "";
+    unit = parts?.unit || unit;
   }
   if (!Number.isFinite(value)) {
     values.fault ??= copyOf(
@@ -148,7 +175,7 @@ function valueIn(text: string, values: Values, line: number, { mark }: Layout): 
   values.count += 1;
   if (value === 0 && unit === "") return value;
   // Grafana chooses a prefix for each cell, as in 800 W and 1.2 kW.
-  values.unit ??= unit;
+  values.unit ??= copyOf(unit);
   const same = converted(value, unit, values.unit);
   if (same === undefined)
     values.fault ??= copyOf(
@@ -174,7 +201,7 @@ function finish(group: Growing, { time }: Layout): void {
     if (changes >= REMARK.changesShare * length || regular < REMARK.regularShare * changes)
       throw undecided(column);
   resize(group, length);
-  chooseTimes(group.times, group.twoTimes, time.endOf !== undefined);
+  chooseTimes(group.times, group.twoTimes, time.hasPeriods);
   const { times } = group;
   if (times.every((timeMs, at) => at === 0 || timeMs >= (times[at - 1] as number))) return;
   const order = Uint32Array.from(times.keys());
@@ -187,6 +214,10 @@ function finish(group: Growing, { time }: Layout): void {
 
 /** Returns the question whether a column names series. */
 export function undecided({ heading, texts }: Column): Error {
+  if (HEADINGS.hour(heading))
+    return requestError(
+      `The column "${heading}" seems to have the hour. Name the date's column and this one with --time, and describe them, as in --time-format "DD/MM/YYYY HH". If hour 1 is a day's first, also add --values amounts-until.`,
+    );
   return requestError(
     `The column "${heading}" has ${listText(texts, 4)}, and may say which series a row belongs to. If it does, add ${optionText("series", heading)}. If not, add ${optionText("ignore", heading)}.`,
   );

@@ -13,20 +13,24 @@ function asWhole(words: string): (heading: string) => boolean {
   return (heading) => all.has(wordsOf(heading).join(""));
 }
 
+const isRemarkWord = withWord(
+  "note notes comment comments remark remarks flag flags estimated alarm event weekday day wochentag condition conditions description method action bemerkung estado",
+);
+
 export const HEADINGS = {
   time: (heading: string): boolean =>
     /time|date|zeit|datum|stamp|changed|horodat|fecha|tijd|epoch|^(ts|dt)$/i.test(heading),
-  start: withWord("start from begin von ab beginn anfang van début debut inicio"),
-  end: withWord("end ending to until till stop bis ende tot fin"),
+  start: withWord("start from begin von ab beginn anfang van vanaf début debut inicio desde od fra"),
+  end: withWord("end ending to until till stop bis ende tot fin hasta do til"),
   zone: asWhole("timezone tz zone zeitzone utcoffset utcoffsethours"),
   unit: asWhole(
     "unit units uom unitofmeasure unitofmeasurement einheit maßeinheit eenheid unité unite unidad",
   ),
   /** Its cells are the values of whatever another column names. */
-  value: asWhole("value values state reading wert messwert waarde valeur valor"),
+  value: asWhole("value values state reading readvalue wert messwert waarde valeur valor"),
   /** Its cells say what was measured. */
   quantity: asWhole(
-    "metric entityid entity field series measurement parameter variable quantity name type register obis obiscode kennzahl messart direction richtung",
+    "metric entityid entity field series measurement parameter variable quantity name type readtype register obis obiscode kennzahl messart direction richtung",
   ),
   /** Its cells say where that was. If they are numbers, they may be readings all the same. */
   place: asWhole(
@@ -34,12 +38,11 @@ export const HEADINGS = {
   ),
   /** Its numbers are never readings. */
   id: (heading: string): boolean =>
-    /^(#|index|row|record|table|device|zähl(punkt|ernummer)|ean|mpan|nmi|prm|cups)$/i.test(heading) ||
+    /^(#|index|row|record|table|device|zähl(punkt|ernummer)|ean|mpan|mprn|nmi|prm|cups)$/i.test(heading) ||
     /^(id|no|nr|number|serial)$/.test(wordsOf(heading).at(-1) ?? ""),
   /** Its cells describe a reading, and do not tell series apart. */
-  remark: withWord(
-    "status note notes comment comments remark remarks quality qualität flag flags estimated alarm event weekday day wochentag condition conditions description method action bemerkung",
-  ),
+  remark: (heading: string): boolean => /status|quali|^is[ _]|\?$/i.test(heading) || isRemarkWord(heading),
+  hour: asWhole("h hr hour hourending hora stunde heure uur"),
 } as const;
 
 const BRACKET = /[([（]([^()[\]（）]*)[)\]）]/g;
@@ -72,12 +75,15 @@ export function stemOf(heading: string): string {
   return tidy(/^([^([（]+)[([（].*[)\]）]$/s.exec(heading)?.[1] ?? heading);
 }
 
-/** Divides the headings of the value columns into names and units. Two get the same name only if they are equal. */
+/** Divides the headings of the value columns into names and units. No two get the same name. */
 export function namesOf(headings: readonly string[]): Named[] {
   const all = headings.map(parse);
   return all.map((one, at) => {
     const twins = all.filter(({ name }) => name === one.name);
     if (twins.length === 1) return one;
+    const earlier = headings.slice(0, at).filter((heading) => heading === headings[at]).length;
+    if (twins.length === headings.filter((heading) => heading === headings[at]).length)
+      return earlier === 0 ? one : { ...one, name: `${one.name} ${earlier + 1}` };
     // In Voltage (A), Voltage (B) and Voltage (C), the brackets are no units.
     const isUnit = knownUnitOf(one.unit) && !twins.every(({ unit }) => /^[A-Z]$/.test(unit));
     return {
@@ -88,7 +94,9 @@ export function namesOf(headings: readonly string[]): Named[] {
 }
 
 function parse(heading: string): Named & { readonly serial: string | undefined } {
-  const brackets = Array.from(heading.matchAll(BRACKET), ([, text = ""]) => text.trim().replace(/^in /, ""));
+  const brackets = Array.from(heading.matchAll(BRACKET), ([, text = ""]) =>
+    text.trim().replace(/^(.* )?in (?=\S+$)/, ""),
+  );
   // A logger may add a remark such as (LGR S/N: 1234, LBL: inlet).
   const isRemark = (text: string): boolean => /: | .* .* /.test(text) || text.length > UNIT_CHARS_MAX;
   const serial = brackets.findLast(isRemark)?.split(": ").at(-1);
@@ -106,7 +114,7 @@ function parse(heading: string): Named & { readonly serial: string | undefined }
 /** Reads `Temp, °F`, `Energy / kWh`, `Verbrauch in kWh`, `Temperature_Fahrenheit` and `kWh`. */
 function trailingUnitOf(text: string): Named {
   const [, name = "", mark = "", last = ""] =
-    /^(?:(.+?)(, ?| \/ | in |[ _]|(?=°)))?([^ _,]+)$/.exec(text) ?? [];
+    /^(?:(.+?)(, ?| \/ | in |[ _]|(?=°)|(?<=[a-z])(?=Kwh$|KWh$)))?([^ _,]+)$/.exec(text) ?? [];
   const isSure =
     /[,/]| in /.test(mark) ||
     (last.length > 1 && !WORDS.test(last)) ||

@@ -16,6 +16,7 @@ import { type Column, NAMES_MAX, type Survey, verdictOf } from "./survey.ts";
 import { columnNamed, type Table } from "./table.ts";
 import { type TimeColumns, timeColumnsOf } from "./time-columns.ts";
 
+const STATE = /^(true|false|yes|no|y|n|open|closed|ok)$/i;
 const SUMMARY = ["mean", "min", "max", "count"];
 /** A column separates series if it differs in this share of the rows that repeat a time. */
 const SEPARATING_SHARE = 0.3;
@@ -47,7 +48,8 @@ export interface Layout {
 
 /** Throws REQUEST_INVALID if no layout fits, or several do. */
 export function layoutOf(table: Table, survey: Survey, options: ImportOptions): Layout {
-  if (survey.rows === 0) throw requestError("No row has what --where asks for. Check its spelling.");
+  if (survey.rows === 0)
+    throw requestError("No row is what --where or --part asks for. Check their spelling.");
   const named = (names: readonly string[] = []): Column[] =>
     names.map((name) => survey.columns[columnNamed(table.header, name)] as Column);
   const ignored = named(options.ignore);
@@ -105,6 +107,8 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
   const isFlux = all.some((one) => one.heading === "_value" || one.heading === "_field");
   if (heading === "" || heading === "time_estimated" || (isFlux && /^(result|table)$/.test(heading)))
     return "none";
+  if (/^(interval|duration)$/i.test(heading) && [...texts].filter((text) => !isMissing(text)).length === 1)
+    return "none";
   const isFew = texts.size <= NAMES_MAX;
   const separates = isFew && repeats > 0 && column.differences >= SEPARATING_SHARE * repeats;
   const isRecurring = isFew && isVarying && 2 * texts.size <= rows;
@@ -113,7 +117,7 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
   // All other columns of InfluxDB 2 are tags.
   if (isFlux && all.some((one) => one.heading === "_value")) return "key";
   // An id that is new in each row only numbers the rows.
-  if (HEADINGS.id(heading) && !HEADINGS.quantity(heading))
+  if ((HEADINGS.id(heading) || /^(\d{16,}|0\d{11,})$/.test(column.first)) && !HEADINGS.quantity(heading))
     return isRecurring
       ? "key"
       : isFew && isVarying && (texts.size < rows || !hasNumbers)
@@ -126,7 +130,9 @@ function roleOf(column: Column, all: readonly Column[], { rows, repeats }: Surve
     return separates || !isVarying || HEADINGS.quantity(heading) ? "key" : isRecurring ? "doubtful" : "value";
   }
   if (isNaming) return "key";
-  const isState = [...texts].every((text) => isMissing(text) || truthOfWord(text) !== undefined);
+  const isState = [...texts].every(
+    (text) => isMissing(text) || STATE.test(text) || truthOfWord(text) !== undefined,
+  );
   if (!isVarying || !isFew || isState || column.filled < rows || HEADINGS.remark(heading)) return "remark";
   return separates ? "key" : "doubtful";
 }

@@ -87,9 +87,13 @@ function candidateOf(group: Group, field: Field, used: readonly number[], layout
   const index = layout.fields.indexOf(field);
   const values = field.columns.length > 1 ? group.values : group.values.slice(index, index + 1);
   const parts = used.map((at) => partOf(layout.keys[at]?.heading ?? "", group.names[at] ?? ""));
-  const prefix = parts.filter((part) => part && (layout.isOwn || !HEADINGS.value(part))).join(" ");
+  const whole = parts.filter((part) => part && (layout.isOwn || !HEADINGS.value(part))).join(" ");
+  // The name of a series may end with its unit, as in Import (kWh).
+  const [, stem = "", inName = ""] = /^(.+?) *[([]([^()[\]]+)[)\]]$/.exec(whole) ?? [];
+  const hasUnit = !layout.isOwn && !/^[ABC]$/.test(inName) && knownUnitOf(inName) !== undefined;
+  const prefix = hasUnit ? stem : whole;
   const label = prefix && HEADINGS.value(field.name) ? prefix : `${prefix} ${field.name}`.trim();
-  const unit = values[0]?.unit || group.units[index] || field.unit;
+  const unit = values[0]?.unit || field.unit || (hasUnit ? inName : "");
   const formerNames = layout.isOwn || layout.keys.some(({ isVarying }) => isVarying) ? [] : aliasesOf(field);
   return { label, metric: label, formerNames, unit: knownUnitOf(unit) ?? unit, group, values, field, prefix };
 }

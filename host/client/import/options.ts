@@ -25,6 +25,8 @@ export interface ImportOptions {
   /** The headings of a file that has none, with commas between them. */
   readonly header?: string;
   readonly sheet?: string;
+  /** Each repetition of the header begins a new part. The first has the number 1. */
+  readonly part?: string;
   readonly dateOrder?: DateOrder;
   readonly decimal?: DecimalMark;
   readonly encoding?: string;

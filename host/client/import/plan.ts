@@ -101,6 +101,10 @@ async function planOf(
       throw requestError(
         `Amounts cannot be imported ${target ? "as summaries" : "before the gateway is upgraded"}.`,
       );
+    if (target.kind === "counter" && series.columns[0]?.some((amount) => amount < 0))
+      throw requestError(
+        `"${label}" has negative amounts, but a counter only rises. Add { device: ${device}, metric: ${JSON.stringify(metric)}, kind: total } to the setting \`meanings\`, or choose other columns with --column.`,
+      );
     unit = target.unit;
     const counter = counterOf(series, kind, unit);
     const span = { fromMs: counter.times[0], toMs: counter.times.at(-1) };

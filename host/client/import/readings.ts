@@ -23,6 +23,8 @@ import { findTable } from "./table.ts";
 
 /** Loggers write these for a failed reading. One counts as that if all other values are far above it. */
 const NO_VALUES = [-999, -999.9, -9999, -9999.9, -99_999];
+/** A period that is this many times as long as another with the same start is a total. */
+const TOTAL_FACTOR = 2;
 
 export interface FileSeries extends Pick<NamedSeries, "label" | "metric" | "formerNames" | "unit"> {
   readonly device: string;
@@ -107,23 +109,38 @@ function dropNoValues({ values: [values, ...others] }: NamedSeries): number {
  * Judges the rows of a series that have the same time, and returns how many it has dropped as copies. Neighbours
  * in the file may be readings of one second. But if the times begin again, a second series has begun.
  */
-function dropRepeats({ label, group: { times, order }, values }: NamedSeries, layout: Layout): number {
+function dropRepeats(
+  { label, group: { times, order, lengths }, values }: NamedSeries,
+  layout: Layout,
+): number {
   const numbers = values[0]?.numbers ?? times;
   let dropped = 0;
   let most = 1;
   let repeated = 0;
+  const drop = (at: number): void => {
+    numbers[at] = Number.NaN;
+    dropped += 1;
+  };
   for (let from = 0, to = 1; from < times.length; from = to, to += 1) {
     while (times[to] === times[from]) to += 1;
     if (to - from === 1 || layout.isOwn) continue;
+    const shortestMs = Math.min(...(lengths?.subarray(from, to) ?? []));
+    // A last row may have the total of all periods.
+    for (let at = from; at < to; at += 1)
+      if (shortestMs > 0 && (lengths?.[at] ?? 0) >= TOTAL_FACTOR * shortestMs && !Number.isNaN(numbers[at]))
+        drop(at);
     const rows = Array.from({ length: to - from }, (_, at) => from + at).filter(
       (at) => !Number.isNaN(numbers[at]),
     );
     const areNeighbours =
       order === undefined || Math.abs((order[to - 1] ?? 0) - (order[from] ?? 0)) < to - from;
     const isSame = rows.every((at) => numbers[at] === numbers[rows[0] ?? 0]);
-    if (!isSame) [most, repeated] = [Math.max(most, rows.length), repeated + rows.length];
+    if (!isSame) {
+      most = Math.max(most, rows.length);
+      repeated += rows.length;
+    }
     if (areNeighbours || rows.length < 2) continue;
-    if (isSame) for (const at of rows.slice(1)) [numbers[at], dropped] = [Number.NaN, dropped + 1];
+    if (isSame) for (const at of rows.slice(1)) drop(at);
     else throw twoValues(label, times[from] ?? 0, suspectOf(layout, rows.length));
   }
   const suspect = 2 * repeated >= times.length ? suspectOf(layout, most) : undefined;
@@ -144,7 +161,7 @@ function twoValues(label: string, timeMs: number, suspect: Error | undefined): E
   return (
     suspect ??
     requestError(
-      `"${label}" has different values for ${new Date(timeMs).toISOString()} in different parts of the file. If a column tells them apart, name it with --series or --where. If the logger follows summer time, name its zone with --time-zone. Otherwise divide the file.`,
+      `"${label}" has different values for ${new Date(timeMs).toISOString()} in different parts of the file. If a column tells them apart, name it with --series. If each part has its own header, choose one with --part 1. If the logger follows summer time, name its zone with --time-zone.`,
     )
   );
 }

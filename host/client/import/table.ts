@@ -116,7 +116,8 @@ function headerIn(above: readonly Row[], first: Row, timeAt: number): Row | unde
     const isWorded =
       filled.length >= Math.max(2, width / 2) && !filled.some((cell) => /^[-+]?[\d.,]+$/.test(cell));
     if (!isWorded || /^#(group|datatype|default)$/.test(cells[0] ?? "")) return 0;
-    const share = Math.min(filled.length, width) / width - (isComment(cells) || isUnits(cells) ? 0.45 : 0);
+    const share =
+      Math.min(new Set(filled).size, width) / width - (isComment(cells) || isUnits(cells) ? 0.45 : 0);
     return share + Number(HEADINGS.time(cells[timeAt] ?? "") && !isUnits(cells));
   };
   const [best] = above
@@ -174,6 +175,7 @@ async function* bodyOf(
   const isWanted = filterOf(header, options);
   /** Where the cells of the present part of the file belong, if its header differs from the first. */
   let places: number[] | undefined;
+  let part = 1;
   let footer: Row[] = [];
   const refuseFooter = (): void => {
     const wrong = footer.find(({ cells }) => cells.some(partsOf) && !cells.some((cell) => TOTAL.test(cell)));
@@ -196,13 +198,15 @@ async function* bodyOf(
           throw requestError(
             `Line ${row.line} has more cells than the header. If its numbers have decimal commas, save the file with semicolons between the cells. Otherwise name all columns with --header.`,
           );
-        if (isWanted(row.cells)) rows.push(row);
+        if (part === Number(options.part ?? part) && isWanted(row.cells)) rows.push(row);
       } else if (
         given.cells.includes(found.cells[timeAt] || "\0") ||
         given.cells.join() === found.cells.join()
-      )
+      ) {
         places = given.cells.join() === found.cells.join() ? undefined : placesOf(given.cells, header);
-      else {
+        part += 1;
+        footer = [];
+      } else {
         untimed.push(row.line);
         if (footer.push(row) > FOOTER_ROWS) refuseFooter();
       }

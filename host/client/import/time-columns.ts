@@ -19,6 +19,8 @@ export interface TimeColumns {
   readonly endOf: TextOf | undefined;
   /** The heading says that the time is the end of a period. */
   readonly isEnd: boolean;
+  /** The table has periods, or the heading speaks of a start or an end. */
+  readonly hasPeriods: boolean;
 }
 
 /** A date with its time of day, in one column or several. */
@@ -63,6 +65,7 @@ export function timeColumnsOf(
     reader: new TimeReader(zone, order),
     startOf: withOffset(textOf(start, 0)),
     endOf: end || isRange ? withOffset(textOf(end ?? start, 1)) : undefined,
+    hasPeriods: end !== undefined || isRange || HEADINGS.start(last.heading) || HEADINGS.end(last.heading),
     isEnd: !end && !isRange && HEADINGS.end(last.heading),
   };
 }

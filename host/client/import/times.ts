@@ -107,6 +107,12 @@ export class TimeReader {
     return timesOfLocal(this.#zone, localMs);
   }
 
+  /** Takes a time that summer time skips. Returns when the clocks were changed, if it is the first such time. */
+  endOfWinter(text: string, line: number): number | undefined {
+    const [timeMs] = timesOfLocal(this.#zone, this.#parse(text, line).localMs - 1);
+    return timeMs && timeMs + 1;
+  }
+
   /** Returns how far the clock moves from one time to another. The second may lack its date. */
   lengthMs(from: string, to: string, line: number): number {
     const start = this.#parse(from, line);
@@ -161,6 +167,9 @@ export function chooseTimes(times: Float64Array, doubtful: readonly TwoTimes[], 
     const isJump = steps.some((ms) => ms < 0) ? (ms: number) => ms < 0 : (ms: number) => ms === 0;
     const jumps = steps.filter(isJump).length;
     if (jumps === 1) for (const { at, late } of night.slice(steps.findIndex(isJump))) times[at] = late;
+    // A table that is sorted by its local times has each of them twice in a row.
+    else if (night.length % 2 === 0 && steps.every((ms, at) => (ms === 0) === (at % 2 === 1)))
+      for (const { at, late } of night.filter((_, index) => index % 2 === 1)) times[at] = late;
     else if (!hasPeriods)
       throw requestError(
         `Line ${night[0]?.line}: this time occurred twice, because summer time ended, and the order of the rows does not show which is meant. Add an offset such as +02:00 to the times of that hour, or name a zone without summer time with --time-zone.`,

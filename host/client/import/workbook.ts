@@ -32,7 +32,7 @@ export async function sheetsOf(bytes: Bytes, wanted: string | undefined): Promis
     const sheet = /^[1-9]\d?$/.test(name) ? Number(name) - 1 : name;
     if (old === undefined) return streamXlsxRows(whole, { sheet });
     const { rows = [] } = old.find((one, at) => one.name === sheet || at === sheet) ?? {};
-    return rows.map((values, index) => ({ index, values }));
+    return Array.from(rows, (values, index) => ({ index, values: values ?? [] }));
   };
   const names = wanted === undefined ? Array.from({ length: SHEETS_MAX }, (_, at) => `${at + 1}`) : [wanted];
   return names.map((sheet) => ({ sheet, pages: () => pagesOf(rowsOf(sheet)) }));
@@ -42,7 +42,7 @@ async function* pagesOf(rows: AsyncIterable<Cells> | Iterable<Cells>): AsyncGene
   const page: Row[] = [];
   try {
     for await (const { index, values } of rows) {
-      const cells = values.map(textOf);
+      const cells = Array.from(values, textOf);
       if (cells.some(Boolean)) page.push({ line: index + 1, cells });
       if (page.length === PAGE_ROWS) yield page.splice(0);
     }

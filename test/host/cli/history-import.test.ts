@@ -160,6 +160,7 @@ test.each([
   [[1, 2, 3, 4, 5, 6, 7, 8, 0, 1], "", "energy a/energy taken as kWh readings"],
   [[900.2, 900.1, 900.2, 900.1, 900.3, 900.2], "", "kWh readings"],
   [[3, 1, 2], "", "Add --values readings or --values amounts."],
+  [[3, -1, 2], "--values amounts", "negative amounts.*kind: total"],
   [[3, 1, 2], "--values readings", "kWh readings"],
   [[3, 1, "", 2], "--values amounts", "6 kWh in all .*Gaps between the periods"],
 ])("the hourly numbers %j with the options %j", async (values, flags, wanted) => {

@@ -172,6 +172,51 @@ test.each<[string, string, string, Options?]>([
   ],
   ["a doubtful column that does not", ROOMS, "t 10:00=1 10:01=2 10:07=3", { ignore: ["spot"] }],
   ["a number that names series", NUMBERED, "n 1 t 10:00=1.5; n 2 t 10:00=2.5", { series: ["n"] }],
+  [
+    "units in the names of series",
+    "MPRN,Read Value,Read Type,End Time\n1,0.5,Import (kWh),13-03-2026 10:00\n1,0.1,Export (kWh),13-03-2026 10:00",
+    "Import [kW.h] 10:00=0.5; Export [kW.h] 10:00=0.1",
+  ],
+  [
+    "a header of several rows",
+    ",Inverter,Inverter\n,In,Out\n,Analog,Analog\nDD.MM.YYYY hh:mm,[Wh],[Wh]\n13.03.2026 10:00,1,2",
+    "In [W.h] 10:00=1; Out [W.h] 10:00=2",
+  ],
+  [
+    "a total with a period of its own",
+    "from,to,e\n2026-03-13 10:00,2026-03-13 11:00,1\n2026-03-13 11:00,2026-03-13 12:00,2\n2026-03-13 10:00,2026-03-13 12:00,3",
+    "e for 60 min 10:00=1 11:00=2",
+  ],
+  [
+    "a unit for each cell",
+    "time,a,Units,b,Units\n2026-03-13 10:00,1,kwh,5,V\n2026-03-13 10:15,500,Wh,-,-",
+    "a [kW.h] 10:00=1 10:15=0.5; b [V] 10:00=5",
+  ],
+  [
+    "two quantities that only their units tell apart",
+    "time,e,unit\n2026-03-13 10:00,1,kWh\n2026-03-13 10:00,2,kvarh\n2026-03-13 10:15,500,Wh",
+    "e kW.h [kW.h] 10:00=1 10:15=0.5; e kvar.h [kvar.h] 10:00=2",
+  ],
+  [
+    "a repeated hour that is sorted by local time",
+    `time,t\n${["00", "00", "30", "30"].map((minute, at) => `2026-10-25 02:${minute},${at}`).join("\n")}`,
+    "t 2026-10-25T00:00=0 2026-10-25T00:30=2 2026-10-25T01:00=1",
+    { timeZone: "Europe/Berlin" },
+  ],
+  [
+    "the instant at which summer time begins",
+    "time,t\n2026-03-29 01:45,1\n2026-03-29 02:00,2\n2026-03-29 03:15,3",
+    "t 2026-03-29T00:45=1 2026-03-29T01:00=2 2026-03-29T01:15=3",
+    { timeZone: "Europe/Berlin" },
+  ],
+  ["equal headings", "time,t,t\n2026-03-13 10:00,1,2", "t 10:00=1; t 2 10:00=2"],
+  [
+    "a later part",
+    "time,t\n2026-03-13 10:00,1\nSold,5\ntime,t\n2026-03-13 10:00,2",
+    "t 10:00=2",
+    { part: "2" },
+  ],
+  ["a long number", "code,time,t\n871687120061402458,2026-03-13 10:00,1", "t 10:00=1"],
   ["a chosen time", TWO_TIMES, "t 10:04=1", { time: ["received"] }],
   ["one time in two zones", "local,epoch time,t\n2026-03-13 11:00,1773396000,1", "t 10:00=1"],
   [
@@ -199,6 +244,7 @@ test.each<[string, string, string, Options?]>([
 test.each<[string, string, Options?]>([
   [ROOMS, "If it does, add --series spot. If not, add --ignore spot."],
   [NUMBERED, "--series n"],
+  ["Fecha;Hora;kWh\n13/03/2026;1;0,1\n13/03/2026;2;0,2", 'The column "Hora" seems to have the hour'],
   [TWO_TIMES, "Choose one: --time sent, or --time received."],
   [
     "time,t\n2026-03-13 10:00,1\n2026-03-13 10:01,2\n2026-03-13 10:00,3",
@@ -207,7 +253,8 @@ test.each<[string, string, Options?]>([
   ["time,t\n2026-03-13 10:00,1\nnoon,2\n2026-03-13 10:02,3", 'Line 3: "noon" is not a time'],
   ["time,t\n2026-03-13 10:00,1 W\n2026-03-13 10:01,2 V", "does not have the unit of the cells above"],
   ["time,t\n2026-03-13 10:00,ERR\n2026-03-13 11:00,2", "--missing ERR"],
-  [HOME_ASSISTANT, "No row has", { where: ["entity_id=x"] }],
+  ["time,a,b\n2026-03-13 10:00,1,2", 'Two columns are named "t"', { column: ["a=t", "b=t"] }],
+  [HOME_ASSISTANT, "No row is", { where: ["entity_id=x"] }],
   [HOME_ASSISTANT, "It has: freezer_temperature, kitchen_temperature", { column: ["hall"] }],
 ])("file %# can be read in two ways, or not at all", async (text, message, options) => {
   await expect(shown(text, options)).rejects.toThrow(message);
