@@ -1,13 +1,26 @@
 /** A whole report as CSV or as a workbook, at a gateway and at a fleet server. */
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { Type } from "typebox";
+import { OPERATIONS } from "../gateway/assembly/operation-table.ts";
+import type { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
+import type { ListedOperation } from "../model/operations/operation.ts";
+import { fields } from "../model/operations/schema-parts.ts";
 import { ReportInput } from "../model/schemas/reports.ts";
+import type { ReportLog } from "../model/schemas/saved-reports.ts";
 import { allSeries, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
 import { reportCsv } from "../observe/report-csv.ts";
 import { callerSignalOf } from "./caller-signal.ts";
 import { failures } from "./route-docs.ts";
 
 type ReadPage = (after?: string) => Promise<ReportPage>;
+
+const WithLog = fields({
+  ...ReportInput.properties,
+  log: Type.Optional(
+    Type.Boolean({ description: "Adds sheets with the readings by hand, the notes and the alerts" }),
+  ),
+});
 
 /** Each format reads the first page before it sends anything, so that a refusal has its status. */
 const FORMATS = [
@@ -25,8 +38,8 @@ const FORMATS = [
     name: "an Excel workbook",
     type: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
     schema: { type: "string", format: "binary" },
-    write: async (read: ReadPage, query: ReportQuery) =>
-      (await import("../observe/report-workbook.ts")).reportWorkbook(read, query),
+    write: async (read: ReadPage, query: ReportQuery, log?: ReportLog) =>
+      (await import("../observe/report-workbook.ts")).reportWorkbook(read, query, log),
   },
 ];
 
@@ -36,21 +49,37 @@ export function addReportRoute(
     query: ReportQuery,
     caller: { readonly request: FastifyRequest; readonly signal: AbortSignal },
   ) => Promise<ReportPage>,
+  /** A fleet server has no log. */
+  readLog?: (query: ReportQuery) => Promise<ReportLog>,
 ): void {
   for (const { ending, operationId, name, type, schema: body, write } of FORMATS) {
     const content = { [type.replace(/;.*/, "")]: { schema: body } };
     const schema = {
       operationId,
       summary: `Exports all pages of a report as ${name}`,
-      querystring: ReportInput,
+      querystring: readLog && ending === "xlsx" ? WithLog : ReportInput,
       response: { 200: { description: `The report as ${name}`, content }, ...failures },
     };
-    app.get<{ Querystring: ReportQuery }>(`/api/report.${ending}`, { schema }, async (request, reply) => {
-      const { query } = request;
-      const caller = { request, signal: callerSignalOf(reply) };
-      const file = await write((after = query.after) => read({ ...query, after }, caller), query);
-      reply.type(type).header("content-disposition", `attachment; filename="report.${ending}"`);
-      return Readable.from(file);
-    });
+    app.get<{ Querystring: ReportQuery & { readonly log?: boolean } }>(
+      `/api/report.${ending}`,
+      { schema },
+      async (request, reply) => {
+        const { log: hasLog, ...query } = request.query;
+        const caller = { request, signal: callerSignalOf(reply) };
+        const log = hasLog ? await readLog?.(query) : undefined;
+        const file = await write((after = query.after) => read({ ...query, after }, caller), query, log);
+        reply.type(type).header("content-disposition", `attachment; filename="report.${ending}"`);
+        return Readable.from(file);
+      },
+    );
   }
+}
+
+/** Rejects with NOT_FOUND at a gateway that a program has opened without a configuration. */
+export async function readReportLog(
+  operations: Pick<Dispatcher, "runHere">,
+  query: ReportQuery,
+): Promise<ReportLog> {
+  const operation = OPERATIONS.find(({ mqtt }) => mqtt.verb === "report/log") as ListedOperation;
+  return (await operations.runHere(operation, { ...query }, { by: "" })) as ReportLog;
 }

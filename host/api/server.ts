@@ -17,7 +17,7 @@ import { addDescription } from "./openapi.ts";
 import { addOperationRoutes } from "./operation-routes.ts";
 import { baseOf } from "./origin.ts";
 import { addPage, readPage } from "./page.ts";
-import { addReportRoute } from "./report-route.ts";
+import { addReportRoute, readReportLog } from "./report-route.ts";
 import { describedAs, doc } from "./route-docs.ts";
 import { addRoutes } from "./routes.ts";
 import { addSessionRoutes } from "./session-routes.ts";
@@ -89,7 +89,11 @@ export async function buildApp(
     addRoutes(scope, { ...options, streams, identity });
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addSessionRoutes(scope, { ...options, identity });
-    addReportRoute(scope, (query, { signal }) => options.service.report(query, { signal }));
+    addReportRoute(
+      scope,
+      (query, { signal }) => options.service.report(query, { signal }),
+      (query) => readReportLog(operations, query),
+    );
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
     addAdminRoutes(scope, options, identity);

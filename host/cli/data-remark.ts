@@ -10,7 +10,7 @@ export async function remarkOnData(_program: Command, command: Command): Promise
   if (config === undefined || data !== undefined || UNCONCERNED.includes(command.name())) return;
   const isFleet = [command.parent, command.parent?.parent].some((one) => one?.name() === "fleet");
   const remark = isFleet
-    ? (await import("../fleet/config.ts")).remarkOnFleetData(config)
+    ? (await import("../server/process/fleet-data.ts")).remarkOnFleetData(config)
     : (await import("../config/config-file.ts")).remarkOnData(config);
   if (remark !== undefined) note(remark);
 }

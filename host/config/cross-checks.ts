@@ -29,6 +29,12 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
       ["timeZone"],
       `timeZone ${shown(config.timeZone)} is not a time zone; give an IANA name such as Europe/Berlin or UTC`,
     );
+  for (const [at, { mail }] of config.reports?.entries() ?? [])
+    if (mail && !config.alerts.receivers.some(({ name, type }) => name === mail.receiver && type === "email"))
+      add(
+        ["reports", at, "mail", "receiver"],
+        `reports[${at}].mail.receiver ${shown(mail.receiver)} must be the name of an entry of the type email in alerts.receivers`,
+      );
   if (mqtt.mode === "external" && mqtt.url === undefined) {
     add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
   }

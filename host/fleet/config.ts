@@ -1,6 +1,6 @@
 /** Reads fleet.yaml, the configuration of a fleet server. */
 
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { type Static, type TProperties, Type } from "typebox";
 import { Value } from "typebox/value";
@@ -161,14 +161,9 @@ export function readFleetConfig(path: string | undefined, { onlyDatabase = false
   return data === undefined || data === DEFAULTS.data ? config : { ...config, data };
 }
 
-/** Returns what the user should know about the embedded database's folder. The command reports a wrong file. */
-export function remarkOnFleetData(path: string): string | undefined {
-  try {
-    // A pipe can be read only once.
-    return statSync(path).isFile() ? dataFolderOf(readFile(path, true), path)?.remark : undefined;
-  } catch {
-    return undefined;
-  }
+/** Returns the embedded database's folder, or undefined with PostgreSQL. Throws as readFleetConfig() does. */
+export function readFleetData(path: string): DataFolder | undefined {
+  return dataFolderOf(readFile(path, true), path);
 }
 
 function readFile(name: string, onlyDatabase: boolean): FleetConfig {

@@ -37,7 +37,9 @@ export async function meterWindows(
 }
 
 /** Returns the first month of a period's quarter, counted from January 2000. */
-function firstMonthOf({ name }: Period): number {
+function firstMonthOf(period: Period): number {
+  // The name of a week has no month.
+  const name = period.name.includes("W") ? new Date(period.toMs).toISOString() : period.name;
   const month = (Number(name.slice(0, 4)) - 2000) * 12 + Number(name.slice(5, 7)) - 1;
   return Math.floor(month / QUARTER_MONTHS) * QUARTER_MONTHS;
 }

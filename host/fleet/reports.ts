@@ -47,7 +47,7 @@ export function* fleetReport(
     `select series::text, site, device, metric, unit, coalesce(status, '{}') as status, health->>'timeZone' as zone,
        case when presence = 'removed' then ${msOf("time")} end as "endedMs", ${after === "" ? "count(*) over ()" : 0}::int as count
      from fleet.latest left join fleet.devices using (site, device) left join fleet.sites using (site)
-     where ${IS_ALLOWED} and ($2 in ('', device, site || '/' || device) or status->'tags' ? $3) and metric = coalesce($4, metric)
+     where ${IS_ALLOWED} and ($2 in ('', device, site || '/' || device) or status->'tags' ? $3) and (metric = coalesce($4, metric) or metric = any(string_to_array($4, ',')))
        and (site, device, metric) > ($5, $6, $7) and (presence is distinct from 'removed' or time >= to_timestamp($8))
      order by site, device, metric limit ${PAGE_MAX.series + 1}`,
     [
@@ -96,6 +96,9 @@ function subjectOf(query: Query, found: Found, request: ReportQuery, nowMs: numb
     device: { ...status, id: device },
     endedMs: found.endedMs ?? undefined,
     isOfFleet: true,
+    *began() {
+      return (yield* waitFor(query<{ ms: number | null }>(BEGINNING, [site, device])))[0]?.ms ?? undefined;
+    },
     read,
     *consumption(wanted) {
       const state = status.states?.find(
@@ -185,6 +188,9 @@ const HOURS = `select ${msOf("hour")} as "fromMs", count, sum, min, max, raw,
       select round(date_part('epoch', time) * 1000) as ms, value ${OF_SERIES} and time between to_timestamp($2) and to_timestamp($3)) r) paused
     group by 1) r using (hour, count)
   where series = $1 and count > 0 and hour is not null and hour between to_timestamp($5) and to_timestamp($6) order by hour`;
+const BEGINNING = `select ${msOf("min(least(open_hour, first_hour))")} as ms from fleet.latest l
+  left join lateral (select hour as first_hour from fleet.closed_hours where series = l.series and count > 0 order by hour limit 1) h on true
+  where site = $1 and device = $2`;
 const READINGS = `select ${msOf("time")} as "timeMs", value ${OF_SERIES}
   and time >= to_timestamp($2) and time < to_timestamp($3) order by time, value`;
 const CHANGES = `select ${msOf("time")} as ms from (

@@ -23,6 +23,7 @@ export interface Mail {
   readonly text: string;
   readonly messageId: string;
   readonly references?: string;
+  readonly attachments?: readonly { readonly filename: string; readonly content: Uint8Array }[];
 }
 
 /** The fields that nodemailer's errors and results have. */
@@ -40,7 +41,7 @@ interface Reply {
  */
 export async function sendMail(
   { url, username: user, password: pass = "", tls }: MailServer,
-  { recipients, ...mail }: Mail,
+  { recipients, attachments: files = [], ...mail }: Mail,
 ): Promise<void> {
   const { createTransport } = await import("nodemailer");
   const host = url.hostname.replace(/^\[|\]$/g, "");
@@ -58,8 +59,14 @@ export async function sendMail(
   let reply: Reply;
   try {
     const envelope = { from: mail.from, to: [...recipients] };
+    const attachments = files.map(({ filename, content }) => ({ filename, content: Buffer.from(content) }));
     // RFC 3834: no out-of-office answers.
-    reply = await transport.sendMail({ ...mail, envelope, headers: { "Auto-Submitted": "auto-generated" } });
+    reply = await transport.sendMail({
+      ...mail,
+      attachments,
+      envelope,
+      headers: { "Auto-Submitted": "auto-generated" },
+    });
   } catch (cause) {
     const { responseCode = 0, message, rejectedErrors } = cause as Error & Reply;
     if (rejectedErrors?.length) throw addressError(recipients, { rejectedErrors });

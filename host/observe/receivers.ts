@@ -23,7 +23,7 @@ const NTFY_CHARS_MAX = 1300;
 /** The length of a merged text. It leaves space for what each service adds, such as the page. */
 const MERGED_CHARS_MAX = { discord: 1750, telegram: 3500, teams: 5000, email: 50_000, ntfy: NTFY_CHARS_MAX };
 
-type Sender = Pick<Receiver, "send" | "refresh" | "merged" | "addresses">;
+type Sender = Pick<Receiver, "send" | "refresh" | "merged" | "addresses" | "sendReport">;
 
 export interface ReceiverConfig extends Omit<Receiver, keyof Sender>, WebhookOptions {
   readonly type: (typeof RECEIVER_TYPES)[number];
@@ -109,6 +109,14 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
 
   email: ({ url, username, password, tls, from = "", to = [] }, { mail, pageUrl }) => ({
     addresses: [...new Set(to)],
+    sendReport: async (report, recipients) => {
+      const content = await (await import("./report-mail.ts")).reportMail(report);
+      const messageId = `<${report.id}${from.slice(from.lastIndexOf("@"))}>`;
+      return mail(
+        { url: new URL(url), username, password, tls },
+        { from, to: [...to], recipients, messageId, ...content },
+      );
+    },
     ...forPeople("email", ({ id, thread, title, text }, only = to) => {
       const domain = from.slice(from.lastIndexOf("@"));
       return mail(

@@ -147,6 +147,17 @@ test.each(byTier({ short: ["Australia/Adelaide"], hunt: ["Australia/Adelaide", "
         series[1]?.rows.filter(({ fromMs, toMs, remarks }) => remarks || (toMs - fromMs) % DAY_MS !== 0),
       ).toHaveLength(1);
     }
+    // Both begin with the device, and count the same weeks.
+    const weeks = {
+      target: "tag:cold",
+      metric: "e,t",
+      by: "week",
+      from: month.slice(0, 4),
+      to: month,
+    } as const;
+    const weekly = await site.gateway.report(weeks);
+    expect(weekly.series.map(({ rows }) => rows.length < 8 && rows[0]?.count !== 0)).toEqual([true, true]);
+    expect((await fleet.ask(`/api/report?${new URLSearchParams(weeks)}`)).series).toEqual(weekly.series);
     const parse = (text: string) => papaparse.parse(text.trim(), { header: true, dynamicTyping: true }).data;
     const csv = parse(await (await fetch(`${fleet.httpUrl}/api/report.csv?${query}`)).text());
     expect(csv.slice(31)).toMatchObject(

@@ -6,13 +6,18 @@ import { withSite } from "../with-site.ts";
 
 export function addReport(program: Command): void {
   withSite(program.command("report [target] [metric]"))
-    .description("show minimum, maximum, mean, time beyond limits, gaps and consumption by day or month")
+    .description(
+      "show minimum, maximum, mean, time beyond limits, gaps and consumption by day, week or month",
+    )
     .addOption(new Option("--by <period>", "length of a period").choices(REPORT_UNITS).default("day"))
     .addOption(
-      new Option("--on <date>", "only this day, month or year, such as 2026-03").conflicts(["from", "to"]),
+      new Option(
+        "--on <date>",
+        "only this day, week, month or year, such as 2026-03, 2026-W09 or last-week",
+      ).conflicts(["from", "to"]),
     )
-    .option("--from <date>", "first day, month or year (default: 31 days or 12 months back)")
-    .option("--to <date>", "last day, month or year (default: now)")
+    .option("--from <date>", "first day, week, month or year (default: 31 days, 12 weeks or 12 months back)")
+    .option("--to <date>", "last day, week, month or year (default: now)")
     .option("--above <value>", "upper limit (default: that of the alert rules)", decimal)
     .option("--below <value>", "lower limit (default: that of the alert rules)", decimal)
     .option(
@@ -23,6 +28,23 @@ export function addReport(program: Command): void {
     .addOption(new Option("--csv", "print the report as CSV").conflicts("json"))
     .addOption(
       new Option("--xlsx <file>", "write the report to an Excel workbook").conflicts(["csv", "json"]),
+    )
+    .addOption(new Option("--log", "add the readings by hand, the notes and the alerts").conflicts("csv"))
+    .addOption(
+      new Option("--saved <id>", "take the choices of a saved report, and add its log").conflicts([
+        "by",
+        "above",
+        "below",
+        "gapMinutes",
+      ]),
+    )
+    .addOption(
+      new Option("--send", "mail the saved report to its receiver now").conflicts([
+        "from",
+        "to",
+        "csv",
+        "xlsx",
+      ]),
     )
     .action(async (target, metric, options) =>
       (await import("./report-command.ts")).reportCommand(withPassword({ ...options, target, metric })),

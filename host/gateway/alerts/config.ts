@@ -234,7 +234,7 @@ const Receiver = Type.Object(
     ),
     onlyNamed: Type.Optional(
       Type.Boolean({
-        description: "The receiver gets only the notices of steps that name it, and no alert or test",
+        description: "The receiver gets only the notices and reports that name it, and no alert or test",
       }),
     ),
     noticeEnds: Type.Optional(

@@ -32,6 +32,7 @@ import { ownLog } from "../services/own-log/index.ts";
 import { recovery } from "../services/recovery/index.ts";
 import { reports } from "../services/reports/index.ts";
 import { rollouts } from "../services/rollouts/index.ts";
+import { savedReports } from "../services/saved-reports/index.ts";
 import { sightings } from "../services/sightings/index.ts";
 import { sparkplug } from "../services/sparkplug/index.ts";
 import { traces } from "../services/traces/index.ts";
@@ -77,6 +78,7 @@ export const FEATURES = {
   ownLog,
   plain,
   rulePreview,
+  savedReports,
   sightings,
   sparkplug,
   wifiChanges,

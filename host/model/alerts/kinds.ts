@@ -364,6 +364,12 @@ export const KINDS = {
     cause: "The proxy was killed, has crashed, or was not started after a power cut.",
     advice: "Start `tardi proxy` again.",
   },
+  REPORT_NOT_SENT: {
+    severity: "warning",
+    when: "two attempts to mail a saved report have failed",
+    cause: "The mail server is down or refuses an address, or the report cannot be calculated.",
+    advice: "Correct the receiver or the report. The gateway tries again every 15 minutes.",
+  },
   RECEIVER_FAILING: {
     severity: "warning",
     when: "notifications to an alert receiver have failed for five minutes",

@@ -3,6 +3,7 @@
 import type { ErrorCode, Severity } from "../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../cluster/coordination/coordination.ts";
 import type { WEEKDAYS } from "../../core/time-zone.ts";
+import type { ReportLog } from "../schemas/saved-reports.ts";
 import type {
   AlertLabels,
   AlertMatch,
@@ -13,6 +14,7 @@ import type {
   Rule,
 } from "../service/alerts.ts";
 import type { Automation, AutomationSettings } from "../service/automations.ts";
+import type { ReportQuery, ReportSeries } from "../service/reports.ts";
 import type { KINDS } from "./kinds.ts";
 
 export type { DeviceMatch, Rule };
@@ -51,6 +53,19 @@ export interface Notification {
   readonly alert: AlertView;
 }
 
+export interface ReportMail extends Pick<ReportQuery, "by"> {
+  /** The mail's id, which is the same for every delivery attempt from any node. */
+  readonly id: string;
+  readonly site: string;
+  /** The saved report's id and title. */
+  readonly name: string;
+  readonly title: string;
+  /** The name of the day, week, month or year, such as 2026-W13. */
+  readonly period: string;
+  readonly series: readonly ReportSeries[];
+  readonly log: ReportLog;
+}
+
 export interface Receiver extends DeviceMatch {
   readonly name: string;
   /** The lowest severity that the receiver is notified of. The default is warning. */
@@ -77,6 +92,8 @@ export interface Receiver extends DeviceMatch {
     countFitting(notifications: readonly Notification[]): number;
     send(notifications: readonly Notification[], only?: readonly string[]): Promise<void>;
   };
+  /** Sends a report to these addresses, and rejects as `send` does. Only mail can do that. */
+  sendReport?(report: ReportMail, only: readonly string[]): Promise<void>;
   /** Called every minute with the open alerts, for a receiver that lets alerts expire. */
   refresh?(firing: readonly Notification[]): Promise<void>;
 }

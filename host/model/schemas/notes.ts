@@ -77,6 +77,8 @@ export type PeriodReport = Omit<Static<typeof PeriodReport>, "series"> & {
 
 export interface NoteService {
   list(query: NoteQuery): Promise<Note[]>;
+  /** Returns this node's copies of the notes of all devices. */
+  all(): Promise<Note[]>;
   /** Returns all notes of a device. Unlike list(), it rejects without a majority. */
   current(device: string): Promise<Note[]>;
   /** `ownTime` names a time of the input that comes from this gateway's clock. */

@@ -9,15 +9,17 @@ export const number = (description: string) => Type.Optional(Type.Number({ descr
 
 export const ReportInput = fields({
   target: text("A device, or tag:NAME (default: all devices)"),
-  metric: text("Only this metric"),
+  metric: text("Only this metric, or several with commas between them"),
   by: Type.Optional(
     Type.Unsafe<(typeof REPORT_UNITS)[number]>({
       ...oneOf(REPORT_UNITS),
       description: "Length of a period (default: day)",
     }),
   ),
-  from: text("First day, month or year, such as 2026-03 (default: 31 days or 12 months back)"),
-  to: text("Last day, month or year (default: now)"),
+  from: text(
+    "First day, week, month or year, such as 2026-03, 2026-W09 or last-week (default: 31 days, 12 weeks or 12 months back)",
+  ),
+  to: text("Last day, week, month or year (default: now)"),
   above: number("Upper limit (default: that of the alert rules)"),
   below: number("Lower limit (default: that of the alert rules)"),
   gapMinutes: Type.Optional(
@@ -31,7 +33,7 @@ export const ReportInput = fields({
 });
 
 const Row = Type.Object({
-  name: Type.String({ description: "The day or month in the site's time zone" }),
+  name: Type.String({ description: "The day, week or month in the site's time zone" }),
   fromMs: TimeMs("Start of the period"),
   toMs: TimeMs("Start of the next period"),
   count: Count,
@@ -56,6 +58,7 @@ export const Series = Type.Object({
   deviceLabel: Type.String(),
   place: Type.Optional(Type.String()),
   isRemoved: Type.Optional(Type.Boolean({ description: "The device has been removed since" })),
+  beganMs: Type.Optional(TimeMs("The hour of the device's first stored reading, if the report begins there")),
   metric: Type.String(),
   metricLabel: Type.String(),
   unit: Type.String(),

@@ -1,8 +1,20 @@
 /** What a gateway answers about the consumption that a meter has counted. */
 import type { ReadOptions } from "../long-reads.ts";
 
-export const PERIOD_UNITS = ["hour", "day", "month"] as const;
+export const PERIOD_UNITS = ["hour", "day", "week", "month"] as const;
 export type PeriodUnit = (typeof PERIOD_UNITS)[number];
+/** The words for a period that moves with the calendar. `back` counts periods before the present one. */
+export const RELATIVE_PERIODS = {
+  today: { unit: "day", back: 0 },
+  yesterday: { unit: "day", back: 1 },
+  "this-week": { unit: "week", back: 0 },
+  "last-week": { unit: "week", back: 1 },
+  "this-month": { unit: "month", back: 0 },
+  "last-month": { unit: "month", back: 1 },
+  "this-year": { unit: "year", back: 0 },
+  "last-year": { unit: "year", back: 1 },
+} as const;
+export type RelativePeriod = keyof typeof RELATIVE_PERIODS;
 /** One answer has at most so many periods. */
 export const PERIODS_MAX = 1000;
 /** An answer lists the newest so many doubtful readings. */
@@ -19,15 +31,15 @@ export interface ConsumptionQuery {
   /** The default is day. */
   readonly by?: PeriodUnit | undefined;
   /**
-   * The first and the last day, month or year in the site's time zone, such as 2026-03-01, 2026-03 or 2026.
-   * The default is the last 24 hours, 31 days or 12 months.
+   * The first and the last day, week, month or year in the site's time zone, such as 2026-03-01, 2026-W09, 2026-03,
+   * 2026 or last-week. The default is the last 24 hours, 31 days, 12 weeks or 12 months.
    */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
 }
 
 export interface Period {
-  /** The local name, such as 2026-03, 2026-03-29 or "2026-03-29 03:00 +02:00". */
+  /** The local name, such as 2026-03, 2026-W13, 2026-03-29 or "2026-03-29 03:00 +02:00". */
   readonly name: string;
   readonly fromMs: number;
   /** The start of the next period. */

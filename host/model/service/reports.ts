@@ -1,11 +1,15 @@
-/** A report: what each metric was on each day or in each month. */
+/** A report: what each metric was on each day, or in each week or month. */
+import { requestError } from "../../../protocols/error.ts";
 import type { ReadOptions } from "../long-reads.ts";
 import type { Period } from "./consumption.ts";
 
-export const REPORT_UNITS = ["day", "month"] as const;
+export const REPORT_UNITS = ["day", "week", "month"] as const;
 export const GAP_MINUTES_MAX = 2880;
 /** A page ends with the series that reaches one of these limits. */
 export const PAGE_MAX = { series: 20, rows: 1000 } as const;
+
+/** A report that is held in memory, as for a mail, has at most this many rows. */
+export const WHOLE_ROWS_MAX = 10_000;
 
 /** A value is beyond its limits if it is above `above`, or below `below`. */
 export interface Limits {
@@ -16,9 +20,10 @@ export interface Limits {
 export interface ReportQuery extends Limits {
   /** A device's id, or `tag:NAME`. The default is all devices. */
   readonly target?: string | undefined;
+  /** One name, or several with commas between them. */
   readonly metric?: string | undefined;
   readonly by?: (typeof REPORT_UNITS)[number] | undefined;
-  /** The first and the last day, month or year, in the site's time zone. */
+  /** The first and the last day, week, month or year, in the site's time zone. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   /** A longer pause between two readings is a gap. */
@@ -62,6 +67,8 @@ export interface ReportSeries extends Limits {
   readonly unit: string;
   /** The device has been removed since. */
   readonly isRemoved?: boolean;
+  /** The hour of the device's first stored reading, if the report begins there and not at the start of its range. */
+  readonly beganMs?: number;
   /** The highest value of its rows. */
   readonly gapMinutes: number;
   readonly rows: readonly ReportRow[];
@@ -94,4 +101,21 @@ export async function* allSeries(
     yield* page.series;
     if (page.next === undefined) return;
   }
+}
+
+/** Returns the series of all pages. Rejects with REQUEST_INVALID if they have more than WHOLE_ROWS_MAX rows. */
+export async function wholeReport(
+  read: (after: string | undefined) => Promise<ReportPage>,
+): Promise<ReportSeries[]> {
+  const all: ReportSeries[] = [];
+  let rows = 0;
+  for await (const series of allSeries(read)) {
+    rows += series.rows.length;
+    if (rows > WHOLE_ROWS_MAX)
+      throw requestError(
+        `A report with its log can have at most ${WHOLE_ROWS_MAX} rows. Choose fewer devices or metrics, or longer periods.`,
+      );
+    all.push(series);
+  }
+  return all;
 }

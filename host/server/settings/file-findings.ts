@@ -1,3 +1,4 @@
+/** What `tardi doctor` and `tardi test` say about a file that differs from its gateway. */
 import { openConfig } from "../../config/config-file.ts";
 import { ANY_ENVIRONMENT } from "../../config/load.ts";
 import { someOf } from "../../gateway/services/declared/items.ts";

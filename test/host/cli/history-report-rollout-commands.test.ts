@@ -261,3 +261,33 @@ describe("a rollout", () => {
     expect(await jsonOf("rollout")).toEqual(gateway.answers.firmware);
   });
 });
+
+test("a saved report is printed with its choices and its log, or sent", async () => {
+  const entry = {
+    kind: "reading",
+    fromMs: 0,
+    devices: ["Tank"],
+    text: "",
+    metric: "pH",
+    value: 7,
+    by: "ann",
+  };
+  gateway.answers = {
+    reports: { reports: [{ id: "log", on: "last-week", target: "tag:tank", metric: "oxygen" }] },
+    report: { series: [] },
+    "report/log": { timeZone: "Asia/Tokyo", entries: [entry], lacksAlertsUntilMs: 60_000 },
+    "report/send": {},
+  };
+  await prints(
+    "report --saved log",
+    `No device has readings in this time. Readings by hand time device metric value unit note by 1970-01-01 09:00 Tank pH 7 ann
+    Notes: none Alerts: none Alerts that ended before 1970-01-01 09:01 may be missing.`,
+  );
+  expect(bodiesOf("report")).toEqual([
+    { target: "tag:tank", metric: "oxygen", from: "last-week", to: "last-week" },
+  ]);
+  await says("report --saved other", "These are saved: log.");
+  await says("report --send", "Name the report to send with --saved.");
+  await says("report --saved log --send --on 2026-W09", "The mail server has accepted");
+  expect(bodiesOf("report/send")).toEqual([{ id: "log", on: "2026-W09" }]);
+});

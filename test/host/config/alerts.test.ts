@@ -69,3 +69,10 @@ test.each([
 ])("the meaning %s is refused", (entry, says) =>
   expect(() => loadConfig(`meanings: [${entry}]\n`, "t.yaml", {})).toThrow(says),
 );
+
+test("a report can be mailed only to a receiver of the type email", () => {
+  const report = "{ id: a, title: A, on: last-week, mail: { receiver: bus } }";
+  expect(() => load(`receivers: [{ name: bus, type: mqtt }]\nreports: [${report}]`)).toThrow(
+    /t.yaml:3:.*reports\[0].mail.receiver bus must be .* of the type email/,
+  );
+});

@@ -1,12 +1,12 @@
 /** The messages that describe the present: a device's status, an alert, and the site's health. */
 
 import type { Generation } from "../../../../protocols/uplink.ts";
+import { limitsOf } from "../../../model/alerts/limits.ts";
 import type { AlertView } from "../../../model/service/alerts.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import type { GatewayInfo } from "../../../model/service/service.ts";
 import { shownDesired } from "../../data/state/shown-desired.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
-import { limitsOf } from "../reports/limits.ts";
 import { type UplinkMessage, uplinkMessage } from "./forwarder-message.ts";
 
 export function deviceStatus(host: GatewayHost, device: string, isForFleet: boolean): UplinkMessage {

@@ -73,6 +73,10 @@ class Notes implements NoteService {
       .sort((a, b) => b.fromMs - a.fromMs);
   }
 
+  async all(): Promise<Note[]> {
+    return contentsOf(await this.#book.read<Note>("note"));
+  }
+
   async current(device: string): Promise<Note[]> {
     return contentsOf(await this.#current(device));
   }
@@ -145,7 +149,7 @@ class Notes implements NoteService {
 
   /** The gateway remembers only its last ended alerts, so those within a period are copied. */
   async keepAlerts(): Promise<void> {
-    const periods = contentsOf(await this.#book.read<Note>("note")).filter(({ isPeriod }) => isPeriod);
+    const periods = (await this.all()).filter(({ isPeriod }) => isPeriod);
     if (periods.length === 0) return;
     const ended = this.#host.queries.alerts().filter(({ clearedMs }) => clearedMs !== undefined);
     for (const period of periods) {

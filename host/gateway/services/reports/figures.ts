@@ -12,6 +12,7 @@ import { DAY_MS, firstIndex } from "../consumption/pace.ts";
 import { gapMinutesOf, LEARNED_MS, usualIntervalMs } from "./usual-interval.ts";
 
 const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
 /** The readings within this time of the range decide whether it begins or ends in a gap. */
 export const MARGIN_MS = (GAP_MINUTES_MAX + 60) * MINUTE_MS;
 /** The hours within these times of the range decide the usual intervals. */
@@ -38,6 +39,8 @@ export interface FigureOptions extends Limits {
   /** The days of longer periods. Each day judges its own gaps, so that days add up to their month. */
   readonly days?: Iterable<Span> | undefined;
   readonly gapMinutes?: number | undefined;
+  /** The start of the hour of the device's first reading. The time before that reading is no gap. */
+  readonly beganMs?: number | undefined;
   /** Time is counted up to here. Later readings count only for `count`, `sum`, `min` and `max`. */
   readonly nowMs: number;
 }
@@ -105,6 +108,7 @@ class Walk {
   readonly #above: number;
   readonly #below: number;
   readonly #nowMs: number;
+  readonly #beganMs: number;
   #usual = { untilMs: 0, intervalMs: 0 };
   /** The reading that holds, and the index of the first day that ends after it. */
   #last = 0;
@@ -118,6 +122,7 @@ class Walk {
     this.#above = options.above ?? Number.POSITIVE_INFINITY;
     this.#below = options.below ?? Number.NEGATIVE_INFINITY;
     this.#nowMs = options.nowMs;
+    this.#beganMs = options.beganMs ?? Number.NEGATIVE_INFINITY;
   }
 
   *addAll(summaries: readonly Summary[]): Steps<void> {
@@ -132,9 +137,10 @@ class Walk {
   }
 
   pauseUntil(timeMs: number): void {
+    if (this.#lastMs === Number.NEGATIVE_INFINITY && timeMs < this.#beganMs + HOUR_MS) return;
     const isBeyond = this.#last > this.#above || this.#last < this.#below;
     let counted: Figures | undefined;
-    this.#spread(this.#lastMs, timeMs, ({ period, pauseMsMax }, ms) => {
+    this.#spread(Math.max(this.#lastMs, this.#beganMs), timeMs, ({ period, pauseMsMax }, ms) => {
       if (timeMs - this.#lastMs <= pauseMsMax) cover(period, ms, this.#last, Number(isBeyond));
       else {
         period.gaps += Number(period !== counted);

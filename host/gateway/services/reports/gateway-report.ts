@@ -1,6 +1,7 @@
 /** Makes a page of a report from a gateway's history. A removed device keeps its row, and so its names. */
 
 import { type Steps, waitFor } from "../../../core/steps.ts";
+import { limitsOf } from "../../../model/alerts/limits.ts";
 import type { Period } from "../../../model/service/consumption.ts";
 import type { DeviceSummary, MetricSummary } from "../../../model/service/devices.ts";
 import {
@@ -15,7 +16,6 @@ import type { DeviceRow } from "../../data/state/device-row.ts";
 import { summaryOf } from "../../data/state/summary.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
 import { storedConsumption } from "../consumption/stored-consumption.ts";
-import { limitsOf } from "./limits.ts";
 import { type ReportSubject, reportPage, seriesOf } from "./page.ts";
 
 export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<ReportPage> {
@@ -27,6 +27,7 @@ export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<Rep
       ({ id, tags }) => id >= firstId && (tag === undefined ? id === (target ?? id) : tags?.includes(tag)),
     )
     .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const wanted = query.metric === undefined ? undefined : [query.metric, ...query.metric.split(",")];
   const subjects: ReportSubject[] = [];
   let count = 0;
   for (const row of rows) {
@@ -35,7 +36,7 @@ export function* gatewayReport(host: GatewayHost, query: ReportQuery): Steps<Rep
     yield;
     const device = summaryOf(row, { state: "unknown", duplicates: 0 }, host.meanings);
     const metrics = device.metrics
-      .filter(({ name }) => `${row.id} ${name}` > after && name === (query.metric ?? name))
+      .filter(({ name }) => `${row.id} ${name}` > after && (wanted?.includes(name) ?? true))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     count += metrics.length;
     for (const metric of metrics.slice(0, PAGE_MAX.series - subjects.length))
@@ -80,6 +81,19 @@ function subjectOf(
     device,
     metric: { ...metric, ...limitsOf(queries.rules().rules, device, metric.name) },
     endedMs: row?.isRemoved ? (row.values[metric.name]?.timeMs ?? 0) : undefined,
+    *began() {
+      const startsMs: number[] = [];
+      for (const { name } of device.metrics) {
+        const [first] = new SummaryReader(history, state, {
+          ...series,
+          metric: name,
+          nowMs: clock.wallMs(),
+        }).hoursFrom(0);
+        if (first !== undefined) startsMs.push(first.fromMs);
+        yield;
+      }
+      return startsMs.length === 0 ? undefined : Math.min(...startsMs);
+    },
     read: () => waitFor(new SummaryReader(history, state, { ...series, nowMs: clock.wallMs() }).forwards()),
     *consumption() {
       return (yield* storedConsumption(host, { ...query, ...series }, metric)).periods;

@@ -1,4 +1,4 @@
-/** Reports: minimum, maximum, mean, time beyond limits, gaps and consumption, by day or month. */
+/** Reports: minimum, maximum, mean, time beyond limits, gaps and consumption, by day, week or month. */
 import { Type } from "typebox";
 import { operation } from "../../../model/operations/operation.ts";
 import { number, ReportInput, Series, text } from "../../../model/schemas/reports.ts";
@@ -8,7 +8,7 @@ export const reports = declareFeature({
   load: async () => (await import("./reports.ts")).reports,
   operations: [
     operation({
-      summary: "Returns a page of a report: each metric's figures by day or month",
+      summary: "Returns a page of a report: each metric's figures by day, week or month",
       role: "viewer",
       input: ReportInput,
       output: Type.Object(

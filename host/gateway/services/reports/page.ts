@@ -36,6 +36,8 @@ export interface ReportSubject {
   /** The time of the last reading, if the device has been removed. Later reports leave it out. */
   readonly endedMs: number | undefined;
   readonly isOfFleet?: boolean;
+  /** Returns the start of the hour of the device's first stored reading, of any metric. */
+  began(): Steps<number | undefined>;
   read(range: Span): Steps<Summaries>;
   consumption(periods: readonly Period[]): Steps<readonly ConsumptionPeriod[]>;
 }
@@ -59,6 +61,7 @@ export function* reportPage(
   const nowMs = clock.wallMs();
   const enoughMs = clock.monotonicMs() + ENOUGH_MS;
   const calendars = new Map<string | undefined, Calendar | undefined>();
+  const beginnings = new Map<string, number | undefined>();
   let rows = 0;
   for (const [at, subject] of subjects.entries()) {
     const { timeZone, endedMs = nowMs } = subject;
@@ -68,9 +71,12 @@ export function* reportPage(
       ? undefined
       : (calendars.get(timeZone) ?? (yield* calendarOf(timeZone, query, nowMs)));
     calendars.set(timeZone, calendar);
-    if (calendar !== undefined && endedMs >= calendar.fromMs) {
-      series.push(yield* seriesOf(subject, query, calendar));
-      rows += calendar.periods.length;
+    const device = `${subject.site} ${subject.device.id}`;
+    if (!beginnings.has(device)) beginnings.set(device, yield* subject.began());
+    const own = calendar && fromBeginning(calendar, beginnings.get(device));
+    if (own !== undefined && own.periods.length > 0 && endedMs >= own.fromMs) {
+      series.push(yield* seriesOf(subject, query, own));
+      rows += own.periods.length;
     }
     const isFull = at + 1 === subjects.length || rows >= PAGE_MAX.rows || clock.monotonicMs() >= enoughMs;
     if (isFull && at + 1 < count)
@@ -83,6 +89,19 @@ interface Calendar extends Span {
   readonly periods: readonly Period[];
   readonly days: readonly Period[];
   readonly nowMs: number;
+  readonly beganMs?: number;
+}
+
+/** Leaves out the periods and days that ended before the device's first reading. */
+function fromBeginning(calendar: Calendar, beganMs: number | undefined): Calendar {
+  if (beganMs === undefined || beganMs < calendar.fromMs) return calendar;
+  const isAfter = ({ toMs }: Period): boolean => toMs > beganMs;
+  return {
+    ...calendar,
+    beganMs,
+    periods: calendar.periods.filter(isAfter),
+    days: calendar.days.filter(isAfter),
+  };
 }
 
 function* calendarOf(timeZone: string | undefined, query: ReportQuery, nowMs: number): Steps<Calendar> {
@@ -90,7 +109,9 @@ function* calendarOf(timeZone: string | undefined, query: ReportQuery, nowMs: nu
   const range = { fromMs: periods[0]?.fromMs ?? 0, toMs: periods.at(-1)?.toMs ?? 0 };
   const lastMs = Math.min(range.toMs - 1, nowMs);
   const days =
-    query.by === "month" ? yield* listInSteps(periodsIn(timeZone, "day", range.fromMs, lastMs)) : periods;
+    (query.by ?? "day") === "day"
+      ? periods
+      : yield* listInSteps(periodsIn(timeZone, "day", range.fromMs, lastMs));
   return { ...range, periods, days, nowMs };
 }
 
@@ -119,6 +140,7 @@ export function* seriesOf(
     deviceLabel: device.label ?? device.id,
     place: device.place,
     ...(subject.endedMs !== undefined && { isRemoved: true }),
+    ...(calendar.beganMs !== undefined && { beganMs: calendar.beganMs }),
     metric: metric.name,
     metricLabel: metric.label ?? metric.name,
     unit: metric.unit,

@@ -36,6 +36,13 @@ export function simulatedConnections(site: Surroundings, process: ConnectedProce
         if (!isOnline()) throw new Error("The network is down.");
         site.notify(config.name, notification);
       },
+      ...(config.type === "email" && {
+        addresses: config.to,
+        sendReport: async ({ title, period }) => {
+          if (!isOnline()) throw new Error("The network is down.");
+          site.world.note(`${site.name} mails ${config.name}: ${title}, ${period}`);
+        },
+      }),
     }),
     heartbeat: async () => {
       if (!isOnline()) throw new Error("The network is down.");

@@ -1,13 +1,7 @@
 /** What a device's meters have counted, as a bar for each hour, day or month. */
 
 import { useState } from "preact/hooks";
-import {
-  type Consumption as Answer,
-  isMeter,
-  PERIOD_UNITS,
-  type PeriodUnit,
-  remarksOf,
-} from "../../../model/service/consumption.ts";
+import { type Consumption as Answer, isMeter, remarksOf } from "../../../model/service/consumption.ts";
 import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { labelOfValue } from "../../../model/wording/labels.ts";
 import { TableHead } from "../../components/parts.tsx";
@@ -17,8 +11,11 @@ import { usePolled } from "../../polled.ts";
 import { Corrections } from "./corrections.tsx";
 
 const ASK_AGAIN_MS = 60_000;
+const PERIOD_UNITS = ["hour", "day", "month"] as const;
+type PeriodUnit = (typeof PERIOD_UNITS)[number];
 const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };
-const PRESENT: Readonly<Record<PeriodUnit, string>> = {
+const PRESENT: Readonly<Record<Consumption["by"], string>> = {
+  week: "this week",
   hour: "this hour",
   day: "today",
   month: "this month",

@@ -1,6 +1,7 @@
 /** The rows of a report, from a history in memory. */
 import { expect, test } from "vitest";
 import { finish, waitFor } from "../../../../../host/core/steps.ts";
+import { periodNamed } from "../../../../../host/gateway/services/consumption/periods.ts";
 import { type ReportSubject, reportPage } from "../../../../../host/gateway/services/reports/page.ts";
 import { ENOUGH_MS } from "../../../../../host/model/long-reads.ts";
 import type { ReportQuery } from "../../../../../host/model/service/reports.ts";
@@ -23,7 +24,7 @@ const every = (stepMs: number, fromMs: number, toMs: number, value: number): Raw
     value,
   }));
 
-async function stored(batches: readonly RawPoint[][], timeZone = "UTC", rawDays = 99) {
+async function stored(batches: readonly RawPoint[][], timeZone = "UTC", rawDays = 99, beganMs?: number) {
   const history = new History({ retentionMs: { raw: rawDays * DAY, minute: 2 * rawDays * DAY } });
   const state = memoryState();
   const add = (batch: RawPoint[]) =>
@@ -41,6 +42,7 @@ async function stored(batches: readonly RawPoint[][], timeZone = "UTC", rawDays 
     device: { id: "d" },
     metric: { name: "m", unit: "W", above: 70 },
     endedMs: undefined,
+    began: () => waitFor(beganMs),
     read: () => waitFor(new SummaryReader(history, state, { ...SERIES, nowMs: NOW }).forwards()),
     consumption: () => waitFor([]),
   };
@@ -129,4 +131,39 @@ test.each(seedsByTier({ short: [0, 1, 2, 3, 4, 5], hunt: 120 }))(
         key === "count" ? 0 : -2,
       );
   },
+);
+
+test("a report begins with its device's first reading, and a metric that comes later has a gap until then", async () => {
+  const [first] = every(MINUTE, DAY + 10 * HOUR, 2 * DAY, 1);
+  const rowsOf = async (lateMs: number) => {
+    const { rows } = await stored(
+      [every(MINUTE, DAY + 10 * HOUR + lateMs, 3 * DAY, 1)],
+      "UTC",
+      99,
+      first?.timeMs,
+    );
+    const second = new Date(first?.timeMs ?? 0).toISOString().slice(0, 10);
+    expect(rows(FIRST_DAY)).toEqual([]);
+    return rows({ from: FIRST_DAY.from, to: second }).map(({ gapMs, coverage }) => [gapMs, coverage]);
+  };
+  expect(await rowsOf(40 * MINUTE)).toEqual([[0, 100]]);
+  expect(await rowsOf(7 * HOUR)).toEqual([[7 * HOUR, 50]]);
+});
+
+test.each([
+  ["2026-W01", "2026-W01", "2025-12-28T23:00Z", 168],
+  ["2026-w13", "2026-W13", "2026-03-22T23:00Z", 167],
+  ["2020-W53", "2020-W53", "2020-12-27T23:00Z", 168],
+  ["Last week", "2026-W13", "2026-03-22T23:00Z", 167],
+  ["this-week", "2026-W14", "2026-03-29T22:00Z", 168],
+  ["yesterday", "2026-03-29", "2026-03-28T23:00Z", 23],
+  ["last-year", "2025", "2024-12-31T23:00Z", 8760],
+])("in the first minute of a Monday in Berlin, %s is %s", (typed, name, from, hours) => {
+  const fromMs = Date.parse(from);
+  const period = periodNamed("Europe/Berlin", typed, Date.parse("2026-03-29T22:00Z"));
+  expect(period).toEqual({ name, fromMs, toMs: fromMs + hours * HOUR });
+});
+
+test.each(["2025-W53", "2026-W00", "2026-02-30", "constructor"])("%s is no period", (typed) =>
+  expect(() => periodNamed("UTC", typed, 0)).toThrow("is not a day, week, month or year"),
 );

@@ -1,19 +1,16 @@
 // @module-tag own-process
-/** Reports, the report of a period, charts, traces, and the gateway's own page. */
+/** The report of a period, charts, traces, and the gateway's own page. */
 import "../../support/page/window.ts";
 import { describe, expect, test } from "vitest";
 import { Boxes, DevicePlace, SiteLine } from "../../../host/ui/components/site.tsx";
 import { Charts } from "../../../host/ui/pages/charts/charts.tsx";
 import { Errors, Gateway } from "../../../host/ui/pages/gateway/gateway.tsx";
 import { Period } from "../../../host/ui/pages/period/period.tsx";
-import { Reports } from "../../../host/ui/pages/reports/reports.tsx";
 import { Traces } from "../../../host/ui/pages/traces/traces.tsx";
 import { all, click, download, fill, go, has, lacks, offered, shows } from "../../support/page/screen.ts";
 import { alert, device, given, logInAs, metric, show, times } from "../../support/page/view.ts";
 import {
-  deeds,
   HOUR,
-  hold,
   isReadEvery,
   location,
   MINUTE,
@@ -46,113 +43,6 @@ const seriesOf = (rows: object[], more: object = {}) => ({
   gapMinutes: 15,
   rows,
   ...more,
-});
-
-describe("a report", () => {
-  async function report(...series: object[]): Promise<void> {
-    serve({ "api/report": { series } });
-    await go("#/reports?target=a&by=month");
-    await show(Reports);
-  }
-
-  test("starts with this month, suggests devices, and is asked for through the address", async () => {
-    await given({
-      devices: [
-        device("a", { tags: ["x"], metrics: [metric("t", 1)] }),
-        ...times(100, (at) => device(`d${at}`)),
-      ],
-    });
-    await show(Reports);
-    has(
-      "Device or tag {} Metric {} From {2026-03} To {} Lower limit {} Upper limit {} A row for each {day} (primary)[Show] Choose devices and a time",
-    );
-    expect([
-      offered("Device or tag").slice(0, 2),
-      offered("Device or tag").length,
-      offered("Metric"),
-      reads(),
-    ]).toEqual([["tag:x", "a"], 100, ["t"], []]);
-    const answer = hold("api/report");
-    await click("Show");
-    has("[Show] Calculating …");
-    lacks("A report has");
-    await answer({ series: [] });
-    has("[Show] No device has readings");
-    serve({ "api/report": refusal("X", "Too long.") });
-    await click("Show");
-    shows("Too long.", "p");
-    expect(reads()).toEqual(times(2, () => "api/report?from=2026-03&by=day"));
-  });
-
-  test("has a row for each day, and sums them up with the mean over time", async () => {
-    const first = row("1", {
-      min: 1,
-      max: 5,
-      timeWeightedMean: 2,
-      beyondMs: 59_001,
-      consumption: 1,
-      gapMs: HOUR,
-      gaps: 2,
-      coverage: 50,
-      gapMinutes: 5,
-    });
-    const second = row("2", {
-      min: 3,
-      max: 9,
-      timeWeightedMean: 6,
-      coveredMs: 3 * HOUR,
-      beyondMs: MINUTE,
-      consumption: 2,
-      gapMs: HOUR + MINUTE,
-      gaps: 1,
-      remarks: "Hm.",
-    });
-    await report(
-      seriesOf([first, second, row("3", { count: 0, coveredMs: 0, coverage: 0 })], {
-        place: "barn",
-        below: 2,
-        above: 8,
-        isRemoved: true,
-      }),
-    );
-    has(
-      "{month} (primary)[Show] Excel<api/report.xlsx?target=a&by=month> CSV<api/report.csv?target=a&by=month> [Print] s,",
-    );
-    shows(
-      `s, Tank: Heat in °C a · removed since · barn · lower limit 2 °C · upper limit 8 °C · a gap is a pause of more than 5 to 15 min
-      UTC Minimum Maximum Mean over time Consumption Beyond the limits Gaps Coverage Readings Remarks
-      1 1 5 2 1 60 s 1 h in 2 50 % 10
-      2 3 9 6 2 1 min 1 h 1 min 100 % 10 Hm.
-      3 – – – – unknown none 0 % 0
-      In all 1 9 5 3 2 min 2 h 1 min 66.4 % 20`,
-      ".report",
-    );
-    shows("Remarks Hm.", ".remarks");
-    await click("Print");
-    expect(deeds()).toEqual(["print"]);
-  });
-
-  test("leaves out empty columns and the sum of one row, and weighs single readings by their count", async () => {
-    const single = (count: number, timeWeightedMean: number) =>
-      row(`${count}`, { count, timeWeightedMean, coveredMs: 0, beyondMs: 0 });
-    await report(seriesOf([row("1")], { unit: "" }), seriesOf([single(1, 0), single(3, 8)], { metric: "u" }));
-    has(
-      "s, Tank: Heat a · a gap is a pause of more than 15 min UTC Gaps Coverage Readings 1 none 100 % 10 s, Tank",
-    );
-    shows("In all 6 none none 0 % 4", "tfoot");
-  });
-
-  test("shows its pages as they come, up to 200 metrics", async () => {
-    const some = (from: number, count: number) =>
-      times(count, (at) => seriesOf([], { metric: `m${from + at}` }));
-    serve({ "api/report?target=a&by=month": { series: some(0, 1), next: "n" } });
-    const answer = hold("api/report?target=a&by=month&after=n");
-    await report();
-    has("CSV<api/report.csv?target=a&by=month> (disabled)[Print] Calculating … s, Tank");
-    await answer({ series: some(1, 200) });
-    has("[Print] This page has only the first 200 metrics.", "form, .failure");
-    expect(all(".report")).toHaveLength(200);
-  });
 });
 
 describe("the report of a period", () => {

@@ -1,8 +1,9 @@
 /** The limits that the alert rules give a metric. */
-import { matches } from "../../../model/alerts/match.ts";
-import type { Rule } from "../../../model/service/alerts.ts";
-import type { DeviceSummary } from "../../../model/service/devices.ts";
-import type { Limits } from "../../../model/service/reports.ts";
+
+import type { Rule } from "../service/alerts.ts";
+import type { DeviceSummary } from "../service/devices.ts";
+import type { Limits } from "../service/reports.ts";
+import { matches } from "./match.ts";
 
 /** Of several rules, the narrowest limits count. */
 export function limitsOf(rules: readonly Rule[], device: DeviceSummary, metric: string): Limits {
