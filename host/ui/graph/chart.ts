@@ -15,6 +15,16 @@ export interface Picture {
   readonly span: Span;
   readonly lines: readonly Columns[];
   readonly marks: readonly Mark[];
+  /** The limits of alert rules. Each is drawn as a dashed line, if its scale reaches it. */
+  readonly limits?: readonly Level[];
+  /** The scales reach these values too. */
+  readonly fitted?: readonly Level[];
+}
+
+/** A value on the scale of a unit. */
+export interface Level {
+  readonly unit: string;
+  readonly value: number;
 }
 
 export interface Chart {
@@ -56,6 +66,7 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
         [
           min,
           max,
+          ...(picture.fitted ?? []).map((level) => (level.unit === unit ? level.value : null)),
           ...picture.marks.map(({ reading }) =>
             reading && units[reading.line] === unit ? reading.value : null,
           ),
@@ -80,7 +91,10 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
       setSelect: [zoom],
       setCursor: [point],
       drawAxes: [(self) => drawMarks(self, box, picture.marks)],
-      draw: [(self) => drawReadings(self, box, picture.marks, units)],
+      draw: [
+        (self) => drawLimits(self, box, picture.limits ?? []),
+        (self) => drawReadings(self, box, picture.marks, units),
+      ],
     },
   };
   const plot = new uPlot(options, undefined, box);
@@ -200,6 +214,20 @@ function drawMarks(plot: uPlot, box: HTMLElement, marks: readonly Mark[]): void 
     ctx.fill(heads);
   }
   ctx.restore();
+}
+
+function drawLimits(plot: uPlot, box: HTMLElement, limits: readonly Level[]): void {
+  const { ctx, bbox } = plot;
+  for (const { unit, value } of limits) {
+    const y = plot.scales[`y ${unit}`] ? Math.round(plot.valToPos(value, `y ${unit}`, true)) : Number.NaN;
+    if (!(y >= bbox.top && y <= bbox.top + bbox.height)) continue;
+    ctx.save();
+    ctx.strokeStyle = colorOf(box, "--bad");
+    ctx.lineWidth = 1.5 * uPlot.pxRatio;
+    ctx.setLineDash([6 * uPlot.pxRatio, 4 * uPlot.pxRatio]);
+    ctx.stroke(new Path2D(`M${bbox.left} ${y}h${bbox.width}`));
+    ctx.restore();
+  }
 }
 
 function drawReadings(plot: uPlot, box: HTMLElement, marks: readonly Mark[], units: readonly string[]): void {

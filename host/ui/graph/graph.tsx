@@ -17,6 +17,7 @@ import { moodOf, titleOf } from "../triage.ts";
 import { nameOfValue } from "../values.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
+import { extentsOf, LimitWords, nearLimits, useLimits, useSharedScale } from "./scales.tsx";
 
 const BUCKETS = 730;
 /** Share of the chart's width within which the pointer is at something. */
@@ -60,6 +61,11 @@ export function Graph({ names, fixedRange, onRemove }: GraphProps) {
     [lines, count],
   );
   const marks = marksOf(data, span);
+  const limits = useLimits(lines);
+  const fitted = nearLimits(
+    limits,
+    useMemo(() => extentsOf(columns, unitsOf(lines)), [columns]),
+  );
   const words = lines.flatMap((line) =>
     line.parts
       .filter(({ points }) => points.length > 0)
@@ -73,7 +79,7 @@ export function Graph({ names, fixedRange, onRemove }: GraphProps) {
       {fixedRange ? csv : <RangePicker range={range}>{csv}</RangePicker>}
       <Failure text={data.failure} />
       <figure class="chart" aria-busy={isLoading}>
-        <Canvas lines={lines} picture={{ span, lines: columns, marks }} />
+        <Canvas lines={lines} picture={{ span, lines: columns, marks, limits, fitted }} />
         <figcaption>
           {isLoading ? "Loading …" : caption}{" "}
           <span class="pointer">Drag to zoom in. The browser's Back button undoes it.</span>
@@ -89,7 +95,7 @@ export function Graph({ names, fixedRange, onRemove }: GraphProps) {
   );
 }
 
-/** A chart for a card or a tile. Dragging over it opens that span under Charts. */
+/** A chart for a card or a tile. Its scale always reaches the limits. Dragging over it opens that span under Charts. */
 export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { readonly range: TimeRange }) {
   const data = useGraphData(names, range);
   const { lines } = data;
@@ -98,6 +104,14 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
     () => lines.map((line) => columnsOf(line.parts, (span.toMs - span.fromMs) / BUCKETS, isAngle(line))),
     [lines],
   );
+  const marks = marksOf(data, span);
+  const limits = useLimits(lines);
+  const units = unitsOf(lines);
+  const byHand = marks.flatMap(({ reading }) =>
+    reading ? { unit: units[reading.line] ?? "", value: reading.value } : [],
+  );
+  const own = [...useMemo(() => extentsOf(columns, units), [columns]), ...limits, ...byHand];
+  const fitted = useSharedScale(names.map(seriesKey).join(), data.isLoading ? undefined : own);
   const onZoom = (zoomed: Span): void =>
     location.assign(withQuery("#/charts", { s: names.map(seriesKey), ...fixed(zoomed) }));
   return (
@@ -108,7 +122,7 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
           {data.isLoading ? "Waiting for the readings …" : "No reading in this range."}
         </small>
       )}
-      <Canvas lines={lines} picture={{ span, lines: columns, marks: marksOf(data, span) }} onZoom={onZoom} />
+      <Canvas lines={lines} picture={{ span, lines: columns, marks, limits, fitted }} onZoom={onZoom} />
     </>
   );
 }
@@ -116,6 +130,7 @@ export function SmallGraph({ names, range }: Pick<GraphProps, "names"> & { reado
 const labelOf = ({ device, metric }: SeriesName): string =>
   nameOfValue(store.model.devices.get(device), metric);
 const unitOf = (name: SeriesName): string => metricOf(name)?.unit ?? "";
+const unitsOf = (lines: readonly Line[]): string[] => lines.map((line) => unitText(unitOf(line)));
 
 function metricOf({ device, metric }: SeriesName) {
   return store.model.devices.get(device)?.metrics.find(({ name }) => name === metric);
@@ -179,7 +194,7 @@ function Canvas({ lines, picture, onZoom = showSpan }: CanvasProps & Partial<Pic
     { openChart(box: HTMLElement, options: ChartOptions): Chart } | "failed"
   >();
   const [pointedMs, setPointedMs] = useState<number>();
-  const units = lines.map((line) => unitText(unitOf(line)));
+  const units = unitsOf(lines);
   useEffect(() => void import("./chart.ts").then(setCode, () => setCode("failed")), []);
   useEffect(() => {
     if (box.current === null || typeof code !== "object" || units.length === 0) return;
@@ -250,7 +265,7 @@ function Legend({
   return (
     <li>
       <span class="grow">
-        <Swatch index={index} /> <DeviceLink id={device} /> {labelOf(line)}
+        <Swatch index={index} /> <DeviceLink id={device} /> {labelOf(line)} <LimitWords name={line} />
       </span>
       <span class="figures">
         {figures.map(([name, value]) => (

@@ -11,14 +11,16 @@ import { Surroundings } from "../../../host/ui/pages/dashboards/surroundings.tsx
 import { TileView } from "../../../host/ui/pages/dashboards/tile.tsx";
 import { Wall } from "../../../host/ui/pages/wall/wall.tsx";
 import { store } from "../../../host/ui/store.ts";
-import { all, attributes, click, go, has, scroll, shows } from "../../support/page/screen.ts";
+import { all, attributes, click, go, has, loaded, scroll, shows } from "../../support/page/screen.ts";
 import { alert, device, given, hide, metric, setStore, show, times } from "../../support/page/view.ts";
 import {
   browser,
+  drawn,
   hold,
   isReadEvery,
   location,
   MINUTE,
+  NOW_MS,
   pass,
   reads,
   refusal,
@@ -346,5 +348,70 @@ describe("a wall screen", () => {
     await wall();
     has(text);
     expect([await isReadEvery(againMs, "api/session"), writes(), open.mock.calls]).toEqual([true, [], []]);
+  });
+});
+
+describe("a dashboard with trouble", () => {
+  const tanks = times(14, (at) =>
+    device(`t${at + 1}`, { tags: ["tank"], metrics: [metric("oxygen", 7, "mg/L")] }),
+  );
+  const open = (items: object[], more: object = {}) =>
+    show(Board, {
+      dashboard: { tiles: [], sections: [{ title: "Tanks", cards: [{ tag: "tank", items }] }] },
+      directory: directoryOf(tanks),
+      ...more,
+    });
+  const about = (id: string, severity: string) =>
+    alert(id, { devices: [id], severity, summary: `${id} is ill` });
+  const cards = () => attributes(".card", "data-device");
+
+  test("lists it first and shows its cards first, but moves no card while people may press a button", async () => {
+    const alerts = [
+      about("t5", "warning"),
+      about("t13", "critical"),
+      about("ups", "error"),
+      about("lamp", "warning"),
+    ];
+    await given({ devices: tanks, alerts });
+    await open([]);
+    expect(all(".trouble strong").map(({ textContent }) => textContent)).toEqual([
+      "t13 is ill",
+      "ups is ill",
+      "t5 is ill",
+    ]);
+    const before = cards();
+    expect(before.slice(0, 3)).toEqual(["t13", "t5", "t1"]);
+    await given({ devices: tanks, alerts: [about("t14", "critical")] });
+    expect(cards()).toEqual([...before, "t14"]);
+  });
+
+  test("draws the limits of rules, and gives repeated cards one scale that reaches them", async () => {
+    const pointsOf = (value: number) => ({ points: [{ timeMs: NOW_MS - MINUTE, value }] });
+    await given({ devices: tanks.slice(0, 2) });
+    serve({
+      "api/rules": { rules: [{ name: "low", tag: "tank", metric: "oxygen", below: 5 }] },
+      "api/devices/t1/telemetry": pointsOf(6),
+      "api/devices/t2/telemetry": pointsOf(9),
+      "api/logs": { entries: [] },
+    });
+    await open(itemsOf("chart oxygen"), { directory: directoryOf(tanks.slice(0, 2)) });
+    await scroll(true);
+    await loaded();
+    await pass(MINUTE);
+    drawn.length = 0;
+    await setStore({});
+    has("Oxygen alert below 5 mg/L");
+    const ticks = drawn
+      .filter(({ call, args }) => call === "fillText" && /mg/.test(String(args[0])))
+      .map(({ args }) => args[0]);
+    const counts = [...Map.groupBy(ticks, String).values()].map(({ length }) => length);
+    expect([ticks.includes("6 mg/L"), ticks.includes("8 mg/L"), new Set(counts).size]).toEqual([
+      true,
+      true,
+      1,
+    ]);
+    expect(
+      drawn.filter(({ call, args }) => call === "setLineDash" && Object(args[0]).length === 2),
+    ).toHaveLength(counts[0] ?? 0);
   });
 });

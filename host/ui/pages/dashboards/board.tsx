@@ -1,15 +1,17 @@
-/** A dashboard as people look at it: its sections of cards, and then its tiles. */
+/** A dashboard as people look at it: what is wrong, its sections of cards, and then its tiles. */
 import { useContext, useState } from "preact/hooks";
 import type { Card, Dashboard } from "../../../model/dashboards/schemas.ts";
 import { Empty } from "../../components/parts.tsx";
 import { counted } from "../../format.ts";
 import { useAnswer } from "../../forms/parts.tsx";
+import { SharedScale } from "../../graph/scales.tsx";
 import { useRoute } from "../../route.ts";
 import { useStore } from "../../store.ts";
 import { automaticDashboard } from "./automatic.ts";
 import { CardView } from "./card.tsx";
 import { Directory } from "./directory.ts";
 import { Surroundings, useTagsOf } from "./surroundings.tsx";
+import { Trouble, useTroubleFirst } from "./trouble.tsx";
 
 export const PATH = "api/dashboards";
 /** A card repeats this often, and a button adds as many again. Nobody can press one on a wall. */
@@ -47,6 +49,7 @@ export function Board({ dashboard, directory, isWall = false }: BoardProps) {
     );
   return (
     <>
+      <Trouble dashboard={dashboard} directory={directory} />
       {sections.map(({ title, cards }) => (
         <section key={title} class="deck">
           <h2>{title}</h2>
@@ -85,23 +88,24 @@ function Repeated({
   const isReadOnly = useStore().session?.role === "viewer" || isWall;
   const hasArrived = useTagsOf(card);
   const devices = directory.devicesOf(card);
+  const first = useTroubleFirst(hasArrived ? devices : [], count, { card, directory, isWall });
   if (!hasArrived) return <li class="panel quiet">Loading …</li>;
   if (devices.length === 0) return <li class="panel said warned">{absenceText(card)}</li>;
   // A fleet's page refreshes the devices that are looked up by id more often.
-  const shown = devices.slice(0, count).flatMap(({ id }) => directory.devices.get(id) ?? []);
+  const shown = first.flatMap(({ id }) => directory.devices.get(id) ?? []);
   return (
-    <>
+    <SharedScale>
       {shown.map((device) => (
         <CardView key={device.id} card={card} device={device} directory={directory} isReadOnly={isReadOnly} />
       ))}
-      {devices.length > count && (
+      {devices.length > first.length && (
         <li class="rest quiet">
-          {counted(devices.length - count, "more device has", "more devices have")} the tag {card.tag}.{" "}
+          {counted(devices.length - first.length, "more device has", "more devices have")} the tag {card.tag}.{" "}
           <button type="button" onClick={() => setCount(count + REPEATS.page)}>
             Show more
           </button>
         </li>
       )}
-    </>
+    </SharedScale>
   );
 }

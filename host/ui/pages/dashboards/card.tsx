@@ -10,6 +10,7 @@ import { Control } from "../../controls/control.tsx";
 import { useShadow } from "../../controls/shadow.tsx";
 import { counted, valueText, wordsOf } from "../../format.ts";
 import { SmallGraph, Swatch } from "../../graph/graph.tsx";
+import { LimitWords } from "../../graph/scales.tsx";
 import { withQuery } from "../../route.ts";
 import { seriesKey } from "../../series.ts";
 import { store } from "../../store.ts";
@@ -187,7 +188,7 @@ function History({ parts, own, hours, isNear }: HistoryProps) {
             {lines.map((line, at) => (
               <span key={line.key}>
                 <Swatch index={at} />
-                {line.label}
+                {line.label} <LimitWords name={{ device: line.device.id, metric: line.item.name }} />
               </span>
             ))}
             <a
