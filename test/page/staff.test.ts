@@ -54,6 +54,8 @@ test("a phone's first screen names the alert, and has the card of its tank", asy
   await page.locator(".card .limit").first().waitFor();
   expect(await page.locator(".card").first().getAttribute("data-device")).toBe("fv-5");
   expect((await page.locator(".card dl").first().boundingBox())?.y).toBeLessThan(600);
+  await page.locator(".trouble button").click();
+  expect(await page.locator(":focus").innerText()).toBe("FV 5");
   await expectUsable(page, "trouble");
 });
 

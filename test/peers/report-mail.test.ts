@@ -40,7 +40,10 @@ const MINUTE_MS = 60_000;
 
 test("the week's workbook arrives once, after a blackout and a deferral, with its figures and its log", async () => {
   const server = spawn("/usr/bin/python3", ["-c", SMTP], { stdio: ["ignore", "pipe", "inherit"] });
-  onTestFinished(() => (server.kill(), ended(server)));
+  onTestFinished(() => {
+    server.kill();
+    return ended(server);
+  });
   const lines: string[] = [];
   createInterface(server.stdout).on("line", (line) => lines.push(line));
   await until("the mail server's port", () => lines.length > 0);

@@ -43,16 +43,25 @@ export function Trouble({ dashboard: { sections = [], tiles }, directory }: Trou
       {alerts.slice(0, LISTED_MAX).map((alert) => {
         const mood = moodOf(alert.severity);
         const id = alert.devices?.map((one) => cardOf.get(one)).find(Boolean);
+        const words = (
+          <>
+            <span class={`pill ${mood}`}>{alert.severity}</span>
+            <strong>{headlineOf(alert)}</strong>
+            <small>
+              since {timeText(alert.sinceMs ?? alert.raisedMs, nowMs())}
+              {!isUnanswered(alert) && ", being handled"}
+            </small>
+          </>
+        );
         return (
           <li key={keyOf(alert)} data-mood={mood}>
-            <a href="#/alerts" onClick={(event) => showCard(event, id)}>
-              <span class={`pill ${mood}`}>{alert.severity}</span>
-              <strong>{headlineOf(alert)}</strong>
-              <small>
-                since {timeText(alert.sinceMs ?? alert.raisedMs, nowMs())}
-                {!isUnanswered(alert) && ", being handled"}
-              </small>
-            </a>
+            {id === undefined ? (
+              <a href="#/alerts">{words}</a>
+            ) : (
+              <button type="button" onClick={() => showCard(id)}>
+                {words}
+              </button>
+            )}
           </li>
         );
       })}
@@ -65,11 +74,10 @@ export function Trouble({ dashboard: { sections = [], tiles }, directory }: Trou
   );
 }
 
-/** The link leads to the list of alerts only if no card shows the device. */
-function showCard(event: Event, id: string | undefined): void {
-  const card = id === undefined ? null : document.querySelector<HTMLElement>(`.card[data-device="${id}"]`);
-  if (card === null) return;
-  event.preventDefault();
+/** With very many alerts, a card may still be behind "Show more". */
+function showCard(id: string): void {
+  const card = document.querySelector(`.card[data-device="${id}"]`);
+  if (card === null) return location.assign("#/alerts");
   card.scrollIntoView();
   card.querySelector("a")?.focus({ preventScroll: true });
 }

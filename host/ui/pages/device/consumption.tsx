@@ -14,7 +14,7 @@ const ASK_AGAIN_MS = 60_000;
 const PERIOD_UNITS = ["hour", "day", "month"] as const;
 type PeriodUnit = (typeof PERIOD_UNITS)[number];
 const TITLES: Readonly<Record<PeriodUnit, string>> = { hour: "24 hours", day: "31 days", month: "12 months" };
-const PRESENT: Readonly<Record<Consumption["by"], string>> = {
+const PRESENT: Readonly<Record<PeriodUnit | "week", string>> = {
   week: "this week",
   hour: "this hour",
   day: "today",
