@@ -104,17 +104,16 @@ export function lackedEntries(
   keptMs = 0,
 ): Entry[] {
   return [...Map.groupBy(entries, ([timeMs]) => startOf(timeMs, DAY_MS)).values()].flatMap((day) => {
-    const touched = new Set<string>();
-    const filled = new Set<string>();
-    const nameOf = (timeMs: number, unitMs = 1): string => `${unitMs} ${startOf(timeMs, unitMs)}`;
+    const touched = new Set<number>();
+    const filled = new Set<number>();
     for (const [timeMs, , summary] of readEntries(reader, series, wholeHours(spanOf(day)), keptMs)) {
-      filled.add(nameOf(timeMs, summary?.unitMs));
-      touched.add(nameOf(timeMs, MINUTE_MS)).add(nameOf(timeMs, HOUR_MS));
+      filled.add(unitKeyOf(timeMs, summary?.unitMs));
+      touched.add(unitKeyOf(timeMs, MINUTE_MS)).add(unitKeyOf(timeMs, HOUR_MS));
     }
     return day.filter(
       ([timeMs, , summary]) =>
-        !touched.has(nameOf(timeMs, summary?.unitMs)) &&
-        ![1, MINUTE_MS, HOUR_MS].some((unitMs) => filled.has(nameOf(timeMs, unitMs))),
+        !touched.has(unitKeyOf(timeMs, summary?.unitMs)) &&
+        ![1, MINUTE_MS, HOUR_MS].some((unitMs) => filled.has(unitKeyOf(timeMs, unitMs))),
     );
   });
 }
@@ -188,6 +187,11 @@ export function spanOf(sorted: readonly Entry[]): Span {
 
 export function wholeHours({ fromMs, toMs }: Span): Span {
   return { fromMs: startOf(fromMs, HOUR_MS), toMs: Math.ceil(toMs / HOUR_MS) * HOUR_MS };
+}
+
+/** Returns a number that only the instant, the minute or the hour of this time has. */
+export function unitKeyOf(timeMs: number, unitMs = 1): number {
+  return unitMs === 1 ? timeMs : -1 - 2 * Math.floor(timeMs / unitMs) - Number(unitMs === HOUR_MS);
 }
 
 export function startOf(timeMs: number, unitMs: number): number {

@@ -68,7 +68,11 @@ export function applyHistoryEdit(
       applyReadings(row, readings, { wallMs, isFixed: false, isBacklog: false, follows: () => false });
       applied.push({ type: "readings", offset, row, readings, isBacklog: true });
     }
-    if ((row.values[metric]?.timeMs ?? 0) < toMs) refreshNewest(transaction, row, metric, unit);
+    const known = row.values[metric];
+    // What an import adds after the newest reading needs no search, which would be a third of its work.
+    const last = edit.replaces || isNews || offMs !== 0 ? undefined : added.at(-1);
+    const newest = known && last && last[0] > known.timeMs ? last : undefined;
+    if ((known?.timeMs ?? 0) < toMs) refreshNewest(transaction, row, metric, unit, newest);
   });
   return applied;
 }
@@ -82,10 +86,16 @@ export function adoptReplaced(editing: Editing, metric: string, told: readonly R
 }
 
 /** Takes the row's newest value from the history. A value that changes in this way switches nothing. */
-export function refreshNewest(reader: StateReader, row: DeviceRow, metric: string, unit = ""): void {
+export function refreshNewest(
+  reader: StateReader,
+  row: DeviceRow,
+  metric: string,
+  unit = "",
+  newest?: Entry,
+): void {
   const known = row.values[metric];
   const series = seriesKey(row.id, metric);
-  const [timeMs = -1, value] = entryBefore(reader, series) ?? [];
+  const [timeMs = -1, value] = newest ?? entryBefore(reader, series) ?? [];
   if (known !== undefined && timeMs <= known.timeMs) {
     const isSame =
       Math.floor(known.timeMs) === timeMs && value === (Number.isFinite(known.value) ? known.value : null);

@@ -1,5 +1,5 @@
 /** Works out what is left of a page of history without the readings that an import has added. */
-import { type Entry, startOf } from "../../../store/history/entries.ts";
+import { type Entry, startOf, unitKeyOf } from "../../../store/history/entries.ts";
 import { HOUR_MS, MINUTE_MS, type Span } from "../../../store/history/streams.ts";
 
 export interface Stretch extends Span {
@@ -16,10 +16,9 @@ export function stretchesOf(
   entries: readonly Entry[],
   imported: readonly (readonly [timeMs: number, count: number])[],
 ): { readonly stretches: Stretch[]; readonly staying: number } {
-  const counts = new Map<string, number>();
-  const nameOf = (timeMs: number, unitMs = 1): string => `${unitMs} ${startOf(timeMs, unitMs)}`;
+  const counts = new Map<number, number>();
   for (const [timeMs, count] of imported)
-    for (const name of [1, MINUTE_MS, HOUR_MS].map((unitMs) => nameOf(timeMs, unitMs)))
+    for (const name of [1, MINUTE_MS, HOUR_MS].map((unitMs) => unitKeyOf(timeMs, unitMs)))
       counts.set(name, (counts.get(name) ?? 0) + count);
   const stretches: Stretch[] = [];
   let open = { fromMs: page.fromMs, removed: [] as Entry[], entries: [] as Entry[] };
@@ -29,7 +28,7 @@ export function stretchesOf(
   };
   for (const entry of entries) {
     const [timeMs, , summary] = entry;
-    const name = nameOf(timeMs, summary?.unitMs);
+    const name = unitKeyOf(timeMs, summary?.unitMs);
     const count = counts.get(name) ?? 0;
     if (count >= (summary?.count ?? 1)) {
       counts.set(name, count - (summary?.count ?? 1));
