@@ -7,6 +7,7 @@ import { PlainSource } from "../../../../host/gateway/devices/plain/plain-source
 import { type Rule, ruleDecoder } from "../../../../host/gateway/devices/plain/rule.ts";
 import { plainSource } from "../../../../host/gateway/devices/plain/start.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
+import { SiteRig } from "../../../support/gateway/site-rig.ts";
 import { standIn } from "../../../support/stand-in.ts";
 
 const rules: Rule[] = [
@@ -113,4 +114,23 @@ test("settings that name a metric with its hash still fit on a new gateway", asy
   const { say, metrics } = await openedPlain(() => [source]);
   await say("influx/pi/cpu", { ...POINT, fields: { usage_idle: 80, usage_user: 7 } });
   expect(Object.keys(metrics("influx-pi"))).toEqual([HASHED, `${WHOLE}user`]);
+});
+
+test.each([
+  [5, HASHED],
+  [6, `${WHOLE}idle`],
+])("in a site whose nodes speak version %i, a new metric is called %s", async (version, name) => {
+  const site = new SiteRig(1, ["a", "b"]);
+  const { clock, broker } = site.world;
+  site.more = () => ({ sources: [new PlainSource(decodersOf(["influx"]))] });
+  const gateway = await site.open("a");
+  site.copies = { version };
+  await site.open("b");
+  site.table.give(["bridge", "influx-pi"], "a");
+  await clock.advance(3000);
+  broker
+    .connect({ clientId: "pi" })
+    .publish("influx/pi/cpu", JSON.stringify({ ...POINT, fields: { usage_idle: 1 } }));
+  await clock.advance(3000);
+  expect(gateway.device("influx-pi")?.metrics.map((metric) => metric.name)).toEqual([name]);
 });
