@@ -28,3 +28,5 @@ declare function layouts(): u32;
 declare const HAS_ATTACHMENTS: bool;
 /** This is defined only in an app that uses a WeakMap or a WeakSet (weak.ts). */
 declare const HAS_WEAK_ENTRIES: bool;
+/** The id of an ArrayBuffer. This is defined only in an app that compares them (values.ts). */
+declare const BUFFER_ID: u32;

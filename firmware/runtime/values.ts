@@ -129,12 +129,13 @@ export function isTruthy(box: u64): bool {
   return isNumber(box) ? box != NAN_BOX && box != MINUS_ZERO_BOX : isTruthyReference(u32(box));
 }
 
-/** Implements `===` for references. Strings and bigints are compared by their contents. */
+/** Implements `===` for references. Strings, bigints and ArrayBuffers are compared by their contents. */
 export function areEqualReferences(one: u32, other: u32): bool {
   if (one == other) return true;
   const size = sizeOf(one);
   if (size != sizeOf(other)) return false;
   const id = idOf(one);
+  if (isDefined(BUFFER_ID) && id == BUFFER_ID) return id == idOf(other) && load<u32>(one) == load<u32>(other);
   if ((id != STRING_ID && id != BIGINT_ID) || id != idOf(other)) return false;
   // Names often begin alike, so this starts at the end.
   for (let at = i32(size) - 2; at >= 0; at -= 2)

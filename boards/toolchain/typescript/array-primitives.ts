@@ -3,6 +3,7 @@ import ts from "typescript";
 import { addElements, addTrait, elementsOf, hasTrait } from "./array-families.ts";
 import { readPresentElement, storeInside, useAttachments } from "./arrays.ts";
 import type { Body } from "./body.ts";
+import { comparesBuffers } from "./buffers.ts";
 import { dispatch, split } from "./dispatch.ts";
 import { arrayOf, newArray, readElement, writeElement } from "./elements.ts";
 import { throwUnsupported } from "./exceptions.ts";
@@ -63,8 +64,11 @@ export const ARRAY_PRIMITIVES: Readonly<Record<string, Primitive>> = {
     addTrait(body, array, "holes");
     return call(body, "initializeElement", array, low32Of(index), "0");
   },
-  findKey: (body, keys, key) =>
-    body.compute(ofRange(-1, LENGTH_MAX), `$.findKey(${codeAs(keys, "reference")}, ${codeAs(key, "box")})`),
+  findKey: (body, keys, key) => {
+    comparesBuffers(body, key.type);
+    const code = `$.findKey(${codeAs(keys, "reference")}, ${codeAs(key, "box")})`;
+    return body.compute(ofRange(-1, LENGTH_MAX), code);
+  },
   indexAfterInsertion: (body, keys, at) => {
     if (!body.world.program.isSmallest) useAttachments(body);
     return body.allocate(keys.type, `$.indexAfterInsertion(${codeAs(keys, "reference")}, ${low32Of(at)})`);

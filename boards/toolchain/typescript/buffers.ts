@@ -1,32 +1,21 @@
-/** `ArrayBuffer`. A typed array holds its own bytes, and its `buffer` is a new object that refers to them. */
-import type { Body, Condition } from "./body.ts";
+/**
+ * `ArrayBuffer`. A typed array holds its own bytes, and each read of its `buffer` creates a new object that
+ * refers to them. All such objects are one buffer to the app, so the runtime compares them by their contents,
+ * as it does with strings (`areEqualReferences` in firmware/runtime/values.ts).
+ */
+import type { Body } from "./body.ts";
 import { libraryClass } from "./classes.ts";
-import { conditionValue } from "./comparisons.ts";
-import { truthOf } from "./conversions.ts";
-import { booleanValue, type Value } from "./values.ts";
+import type { Inferred } from "./inferred.ts";
 
-/** Returns the bit of the shape of ArrayBuffers, if the value can be one. */
-export function bufferShapeIn({ world }: Body, value: Value): bigint {
-  return world.shapes.where(
-    value.type.shapes,
-    ({ declaration }) => declaration === libraryClass(world, "ArrayBuffer"),
-  );
+/** Returns the bit of the shape of ArrayBuffers, if a value of this type can be one. */
+export function bufferShapeIn({ world }: Body, { shapes }: Inferred): bigint {
+  return world.shapes.where(shapes, ({ declaration }) => declaration === libraryClass(world, "ArrayBuffer"));
 }
 
-/** Two ArrayBuffers are the same if they refer to the same bytes. `otherwise` compares all other values. */
-export function bufferEquality(
-  body: Body,
-  left: Value,
-  right: Value,
-  otherwise: (body: Body, left: Value, right: Value) => Condition,
-): Condition {
-  const isSame = truthOf(body, body.library("isSameBuffer", left, right));
-  return truthOf(
-    body,
-    body.select(
-      isSame,
-      () => booleanValue(true),
-      () => conditionValue(body, otherwise(body, left, right)),
-    ),
-  );
+/** Prepares the runtime to compare values of this type. Returns whether they can be buffers. */
+export function comparesBuffers(body: Body, type: Inferred): boolean {
+  const [shape] = body.world.shapes.in(bufferShapeIn(body, type));
+  if (shape !== undefined)
+    body.world.declarations.set("BUFFER_ID", `@global @lazy @inline const BUFFER_ID: u32 = ${shape.id};`);
+  return shape !== undefined;
 }

@@ -11,6 +11,7 @@ import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
+import { noteLibraryCall } from "./risks.ts";
 import { runsOnce } from "./scopes.ts";
 import { requireSetup } from "./setup-calls.ts";
 import type { Field, Shape } from "./shapes.ts";
@@ -91,6 +92,7 @@ export function callUnit(
     values.push("packed" in given ? given.packed : arrayOf(body, given));
   if (!body.isReachable) return NO_VALUE;
   const version = versionFor(body.world, unit, values);
+  noteLibraryCall(body, version, [receiver, ...values]);
   const codes = [
     ...(closure !== undefined && unit.captured.size > 0 ? [codeAs(closure, "reference")] : []),
     ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(version.receiver, receiver)] : []),

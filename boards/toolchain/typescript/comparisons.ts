@@ -1,6 +1,7 @@
 /** Comparisons. Each also narrows the types of the variables that it compares, on both of its ways. */
 import ts from "typescript";
 import { type Body, type Condition, type Facts, narrowed } from "./body.ts";
+import { comparesBuffers } from "./buffers.ts";
 import { builtInOf } from "./built-ins.ts";
 import { toNumber } from "./conversions.ts";
 import { isOf } from "./dispatch.ts";
@@ -180,15 +181,18 @@ function equalityCode(body: Body, left: Value, right: Value): string {
   if (isNumeric(left, right) || isNumeric(right, left))
     return numberComparison(body, "==", toNumber(body, left), toNumber(body, right));
   if (isOnly(both, BOOLEAN)) return `(${codeAs(left, "bool")} == ${codeAs(right, "bool")})`;
+  const shared = common(left.type, right.type);
+  const mayBeBuffers = comparesBuffers(body, shared);
   const [mayBeNumber, otherMayBeNumber] = [left, right].map(({ type }) => (type.kinds & NUMBER) !== 0);
   // `referenceIn` gives TRUE for a number.
   if (both.kinds & NUMBER && (mayBeNumber ? right : left).type.kinds & (NUMBER | TRUE))
     return `$.areEqual(${codeAs(left, "box")}, ${codeAs(right, "box")})`;
   const one = mayBeNumber ? `$.referenceIn(${codeAs(left, "box")})` : codeAs(left, "reference");
   const other = otherMayBeNumber ? `$.referenceIn(${codeAs(right, "box")})` : codeAs(right, "reference");
-  const shared = common(left.type, right.type);
   const hasContents =
-    (shared.kinds & STRING && both.hasComputedText) || shared.shapes & body.world.shapes.bigint.bit;
+    mayBeBuffers ||
+    (shared.kinds & STRING && both.hasComputedText) ||
+    shared.shapes & body.world.shapes.bigint.bit;
   return hasContents ? `$.areEqualReferences(${one}, ${other})` : `(${one} == ${other})`;
 }
 

@@ -1,7 +1,6 @@
 /** Expressions that are used as tests: comparisons, `!`, `&&`, `||`, `typeof`, `instanceof` and `in`. */
 import ts from "typescript";
 import { type Body, type Condition, joinFacts, negated } from "./body.ts";
-import { bufferEquality, bufferShapeIn } from "./buffers.ts";
 import { findMembers, libraryClass } from "./classes.ts";
 import { looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
 import { truthOf } from "./conversions.ts";
@@ -105,8 +104,6 @@ function comparison(body: Body, node: ts.BinaryExpression, operator: string): Co
   if (!body.isReachable) return body.test(false);
   if (operator === "in") return truthOf(body, hasProperty(body, right, body.hold(left)));
   if (!isEquality) return relation(body, operator as Relation, left, right);
-  if (bufferShapeIn(body, left) & bufferShapeIn(body, right))
-    return finish(bufferEquality(body, left, right, operator.length === 3 ? strictEquality : looseEquality));
   return finish(operator.length === 3 ? strictEquality(body, left, right) : looseEquality(body, left, right));
 }
 

@@ -41,11 +41,15 @@ export function throwUnsupported(body: Body, message: string): Value {
 
 /**
  * Works like `throwUnsupported` for an operation that no value of this kind supports. The build names its
- * line even if other kinds of value get through.
+ * line even if other kinds of value get through. In the library, it names the lines that pass such a `value`.
  */
-export function throwForKind(body: Body, message: string): Value {
-  if (body.isReachable && body.world.program.originOf(body.node) === "app")
-    body.unit.output.risks.push({ node: body.node, cause: message });
+export function throwForKind(body: Body, message: string, value?: Value): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const { world, node, unit } = body;
+  const { kinds = 0, shapes = 0n } = value?.type ?? {};
+  if (world.program.originOf(node) === "app")
+    unit.output.risks.push({ node, cause: message, isOfArray: (shapes & world.shapes.array.bit) !== 0n });
+  else if (value !== undefined) unit.output.refusedValues.push({ kinds, shapes, cause: message });
   return throwUnsupported(body, message);
 }
 

@@ -13,6 +13,7 @@ import { createObject } from "./named-values.ts";
 import { PackageBudget } from "./package-budget.ts";
 import { type Problem, problemAt } from "./problems.ts";
 import type { Program } from "./program.ts";
+import { risksOf, warningsOf } from "./risks.ts";
 import { outermost } from "./sdk-callbacks.ts";
 import { standardProperty } from "./standard-properties.ts";
 import { lowerDeclaration, lowerStatement } from "./statements.ts";
@@ -186,34 +187,8 @@ function lowerPending(
           ...warnings.filter(({ file }) => isCommonJs(file)),
         ],
     warnings,
-    risks: units.flatMap(risksOf),
+    risks: risksOf(world, units),
   };
-}
-
-function warningsOf({ output }: Unit): readonly Problem[] {
-  const unsupported = output.deadEnds.flatMap(({ node, cause }) => {
-    const causes = new Set([cause]);
-    for (const one of causes) {
-      if (typeof one === "string")
-        return problemAt(node, `This throws a TypeError whenever it runs: ${one}.`);
-      for (const inner of one.output.deadEnds) causes.add(inner.cause);
-    }
-    return [];
-  });
-  return [...output.warnings, ...unsupported];
-}
-
-/** Leaves out what `warningsOf` reports. */
-function risksOf({ output: { risks, deadEnds } }: Unit): readonly Problem[] {
-  return risks
-    .filter(
-      ({ node, cause }) =>
-        !deadEnds.some((end) => end.cause === cause && ts.findAncestor(node, (one) => one === end.node)),
-    )
-    .map(({ node, cause, isSilent }) => {
-      const effect = isSilent ? "differ from Node.js" : "get a value for which it throws a TypeError";
-      return problemAt(node, `This may ${effect}: ${cause}.`);
-    });
 }
 
 export function isRecursive(unit: Unit): boolean {

@@ -224,7 +224,7 @@ export function fixedKeysPlan(body: Body, variant: Variant): Plan {
     const message = "This property cannot be added to or deleted from this value";
     return {
       key: isOfKind ? "fixed kind" : "fixed",
-      run: () => (isOfKind ? throwForKind : throwUnsupported)(body, message),
+      run: (one) => (isOfKind ? throwForKind(body, message, one) : throwUnsupported(body, message)),
     };
   }
   return {

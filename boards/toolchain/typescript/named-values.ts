@@ -148,7 +148,7 @@ function constructTypedArray(body: Body, shape: Shape, given: Arguments): Value 
     argumentAt(body, given, 0),
     { kinds: ALL_KINDS },
     (length) => create(toNumber(body, length)),
-    (source) => split(body, source, { kinds: 0, shapes: bufferShapeIn(body, source) }, view, copy),
+    (source) => split(body, source, { kinds: 0, shapes: bufferShapeIn(body, source.type) }, view, copy),
   );
 }
 

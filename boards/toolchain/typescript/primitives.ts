@@ -13,7 +13,7 @@ import { conditionValue } from "./comparisons.ts";
 import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
 import { dispatch, isOf } from "./dispatch.ts";
 import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
-import { throwError, thrownValue, throwUnsupported } from "./exceptions.ts";
+import { throwError, throwForKind, thrownValue, throwUnsupported } from "./exceptions.ts";
 import { isError } from "./extensions.ts";
 import { readIndexed } from "./indexing.ts";
 import { LENGTH_MAX, ofRange, ofShapes, representationOf, UNDEFINED } from "./inferred.ts";
@@ -86,8 +86,8 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   fixedKeys: (body, object) =>
     dispatch(body, object, (variant) => {
       const keys = typeof variant === "number" ? [] : fixedKeysOf(body, variant);
-      const refuse = (): Value =>
-        throwUnsupported(body, "The properties of an object of the SDK cannot be listed");
+      const refuse = (one: Value): Value =>
+        throwForKind(body, "The properties of an object of the SDK cannot be listed", one);
       return { key: JSON.stringify(keys), run: keys ? () => arrayOf(body, keys.map(stringValue)) : refuse };
     }),
   listedValue: (body, object, key) =>
@@ -124,6 +124,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   },
   thrownValue,
   unsupported: (body, message) => throwUnsupported(body, message.text as string),
+  unsupportedKind: (body, value, message) => throwForKind(body, message.text as string, value),
   resume: (body, frame) =>
     byShape(body, frame, (shape, one) => resume(body, body.world.functionOf.get(shape) as Unit, one)),
   stop: (body, message) => {

@@ -1,7 +1,7 @@
 /** The functions of the generated code, and their variables. */
 import type ts from "typescript";
 import type { Statement } from "./code.ts";
-import type { Representation } from "./inferred.ts";
+import type { Inferred, Representation } from "./inferred.ts";
 import type { Problem } from "./problems.ts";
 import type { Field, Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
@@ -65,6 +65,17 @@ export class Unit {
   }
 }
 
+export type Kinds = Pick<Inferred, "kinds" | "shapes">;
+
+export interface Risk {
+  readonly node: ts.Node;
+  readonly cause: string;
+  /** The app goes on, but not as in Node. */
+  readonly isSilent?: boolean;
+  /** The value that is not supported can be an array. */
+  readonly isOfArray?: boolean;
+}
+
 /** What the last lowering of a function gave. */
 export interface Output {
   /** The parameters and the result type, as AssemblyScript. */
@@ -83,7 +94,10 @@ export interface Output {
   /** The expressions that never give a value. A cause is a message, or a function that never returns. */
   readonly deadEnds: { readonly node: ts.Node; readonly cause: string | Unit }[];
   /** The operations that are not supported for some of the kinds of value that can reach them. */
-  readonly risks: { readonly node: ts.Node; readonly cause: string; readonly isSilent?: boolean }[];
+  readonly risks: Risk[];
+  /** The values that this function of the library does not support, and what it passes to the library. */
+  readonly refusedValues: (Kinds & { readonly cause: string })[];
+  readonly libraryCalls: (Kinds & { readonly node: ts.Node; readonly callee: Unit })[];
   /** The shapes that each expression can have, if it can be an object. */
   readonly objects: Map<ts.Node, bigint>;
   /** Whether a type that the app declares has narrowed a value. */
@@ -106,6 +120,8 @@ export function emptyOutput(): Output {
     warnings: [],
     deadEnds: [],
     risks: [],
+    refusedValues: [],
+    libraryCalls: [],
     objects: new Map(),
     reliesOnTypes: false,
     allocates: false,

@@ -38,12 +38,6 @@ export function arrayBufferOf(array: unknown): ArrayBufferObject {
   return new ArrayBufferObject(bufferOf(array));
 }
 
-export function isSameBuffer(one: unknown, other: unknown): boolean {
-  return (
-    one instanceof ArrayBufferObject && other instanceof ArrayBufferObject && one.$bytes === other.$bytes
-  );
-}
-
 /** Implements `new Int16Array(buffer, offset, length)`, where `model` is any Int16Array. @specialize */
 export function viewOfBuffer(
   model: unknown,

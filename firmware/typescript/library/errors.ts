@@ -6,7 +6,7 @@ import {
   isDeferredRangeError,
   stop,
   thrownValue,
-  unsupported,
+  unsupportedKind,
 } from "./primitives";
 
 export class ErrorObject {
@@ -30,7 +30,7 @@ export class ErrorObject {
     return this.toString();
   }
   set stack(_: string) {
-    unsupported("The stack of an error cannot be set");
+    unsupportedKind(this, "The stack of an error cannot be set");
   }
   toString(): string {
     const name = this.name === undefined ? "Error" : `${this.name}`;

@@ -2,7 +2,7 @@
  * What all iterators share. `advance` moves to the next element and returns whether there is one, and `take`
  * returns that element. Loops call those two, which allocate nothing.
  */
-import { unsupported } from "./primitives";
+import { unsupportedKind } from "./primitives";
 
 /** What an iterator gives. */
 export const KEYS = 0;
@@ -18,7 +18,10 @@ export abstract class Cursor {
     return { value: hasNext ? this.take() : undefined, done: !hasNext };
   }
   toString(): string {
-    return unsupported("An iterator cannot be converted to a string. Spread it into an array first");
+    return unsupportedKind(
+      this,
+      "An iterator cannot be converted to a string. Spread it into an array first",
+    );
   }
 }
 

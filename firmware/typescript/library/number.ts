@@ -11,6 +11,7 @@ import {
   readDecimal,
   readDigits,
   unsupported,
+  unsupportedKind,
   whole,
   wholeNumberText,
 } from "./primitives";
@@ -87,7 +88,9 @@ export class NumberObject {
 export class BigIntObject {
   static call(value: unknown): bigint {
     if (typeof value === "bigint") return value;
-    if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
+    if (typeof value !== "number")
+      return unsupportedKind(value, "BigInt() supports only safe integers from 0");
+    if (Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
     return unsupported("BigInt() supports only safe integers from 0");
   }
   toString(this: bigint, radix = 10): string {

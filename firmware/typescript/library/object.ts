@@ -20,6 +20,7 @@ import {
   setElement,
   standardNameOf,
   unsupported,
+  unsupportedKind,
 } from "./primitives";
 import { addKeys, ENUMERABLE, inheritsFrom, isObject, ObjectReflection } from "./properties.ts";
 import { hasAtKey, indexKeysOf, rankOf } from "./sequence-keys.ts";
@@ -143,7 +144,7 @@ export class ObjectObject extends ObjectReflection {
   /** @loose */
   static assign(target: Entries, ...sources: object[]): Entries {
     if ((typeof target !== "object" && typeof target !== "function") || target === null)
-      unsupported("Object.assign needs an object as its target");
+      unsupportedKind(target, "Object.assign needs an object as its target");
     for (const source of sources) copyEntries(target, source);
     return target;
   }
@@ -197,7 +198,7 @@ export class AnyObject {
 
 export class FunctionObject {
   toString(): string {
-    return unsupported("A function cannot be converted to a string. Was it meant to be called?");
+    return unsupportedKind(this, "A function cannot be converted to a string. Was it meant to be called?");
   }
 }
 

@@ -4,7 +4,7 @@
 
 import { DateObject } from "./date.ts";
 import { textToNumber } from "./number.ts";
-import { callToString, callValueOf, unsupported } from "./primitives";
+import { callToString, callValueOf, unsupportedKind } from "./primitives";
 import { isObject } from "./properties.ts";
 
 export function valueToText(value: unknown): string {
@@ -31,7 +31,9 @@ function checkedPrimitive(value: unknown): unknown {
     (typeof value === "object" && value !== null)
   )
     throw new TypeError("Cannot convert object to primitive value");
-  return typeof value === "bigint" ? unsupported("An object cannot be converted to a bigint") : value;
+  return typeof value === "bigint"
+    ? unsupportedKind(value, "An object cannot be converted to a bigint")
+    : value;
 }
 
 export function valueToNumber(value: unknown): number {
@@ -78,7 +80,7 @@ function dateAsText(value: unknown): unknown {
 
 /** @specialize */
 export function primitiveOf(value: unknown): unknown {
-  if (typeof value === "bigint") return unsupported("Arithmetic on a bigint is not supported");
+  if (typeof value === "bigint") return unsupportedKind(value, "Arithmetic on a bigint is not supported");
   if (typeof value === "symbol") throw new TypeError("Cannot convert a Symbol value to a number");
   if (value === null || (typeof value !== "object" && typeof value !== "function")) return value;
   const own = callValueOf(value);

@@ -107,6 +107,8 @@ export declare function callOn(callee: unknown, receiver: unknown, key: string, 
 export declare function thrownValue(): unknown;
 /** Throws a TypeError where Node would go on. The message must be a literal. */
 export declare function unsupported(message: string): never;
+/** Works like `unsupported` if no value of this kind is supported. The build names the lines that pass one. */
+export declare function unsupportedKind(value: unknown, message: string): never;
 /** Continues the async function that has this frame. */
 export declare function resume(frame: object): void;
 /** Stops the app. No `catch` sees it. */

@@ -14,6 +14,7 @@ import {
   prototypeOf,
   symbolsOf,
   unsupported,
+  unsupportedKind,
 } from "./primitives";
 import { rankOf } from "./sequence-keys.ts";
 
@@ -163,7 +164,7 @@ export class ObjectReflection {
   /** @specialize */
   static call1(value: unknown): unknown {
     if (value === undefined || value === null) return {};
-    return isObject(value) ? value : unsupported("Object() cannot wrap a primitive value");
+    return isObject(value) ? value : unsupportedKind(value, "Object() cannot wrap a primitive value");
   }
 
   /** @specialize */
@@ -173,7 +174,7 @@ export class ObjectReflection {
 
   static getOwnPropertyNames(source: unknown): string[] {
     if (typeof source === "function" || source instanceof ErrorObject)
-      unsupported("The hidden properties of a function or an error cannot be listed");
+      unsupportedKind(source, "The hidden properties of a function or an error cannot be listed");
     const hidden = hiddenKeys(source);
     if (hidden !== undefined) return addKeys(hidden, source, PRESENT);
     if (extensionOf(source) !== undefined) return addKeys(fixedKeys(source), source, PRESENT);

@@ -2,7 +2,7 @@
 
 import { Cursor } from "./iterator.ts";
 import { DictionaryObject, readEntry, writeEntry } from "./object.ts";
-import { codeUnitAt, createMatch, digitOf, substring, unsupported, whole } from "./primitives";
+import { codeUnitAt, createMatch, digitOf, substring, unsupportedKind, whole } from "./primitives";
 import { resetSteps, search, stepsTaken } from "./regexp-machine.ts";
 import { codePointOf, unitAt } from "./string.ts";
 
@@ -254,7 +254,7 @@ export class StringPatterns {
 function patternOf(given: unknown): RegExpObject {
   return given instanceof RegExpObject
     ? given
-    : unsupported("A pattern must be a regular expression, not a string");
+    : unsupportedKind(given, "A pattern must be a regular expression, not a string");
 }
 
 function startOf(found: Uint16Array): number {

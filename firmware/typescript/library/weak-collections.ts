@@ -1,4 +1,5 @@
 /** `WeakMap` and `WeakSet`. The runtime's weak.ts keeps their entries, and the collector frees them. */
+import { ArrayBufferObject } from "./array-buffer.ts";
 import { checkedEntry } from "./collections.ts";
 import { addWeakEntry, isRegistered, removeWeakEntry, weakEntryOf } from "./primitives";
 import { isObject } from "./properties.ts";
@@ -59,11 +60,17 @@ export class WeakSetObject extends WeakCollection {
 function put(owner: WeakCollection, key: unknown, value: unknown): void {
   if (!canBeKey(key)) throw new TypeError("Invalid value used as weak key");
   const entry = entryFor(owner, key);
-  if (entry === undefined) addWeakEntry(new WeakEntry(0, owner, key, value));
-  else entry.value = value;
+  if (entry !== undefined) entry.value = value;
+  else if (key instanceof ArrayBufferObject) addWeakEntry(new WeakEntry(0, key.$bytes, owner, value));
+  else addWeakEntry(new WeakEntry(0, owner, key, value));
 }
 
+/**
+ * Several objects can stand for one ArrayBuffer, so its entry names its bytes. Those can be a key themselves,
+ * as a typed array. The entry therefore has them in the place of the owner, which keeps it alive just as well.
+ */
 function entryFor(owner: WeakCollection, key: unknown): WeakEntry | undefined {
+  if (key instanceof ArrayBufferObject) return weakEntryOf(key.$bytes, owner) as WeakEntry | undefined;
   return canBeKey(key) ? (weakEntryOf(owner, key) as WeakEntry | undefined) : undefined;
 }
 

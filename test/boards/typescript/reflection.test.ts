@@ -68,6 +68,10 @@ test("the build names each line that can get a value which it does not support",
     write: "for (const one of [{}, []]) one.label = 1;",
     symbol: "for (const key of ['size', Symbol()]) show({ size: 1 }[key]);",
     supported: "for (const one of [{ size: 1 }, new Map()]) show(one.size);",
+    bigint: "for (const one of [1, BigInt(2)]) show(one - 1);",
+    sharesItsConversion: "for (const one of [1, '2']) show(one - 1);",
+    text: "for (const one of [{}, show]) show(String(one));",
+    parsed: "JSON.parse(outcome(() => '{}')).label = 1;",
   });
   const { diagnostics, warnings } = translation(comparison.folder);
   expect(diagnostics).toEqual([]);
@@ -75,6 +79,9 @@ test("the build names each line that can get a value which it does not support",
     expect.stringMatching(/parts\/index\.js:2: .*may get a value .*: A computed key is not supported/),
     expect.stringMatching(/parts\/index\.js:3: .*may get a value .*: This property cannot be added/),
     expect.stringMatching(/parts\/index\.js:4: .*may get a value .*: A symbol can be a key only/),
+    expect.stringMatching(/parts\/index\.js:6: .*may get a value .*: Arithmetic on a bigint/),
+    expect.stringMatching(/parts\/index\.js:8: .*may get a value .*: A function cannot be converted/),
+    expect.stringMatching(/parts\/index\.js:9: .*cannot be added.*Array\.isArray/),
   ]);
 });
 
