@@ -1,16 +1,22 @@
 /** What the compiler makes of an app besides its plain WebAssembly. compile.ts calls the steps in order. */
 import * as assemblyScript from "assemblyscript";
 import { type LocatedProgram, moveLibraryLinesToCallers } from "./caller-lines.ts";
-import type { Compiled, CompileOptions } from "./compile.ts";
+import type { Compiled, CompileOptions, Unoptimized } from "./compile.ts";
+import { dataEndIn } from "./listing.ts";
 import { Pitfalls } from "./pitfalls.ts";
 import { type Binaryen, type BinaryenModule, emitRehearsal, functionNamesIn } from "./rehearsal/form.ts";
 import { watchedForm } from "./watched/form.ts";
+
+interface SharedOptions {
+  getLowMemoryUnused(): boolean;
+  setLowMemoryUnused(isUnused: boolean): void;
+}
 
 export class AppForms {
   readonly #isDraft: boolean;
   #program: unknown;
   #pitfalls: Pitfalls | undefined;
-  #rehearsal: ReturnType<typeof emitRehearsal> | undefined;
+  #unoptimized: Unoptimized | undefined;
 
   constructor(isDraft: boolean) {
     this.#isDraft = isDraft;
@@ -22,20 +28,28 @@ export class AppForms {
   }
 
   beforeOptimize(module: unknown, binaryen: unknown, text: string): void {
-    this.#rehearsal = emitRehearsal(module as BinaryenModule, binaryen as Binaryen, functionNamesIn(text));
+    const form = emitRehearsal(module as BinaryenModule, binaryen as Binaryen, functionNamesIn(text));
+    const rehearsal = { ...form, wasm: watchedForm({ ...form, isDraft: true }) };
+    this.#unoptimized = { rehearsal, text, dataEnd: dataEndIn(text) };
     if (!this.#isDraft) moveLibraryLinesToCallers(this.#program as LocatedProgram, text);
   }
 
-  async finish(plain: Compiled, stackUse: CompileOptions["stackUse"]): Promise<Compiled> {
-    const rehearsal = this.#rehearsal;
-    if (rehearsal === undefined || plain.wasm.length === 0) return plain;
-    const isDraft = this.#isDraft;
-    const stack = isDraft ? undefined : await stackUse?.(plain.wasm);
+  async passes(check: CompileOptions["check"], binaryen: unknown): Promise<boolean> {
+    // All modules share this option, and another compilation may run during the check.
+    const shared = binaryen as SharedOptions;
+    const isLowMemoryUnused = shared.getLowMemoryUnused();
+    const [outcome] = await Promise.allSettled([check?.(this.#unoptimized as Unoptimized)]);
+    shared.setLowMemoryUnused(isLowMemoryUnused);
+    return outcome.status === "fulfilled";
+  }
+
+  finish(plain: Compiled): Compiled {
+    if (this.#unoptimized === undefined) return plain;
     return {
       ...plain,
+      ...this.#unoptimized,
       pitfalls: this.#pitfalls?.warnings() ?? [],
-      watched: watchedForm({ ...plain, isDraft, stack }),
-      rehearsal: { ...rehearsal, wasm: watchedForm({ ...rehearsal, isDraft: true }) },
+      ...(plain.wasm.length > 0 && { watched: watchedForm({ ...plain, isDraft: this.#isDraft }) }),
     };
   }
 }

@@ -9,7 +9,7 @@ import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
-import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
+import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot, type Unoptimized } from "./compile.ts";
 import { decode } from "./compiler/decode.ts";
 import { unusedIn } from "./compiler/short/request.ts";
 import type { DebugFacts } from "./debug-facts.ts";
@@ -17,13 +17,15 @@ import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes 
 import { smallerHeap } from "./heap-fit.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
-import { checkDeclarations } from "./rehearsal/older-apps.ts";
+import { checkCertainPins, pinWarningsOf } from "./rehearsal/literal-pins.ts";
+import { type CheckedApp, checkDeclarations } from "./rehearsal/older-apps.ts";
 import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
-import { locator, type SourceLines } from "./source-map.ts";
+import type { SourceLines } from "./source-map.ts";
 import { type CheckedCode, checkFeatures } from "./target-check.ts";
 import { withRoomForChecks } from "./typescript/checking-build.ts";
-import { compileTypeScript } from "./typescript/compile.ts";
+import { compileTypeScript, type Translated } from "./typescript/compile.ts";
 import { customSection } from "./watched/edit.ts";
+import { watchedWithStack } from "./watched/with-stack.ts";
 import { checkWear } from "./wear.ts";
 
 export interface BuiltApp {
@@ -48,6 +50,8 @@ export interface BuiltApp {
   readonly siteFiles?: readonly (readonly [path: string, lines: number])[];
   /** A build of an app in TypeScript for a debugger has these. */
   readonly debugFacts?: DebugFacts | undefined;
+  /** A function of an app in TypeScript can call itself. */
+  readonly isRecursive?: boolean;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
   readonly warnings: readonly string[];
@@ -89,93 +93,65 @@ const NEEDS: Readonly<Record<string, Capability>> = {
   topic_send: "topics",
 };
 
-/** Throws BUILD_* with a message that says what to write instead. */
-export async function buildApp(
-  options: EditOptions &
-    Pick<CompileOptions, "keepsFunctions"> & {
-      readonly path: string;
-      readonly board: string;
-      /** Gives an app in TypeScript its smallest form, as the build does if a native slot is too small. */
-      readonly isSmallest?: boolean;
-      /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
-      readonly wantsHeap?: boolean;
-      /** Takes the place of the size in app.json. */
-      readonly heapBytes?: number;
-      /** Makes every allocation collect and move all objects, to test the collector. */
-      readonly collectsAlways?: boolean;
-      /** Leaves out the quick code for unknown numbers. A build does so by itself if its board is full. */
-      readonly savesFlash?: boolean;
-      /** A further board that the app must fit. */
-      readonly releasedFor?: string;
-      /** The pins that the app's declarations are checked against, in place of the board's. */
-      readonly pins?: RehearsalOptions["board"];
-    },
-): Promise<BuiltApp> {
-  if (options.isSmallest && !options.savesFlash) return buildApp({ ...options, savesFlash: true });
-  const board = boardNamed(options.board).name;
-  const path = resolve(options.path);
-  if (!existsSync(path)) {
-    throw new TardigradeError(
-      "FILE_UNREADABLE",
-      `There is no file ${options.path}. Name an app.ts, for example firmware/apps/blink/app.ts; \`tardi init\` writes one.`,
-    );
+export interface BuildOptions extends EditOptions, Pick<CompileOptions, "keepsFunctions"> {
+  readonly path: string;
+  readonly board: string;
+  /** Gives an app in TypeScript its smallest form, as the build does if a native slot is too small. */
+  readonly isSmallest?: boolean;
+  /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
+  readonly wantsHeap?: boolean;
+  /** Takes the place of the size in app.json. */
+  readonly heapBytes?: number;
+  /** Makes every allocation collect and move all objects, to test the collector. */
+  readonly collectsAlways?: boolean;
+  /** Leaves out the quick code for unknown numbers. A build does so by itself if its board is full. */
+  readonly savesFlash?: boolean;
+  /** A further board that the app must fit. */
+  readonly releasedFor?: string;
+  /** The pins that the app's declarations are checked against, in place of the board's. */
+  readonly pins?: RehearsalOptions["board"];
+}
+
+/** Ends a compilation whose rehearsal has shown that the app needs other options. */
+class OtherForm extends Error {
+  readonly build: () => Promise<BuiltApp>;
+
+  constructor(build: () => Promise<BuiltApp>) {
+    super("The app needs another form.");
+    this.build = build;
   }
-  if (statSync(path).isDirectory())
-    throw new TardigradeError(
-      "FILE_UNREADABLE",
-      `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
-    );
-  const manifest = withRoomForChecks(readManifest(path));
-  const isTypeScript = manifest.language === "typescript";
-  const compiled: Compiled &
-    Pick<BuiltApp, "heapBytes" | "siteFiles" | "debugFacts"> &
-    Pick<CheckedCode, "originOf"> = isTypeScript
-    ? await compileTypeScript({ ...options, ...appOptions(manifest), path, manifest })
-    : await compileApp(path, options.path, { ...options, ...appOptions(manifest) });
-  const { wasm, watched, names, lines, text: listing } = compiled;
-  const module = await WebAssembly.compile(wasm);
-  checkImports(module, options.path);
-  const pins =
-    options.pins ?? wifiBoard(board === "virtual" ? manifest.board : undefined) ?? boardNamed(board);
-  const lacking = checkFeatures(
-    { module, listing, originOf: compiled.originOf, shown: options.path },
-    pins.name,
-  );
-  const mayShrink = isTypeScript && !options.savesFlash;
-  const rehearsed = await checkDeclarations(manifest, {
-    form: compiled.rehearsal,
-    board: pins,
-    layout: manifest.layout,
-    system: (await buildSystem(pins)).wasm,
-    dataEnd: compiled.dataEnd,
-    shown: options.path,
-  }).catch((error) => {
-    if (compiled.heapBytes === 0 && isTardigradeError(error) && error.code === "BUILD_SIZE") return error;
-    if (mayShrink && isTardigradeError(error) && error.code === "BUILD_SIZE") return undefined;
+}
+
+/** Throws BUILD_* with a message that says what to write instead. */
+export async function buildApp(options: BuildOptions): Promise<BuiltApp> {
+  if (options.isSmallest && !options.savesFlash) return buildApp({ ...options, savesFlash: true });
+  return buildForm(options).catch((error) => {
+    if (error instanceof OtherForm) return error.build();
     throw error;
   });
-  if (rehearsed === undefined) return buildApp({ ...options, savesFlash: true });
-  // Most of what setup() allocates may be garbage, which an app with a heap collects.
-  if (rehearsed instanceof Error)
-    return buildApp({ ...options, wantsHeap: true }).catch((error) => {
-      throw isTardigradeError(error) && error.code === "BUILD_SIZE" ? rehearsed : error;
-    });
-  // What setup() allocates can depend on what it reads. A heap has room for that.
-  if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
-    return buildApp({ ...options, wantsHeap: true });
+}
+
+async function buildForm(options: BuildOptions): Promise<BuiltApp> {
+  const board = boardNamed(options.board).name;
+  const path = appFileOf(options.path);
+  const manifest = withRoomForChecks(readManifest(path));
+  const isTypeScript = manifest.language === "typescript";
+  const pins =
+    options.pins ?? wifiBoard(board === "virtual" ? manifest.board : undefined) ?? boardNamed(board);
+  const { compiled, rehearsed } = await compileChecked({ ...options, pins }, path, manifest);
+  const { wasm, names, lines, text: listing } = compiled;
+  const module = await WebAssembly.compile(wasm);
+  const lacking = checkModule({ module, listing, originOf: compiled.originOf, shown: options.path }, pins);
   const arenaBytes = rehearsed.arenaBytes + (options.isSmallest ? unusedIn(decode(wasm)).lastBytes : 0);
-  const heapBytes = smallerHeap({
-    layout: manifest.layout,
-    board,
-    wasm,
-    arenaBytes,
-    heapBytes: compiled.heapBytes ?? 0,
-  });
-  if (mayShrink && !options.isDraft) {
+  const { layout } = manifest;
+  const heapBytes = smallerHeap({ layout, board, wasm, arenaBytes, heapBytes: compiled.heapBytes ?? 0 });
+  const placed = options.isDraft
+    ? undefined
+    : { wasm, arenaBytes, names, lines, layout, runtime: (await buildOwn("runtime")).wasm };
+  if (isTypeScript && !options.savesFlash && placed) {
     const boards = [wifiBoard(pins.name)?.name ?? board, options.releasedFor ?? "virtual"];
-    const measured = { wasm, arenaBytes, layout: manifest.layout, runtime: (await buildOwn("runtime")).wasm };
     const { hasRoomOn } = await import("./slot-fit.ts");
-    if (heapBytes !== undefined || !boards.every((one) => hasRoomOn(one, measured)))
+    if (heapBytes !== undefined || !boards.every((one) => hasRoomOn(one, placed)))
       return buildApp({ ...options, savesFlash: true });
   }
   if (heapBytes !== undefined) {
@@ -183,14 +159,12 @@ export async function buildApp(
     const warning = `The board ${board} has room for a heap of only ${heapBytes} bytes, so the app gets that. Set "heapBytes" in app.json to it, so that your tests use the same.`;
     return { ...smaller, warnings: [warning, ...smaller.warnings] };
   }
-  checkWear(rehearsed.stored, options.path);
   const definition = boardNamed(board);
-  if (isTypeScript && definition.kind === "native" && !options.isDraft && !options.isSmallest) {
+  if (isTypeScript && definition.kind === "native" && placed && !options.isSmallest) {
     const { overflowsSlot } = await import("./slot-fit.ts");
-    const app = { wasm, arenaBytes, runtime: (await buildOwn("runtime")).wasm };
-    if (overflowsSlot(inLayout(definition, manifest.layout), app, locator(compiled)))
-      return buildApp({ ...options, isSmallest: true });
+    if (overflowsSlot(inLayout(definition, layout), placed)) return buildApp({ ...options, isSmallest: true });
   }
+  const watched = placed ? await watchedWithStack(placed, layout) : compiled.watched;
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
   return {
@@ -205,6 +179,7 @@ export async function buildApp(
     ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
     ...(compiled.siteFiles && { siteFiles: compiled.siteFiles }),
     ...(compiled.debugFacts && { debugFacts: compiled.debugFacts }),
+    ...(compiled.isRecursive && { isRecursive: true }),
     used,
     warnings: [
       ...undeclared.map(
@@ -214,12 +189,99 @@ export async function buildApp(
       ...lacking,
       ...(isTypeScript && options.isSmallest ? [SMALLEST] : []),
       ...rehearsed.warnings,
+      ...pinWarningsOf(compiled.pins ?? [], pins, [...lacking, ...rehearsed.warnings]),
       ...(isTypeScript
         ? compiled.pitfalls
         : [...assemblyScriptWarnings(compiled, rehearsed), ...lateDeclaration(listing)]),
       ...uncalledLoop(path, options.path),
     ],
   };
+}
+
+/** Returns the absolute path. Throws FILE_UNREADABLE. */
+export function appFileOf(shown: string): string {
+  const path = resolve(shown);
+  if (existsSync(path) && !statSync(path).isDirectory()) return path;
+  throw new TardigradeError(
+    "FILE_UNREADABLE",
+    existsSync(path)
+      ? `${shown} is a folder. Name the app in it: ${join(shown, "app.ts")}`
+      : `There is no file ${shown}. Name an app.ts, for example firmware/apps/blink/app.ts; \`tardi init\` writes one.`,
+  );
+}
+
+type PinnedOptions = BuildOptions & { readonly pins: RehearsalOptions["board"] };
+
+/** An app in TypeScript is checked before it is optimized, so that a mistake is reported soon. */
+async function compileChecked(
+  options: PinnedOptions,
+  path: string,
+  manifest: Manifest,
+): Promise<{ compiled: Compiled & Partial<Translated>; rehearsed: CheckedApp }> {
+  const all = { ...options, ...appOptions(manifest) };
+  if (manifest.language !== "typescript") {
+    const compiled = await compileApp(path, options.path, all);
+    return { compiled, rehearsed: await checkApp(options, manifest, compiled) };
+  }
+  let rehearsed: CheckedApp | undefined;
+  const compiled = await compileTypeScript({
+    ...all,
+    path,
+    manifest,
+    checkPins: (named) => checkCertainPins(named, options.pins),
+    check: async (code) => {
+      rehearsed = await checkApp(options, manifest, code);
+    },
+  });
+  return { compiled, rehearsed: rehearsed as CheckedApp };
+}
+
+/** Runs the app's setup(). Throws BUILD_* or OtherForm. */
+async function checkApp(
+  options: PinnedOptions,
+  manifest: Manifest,
+  code: Unoptimized & Partial<Translated & Pick<Compiled, "wasm">>,
+): Promise<CheckedApp> {
+  const { pins, path: shown } = options;
+  const lacksHeap = code.heapBytes === 0;
+  const rehearsed = await checkDeclarations(manifest, {
+    form: code.rehearsal,
+    board: pins,
+    layout: manifest.layout,
+    system: (await buildSystem(pins)).wasm,
+    dataEnd: code.dataEnd,
+    shown,
+  }).catch(async (error) => {
+    if (!isTooLarge(error) || manifest.language !== "typescript") {
+      // A feature that the board lacks may be the cause, and has the better message.
+      const module = await WebAssembly.compile(code.wasm?.length ? code.wasm : code.rehearsal.wasm);
+      checkModule({ module, listing: code.text, originOf: code.originOf, shown }, pins);
+      throw error;
+    }
+    // Most of what setup() allocates may be garbage, which an app with a heap collects.
+    if (lacksHeap)
+      throw new OtherForm(() =>
+        buildApp({ ...options, wantsHeap: true }).catch((again) => {
+          throw isTooLarge(again) ? error : again;
+        }),
+      );
+    throw options.savesFlash ? error : new OtherForm(() => buildApp({ ...options, savesFlash: true }));
+  });
+  // What setup() allocates can depend on what it reads. A heap has room for that.
+  if (lacksHeap && rehearsed.allocationWarning)
+    throw new OtherForm(() => buildApp({ ...options, wantsHeap: true }));
+  checkWear(rehearsed.stored, shown);
+  return rehearsed;
+}
+
+function isTooLarge(error: unknown): boolean {
+  return isTardigradeError(error) && error.code === "BUILD_SIZE";
+}
+
+/** Returns the warnings about what the target may lack. Throws BUILD_IMPORT. */
+function checkModule(code: CheckedCode, { name }: RehearsalOptions["board"]): readonly string[] {
+  checkImports(code.module, code.shown);
+  return checkFeatures(code, name);
 }
 
 /** Tells the virtual board which pins and layout the app gets, unless they are those of a classic Pico. */
@@ -270,8 +332,6 @@ function appOptions({ layout }: Manifest): CompileOptions {
     entry: join(root, "tardigrade-entry.ts"),
     isWatched: true,
     memoryBytes: appMemoryBytes(layout),
-    stackUse: async (wasm) =>
-      (await import("./watched/stack.ts")).picoStackUse(wasm, (await buildOwn("runtime")).wasm, layout),
   };
 }
 

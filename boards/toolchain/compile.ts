@@ -10,6 +10,8 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
+import { dataEndIn } from "./listing.ts";
+import { loadCompiler } from "./load-compiler.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
 import {
   type AscInstances,
@@ -20,7 +22,6 @@ import {
   type SourceLines,
   withoutMapUrl,
 } from "./source-map.ts";
-import type { StackUse } from "./watched/form.ts";
 import { UnsignedWordLoads } from "./word-loads.ts";
 
 export interface Diagnostic {
@@ -38,7 +39,7 @@ export interface Diagnostic {
 
 export interface Compiled {
   readonly wasm: Uint8Array<ArrayBuffer>;
-  /** The form that a virtual board runs (watched/form.ts), where it was asked for. */
+  /** The form that a virtual board runs (watched/form.ts), where it was asked for. It counts no stack. */
   readonly watched: Uint8Array<ArrayBuffer>;
   /** The form whose setup() the build runs. It comes with `watched`, and has its own source map. */
   readonly rehearsal: RehearsalForm;
@@ -66,7 +67,7 @@ const DRAFT_FLAGS = [
   ["--use", "abort="],
   ["--disable", "nontrapping-f2i"],
 ].flat();
-const DEVICE_FLAGS = [...DRAFT_FLAGS, "--optimizeLevel", "3", "--shrinkLevel", "2", "--converge"];
+const DEVICE_FLAGS = [...DRAFT_FLAGS, "--optimizeLevel", "3", "--shrinkLevel", "2"];
 
 function memoryFlags(bytes = PAGE_BYTES): readonly string[] {
   const pages = String(bytes / PAGE_BYTES);
@@ -189,15 +190,32 @@ export interface CompileOptions extends EditOptions {
   /** This gets the module, so that the next draft can change it. */
   readonly keepModule?: (program: object, module: object, binaryen: object) => void;
   readonly isWatched?: boolean;
-  /** Says what the watched form must count. */
-  readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
+  /** Runs the optimizer once, and not until the code stops shrinking. The further runs save under 1 %. */
+  readonly optimizesOnce?: boolean;
+  /**
+   * Looks for mistakes in a watched app before the optimizer runs, and ends the compilation by throwing.
+   * It is called once, also if the result is in the cache.
+   */
+  readonly check?: (code: Unoptimized) => Promise<void>;
 }
+
+export type Unoptimized = Pick<Compiled, "rehearsal" | "text" | "dataEnd">;
 
 /**
  * Compiles `entry`, whose text may be given in `virtual` (a path that is on no disk), or takes what the same
  * sources gave before. Diagnostics are returned, never printed; `wasm` is empty when one is an error.
  */
-export function compile(options: CompileOptions): Promise<Compiled> {
+export async function compile(options: CompileOptions): Promise<Compiled> {
+  let checking: Promise<void> | undefined;
+  const check = async (code: Unoptimized): Promise<void> => (checking ??= options.check?.(code));
+  const compiled = await compileOrReuse({ ...options, check });
+  if (compiled.diagnostics.some(({ isError }) => isError)) return compiled;
+  await check(compiled);
+  // The cache also keeps what a check has ended. Another board may accept that code.
+  return compiled.wasm.length > 0 ? compiled : compileOrReuse({ ...options, check }, "accepted");
+}
+
+function compileOrReuse(options: CompileOptions, ...variant: readonly string[]): Promise<Compiled> {
   const {
     entry,
     root,
@@ -205,6 +223,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     isDraft,
     flags = [
       ...(isDraft ? DRAFT_FLAGS : DEVICE_FLAGS),
+      ...(isDraft || options.optimizesOnce ? [] : ["--converge"]),
       ...(isDraft && options.isDebug ? ["--debug"] : []),
       ...memoryFlags(options.memoryBytes),
     ],
@@ -222,6 +241,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       ...(options.addedFlags ?? []),
       JSON.stringify([isWatched, !!isDraft, !!options.hasDeviceMath, options.neverInlined]),
       ...(options.keepsFunctions ? ["keeps functions"] : []),
+      ...variant,
     ],
     root,
     read: (path) => {
@@ -257,11 +277,12 @@ async function compileAnew(
   options: CompileOptions,
   read: (path: string) => string | null,
 ): Promise<Compiled> {
-  const asc = (await import("assemblyscript/asc")) as unknown as { default?: AscModule } & AscModule;
+  const asc = (await loadCompiler(() => import("assemblyscript/asc"))) as unknown as { default?: AscModule } & AscModule;
   const diagnostics: Diagnostic[] = [];
   const outputs = new Map<string, Uint8Array | string>();
   const sources = new Map<string, string>();
   let text = "";
+  let isRefused = false;
   let instances: AscProgram["instancesByName"] = new Map();
   const forms = options.isWatched
     ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
@@ -309,16 +330,21 @@ async function compileAnew(
             instances = program.instancesByName;
             forms?.beforeCompile(program, options.isGenerated);
           }
-          afterCompile(module: {
+          async afterCompile(module: {
             emitText(): string;
             runPasses(passes: readonly string[]): void;
             addGlobalExport(internal: string, external: string): unknown;
-          }): void {
+          }): Promise<void> {
             text = module.emitText();
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
             forms?.beforeOptimize(module, this.binaryen, text);
             options.keepModule?.(this.program, module, this.binaryen);
+            // A draft has no optimizer to save.
+            if (forms !== undefined && !options.isDraft) {
+              isRefused = !(await forms.passes(options.check, this.binaryen));
+              if (isRefused) throw new Error("The app was refused.");
+            }
             for (const pattern of options.isDraft ? [] : neverInlined(options, [...instances.keys()])) {
               this.binaryen.setPassArgument("no-inline", pattern);
               module.runPasses(["no-inline"]);
@@ -333,7 +359,7 @@ async function compileAnew(
   const names = [...`${listing ?? ""}`.matchAll(/^ \((?:import .*)?\(?func \$([^\s)]+)/gm)].map(
     (m) => m[1] as string,
   );
-  if (result.error && !diagnostics.some((diagnostic) => diagnostic.isError)) {
+  if (result.error && !isRefused && !diagnostics.some((diagnostic) => diagnostic.isError)) {
     diagnostics.push({
       file: options.entry,
       line: 1,
@@ -355,14 +381,14 @@ async function compileAnew(
     rehearsal: { wasm: new Uint8Array(0), names: [] },
     pitfalls: [],
     text,
-    dataEnd: Number(/\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)/.exec(text)?.[1] ?? 0),
+    dataEnd: dataEndIn(text),
     names,
     diagnostics,
     bindings: `${outputs.get("out.js") ?? ""}`,
     sources: [...sources.keys()].map((path) => relative(root, path).replaceAll("\\", "/")).sort(),
     lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };
-  return forms?.finish(plain, options.stackUse) ?? plain;
+  return forms?.finish(plain) ?? plain;
 }
 
 function neverInlined(options: CompileOptions, names: readonly string[]): readonly string[] {

@@ -81,6 +81,11 @@ export function readListing(text: string): Listing {
   return { calls, exports, table };
 }
 
+/** Returns the address at which the static data ends, or 0 if nothing allocates. */
+export function dataEndIn(text: string): number {
+  return Number(/\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)/.exec(text)?.[1] ?? 0);
+}
+
 function placeOf(annotation: string): Place | undefined {
   const [, file, line, column] = /;;@ (.+):(\d+):(\d+)/.exec(annotation) ?? [];
   return file !== undefined && isOwn(file) ? { file, line: Number(line), column: Number(column) } : undefined;

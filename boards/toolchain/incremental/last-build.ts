@@ -9,6 +9,7 @@ import type { OpenModule } from "./open-module.ts";
 
 /** Each build leaves some unused functions and shapes behind. After this many, the next is a whole build. */
 const BUILDS_MAX = 100;
+const LINE = /:\d+: (?!The app uses)/;
 
 /** What is kept of the compilation with one set of settings. */
 export interface KeptParts extends KeptLowerings {
@@ -24,6 +25,8 @@ export class LastBuild {
   /** One build can compile several times, as when it finds that the app needs a heap. */
   readonly #bySettings = new Map<string, KeptParts>();
   readonly #used = new Set<KeptParts>();
+  /** The warnings of the last whole build that name a line. */
+  #confirmed: ReadonlySet<string> = new Set();
   #builds = 0;
 
   /** What the latest build took from the one before. */
@@ -33,8 +36,8 @@ export class LastBuild {
   }
 
   /**
-   * Runs a build. What was kept can be the cause of a warning or an error that the edit has removed, so only
-   * a whole build reports those. TypeScript's own errors come before any type is reused.
+   * Runs a build. What was kept can be the cause of a warning or an error, so only a whole build reports a
+   * new one. TypeScript's own errors come before any type is reused.
    */
   async run<App extends { readonly warnings: readonly string[] }>(build: () => Promise<App>): Promise<App> {
     if (++this.#builds > BUILDS_MAX) this.close();
@@ -42,7 +45,8 @@ export class LastBuild {
     try {
       const app = await build();
       this.#forget((parts) => !this.#used.has(parts));
-      if (!this.reused.types || app.warnings.length === 0) return app;
+      if (!this.reused.types) return this.#confirm(app);
+      if (app.warnings.every((one) => this.#confirmed.has(withoutLine(one)))) return app;
     } catch (error) {
       if (!this.reused.types) {
         if (!isTardigradeError(error)) this.close();
@@ -50,7 +54,7 @@ export class LastBuild {
       }
     }
     this.close();
-    return build();
+    return this.#confirm(await build());
   }
 
   partsFor(settings: string): KeptParts {
@@ -73,6 +77,12 @@ export class LastBuild {
     this.close();
   }
 
+  /** The other warnings come from the imports, and an incremental build keeps those that an edit removes. */
+  #confirm<App extends { readonly warnings: readonly string[] }>(app: App): App {
+    this.#confirmed = new Set(app.warnings.filter((one) => LINE.test(one)).map(withoutLine));
+    return app;
+  }
+
   #forget(isUnwanted: (parts: KeptParts) => boolean): void {
     for (const [settings, parts] of this.#bySettings)
       if (isUnwanted(parts) && this.#bySettings.delete(settings)) closeModule(parts);
@@ -82,4 +92,8 @@ export class LastBuild {
 export function closeModule(parts: KeptParts): void {
   parts.module?.close();
   parts.module = undefined;
+}
+
+function withoutLine(warning: string): string {
+  return warning.replace(LINE, ": ");
 }

@@ -7,18 +7,18 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { inLayout, LARGE_ADVICE, reportedName } from "../../definitions/layouts.ts";
 import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
-import { compileThumb, type ThumbOptions } from "../compiler/thumb/compile.ts";
-import { compilePlacedThumb2, type PlacedCode } from "../compiler/thumb2/placed.ts";
+import type { ThumbOptions } from "../compiler/thumb/compile.ts";
+import type { PlacedCode } from "../compiler/thumb2/placed.ts";
 import { isLargeSlot, trapFrames } from "../compiler/trap-word.ts";
 import type { PlacedFunction } from "../compiler/units.ts";
 import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
-import { locator, type SourceFrame } from "../source-map.ts";
+import type { SourceFrame } from "../source-map.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
 import { loaderParts } from "./loader.ts";
 import { abiEntries, type BaseKind, baseKindOf, baseKindsOf, isUpdatable } from "./module.ts";
 import { type FlashPart, type NativeImage, placeOf, sealApp } from "./slot.ts";
-import { HEADER_BYTES, slotOptions } from "./slot-code.ts";
+import { HEADER_BYTES, slotCode, slotOptions } from "./slot-code.ts";
 import type { SymbolSize } from "./stats.ts";
 
 export interface AppImage extends NativeImage {
@@ -66,9 +66,7 @@ export async function compileApp(
   kind: BaseKind,
   entryCount = abiEntries(kind).length,
 ): Promise<AppImage> {
-  const code = (board.runsThumb2 ? compilePlacedThumb2 : compileThumb)(
-    await compilerOptions(board, app, kind),
-  );
+  const code = slotCode(board, { ...app, runtime: (await buildOwn("runtime")).wasm }, kind);
   checkSize(board, app, code);
   return appImage(board, app, code, entryCount);
 }
@@ -78,11 +76,7 @@ export async function compilerOptions(
   app: Omit<Compilable, "manifest" | "capabilities">,
   kind: BaseKind,
 ): Promise<ThumbOptions> {
-  return {
-    ...slotOptions(board, { ...app, runtime: (await buildOwn("runtime")).wasm }, kind),
-    names: app.names.map((name) => name.replace("~lib/tardigrade/", "")),
-    locate: locator(app),
-  };
+  return slotOptions(board, { ...app, runtime: (await buildOwn("runtime")).wasm }, kind);
 }
 
 /** Only one who has changed the base's sources needs gcc. */

@@ -1,7 +1,11 @@
-/** Places an app's code in the slot of a native board. */
+/** Compiles an app for the slot of a native board. */
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import type { ThumbOptions } from "../compiler/thumb/compile.ts";
+import { decode } from "../compiler/decode.ts";
+import { compileThumb, type ThumbOptions } from "../compiler/thumb/compile.ts";
+import { compilePlacedThumb2, type PlacedCode } from "../compiler/thumb2/placed.ts";
 import { INSTANTIATE } from "../compiler/units.ts";
+import { locator, type SourceLines } from "../source-map.ts";
+import { type Frames, framesOf } from "../watched/stack.ts";
 import type { BaseKind } from "./module.ts";
 import { baseAddresses, freeRamBytes, placeOf, spareStackOf } from "./slot.ts";
 
@@ -9,13 +13,36 @@ import { baseAddresses, freeRamBytes, placeOf, spareStackOf } from "./slot.ts";
 export const ENTRIES = [INSTANTIATE, "start", "setup", "on_timer", "on_command", "on_shadow"];
 export const HEADER_BYTES = 116;
 
-export type Placed = Pick<ThumbOptions, "wasm" | "runtime" | "arenaBytes">;
+export interface Placed extends Pick<ThumbOptions, "wasm" | "runtime" | "arenaBytes" | "names"> {
+  readonly lines?: SourceLines | undefined;
+}
 
-export function slotOptions(
-  board: NativeDefinition,
-  app: Placed,
-  kind: BaseKind,
-): Omit<ThumbOptions, "names" | "locate"> {
+export type SlotCode = PlacedCode & {
+  /** Only the code for a Cortex-M0+ has these. */
+  readonly frames?: Frames;
+};
+
+/** A build asks for the same code to see whether it fits, to measure its stack, and to make the image. */
+const compiled = new WeakMap<Placed["wasm"], Map<string, SlotCode>>();
+
+export function slotCode(board: NativeDefinition, app: Placed, kind: BaseKind): SlotCode {
+  const options = slotOptions(board, app, kind);
+  const { wasm, runtime: _, base, ...plain } = options;
+  const key = JSON.stringify([board.runsThumb2, plain, [...base], app.lines?.files]);
+  const known = compiled.get(wasm) ?? new Map<string, SlotCode>();
+  const code = known.get(key) ?? (board.runsThumb2 ? compilePlacedThumb2 : withFrames)(options);
+  compiled.set(wasm, known.set(key, code));
+  return code;
+}
+
+/** The routines themselves take much memory, so they are not kept. */
+export function withFrames(options: ThumbOptions): PlacedCode & { readonly frames: Frames } {
+  const module = decode(options.wasm);
+  const { routines, ...code } = compileThumb({ ...options, module });
+  return { ...code, frames: framesOf(module, routines) };
+}
+
+export function slotOptions(board: NativeDefinition, app: Placed, kind: BaseKind): ThumbOptions {
   const { symbols } = placeOf(board);
   return {
     wasm: app.wasm,
@@ -30,5 +57,7 @@ export function slotOptions(
     spareStack: spareStackOf(board),
     base: baseAddresses(board, kind),
     entries: ENTRIES,
+    names: app.names.map((name) => name.replace("~lib/tardigrade/", "")),
+    locate: locator(app),
   };
 }

@@ -261,7 +261,7 @@ function takenPin(pin: number): string {
   return `Pin ${pin} is already used for something else. Choose another pin.`;
 }
 
-function missingPin(pin: number, board: Board): string | undefined {
+export function missingPin(pin: number, board: Board): string | undefined {
   const isReserved = board.reservedPins.includes(pin);
   if (pin < board.pins && !isReserved) return undefined;
   const problem = isReserved ? `uses pin ${pin} itself` : `has no pin ${pin | 0}`;

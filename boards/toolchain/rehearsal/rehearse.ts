@@ -95,14 +95,14 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
 }
 
 /** Throws BUILD_DECLARATION. */
-export function checkRefusals({ refusals }: Rehearsed): void {
+export function checkRefusals({ refusals }: Pick<Rehearsed, "refusals">): void {
   if (refusals.length === 0) return;
   const advice = `If the app checks the status of a declaration itself, write // ${EXPECTED} on its line.`;
   throw failed("BUILD_DECLARATION", [...refusals, advice].join("\n"));
 }
 
 /** Looks for the mark on the declaration's line, and in a comment directly above it. */
-export function isExpected(place: SourceFrame["place"]): boolean {
+export function isExpected(place: { readonly file: string; readonly line: number } | undefined): boolean {
   if (place === undefined || !existsSync(place.file)) return false;
   const lines = readFileSync(place.file, "utf8").split("\n");
   const [above = "", own = ""] = [lines[place.line - 2], lines[place.line - 1]];

@@ -17,12 +17,15 @@ import {
   isCached,
   packageRoot,
   requireCompiler,
+  type Unoptimized,
 } from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import { encodeUnused, SHORT_CODE_SECTION } from "../compiler/short/request.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
 import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
+import { loadCompiler } from "../load-compiler.ts";
 import type { Manifest } from "../manifest.ts";
+import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import { isOwn } from "../source-map.ts";
 import type { CheckedCode } from "../target-check.ts";
 import { customSection } from "../watched/edit.ts";
@@ -30,7 +33,7 @@ import { gapBytes, isCheckingBuild } from "./checking-build.ts";
 import { type Generated, originalLines, originalNames } from "./source-map.ts";
 import type { Translation } from "./translate.ts";
 
-export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
+export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "check"> {
   /** The app's main file. `entry` is the path that the translation gets. */
   readonly path: string;
   readonly manifest: Manifest;
@@ -40,7 +43,14 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
   readonly heapBytes?: number;
   readonly collectsAlways?: boolean;
   readonly savesFlash?: boolean;
+  /** Gets the pins that the source names, before it is translated. It may throw. */
+  readonly checkPins: (pins: readonly LiteralPin[]) => void;
+  /** Works like the `check` of `compile()`. */
+  readonly check: (code: Unoptimized & Translated) => Promise<void>;
 }
+
+export type Translated = Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts" | "pins" | "isRecursive"> &
+  Pick<CheckedCode, "originOf">;
 
 const DEFAULT_HEAP_BYTES = 32_768;
 
@@ -57,11 +67,7 @@ const FLAGS = [
 ].flat();
 
 /** Throws BUILD_TYPE with the file, line and remedy of each problem. */
-export async function compileTypeScript(
-  options: TypeScriptOptions,
-): Promise<
-  Compiled & Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts"> & Pick<CheckedCode, "originOf">
-> {
+export async function compileTypeScript(options: TypeScriptOptions): Promise<Compiled & Translated> {
   requireCompiler();
   const { translation, kept } = await translated(options);
   if (translation.diagnostics.length > 0) {
@@ -70,8 +76,11 @@ export async function compileTypeScript(
   }
   const { entry, root } = options;
   const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
+  const check = (code: Unoptimized): Promise<void> => options.check(inOwnFiles(code, generated));
   const whole: CompileOptions = {
     ...options,
+    check,
+    optimizesOnce: !options.isSmallest,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
       ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],
@@ -81,7 +90,7 @@ export async function compileTypeScript(
     ].flat(),
     isGenerated: true,
     hasDeviceMath: true,
-    sectionOf: (names) => hintSections(names, translation, options.isSmallest === true),
+    sectionOf: (names) => hintSections(names, translation, options),
     neverInlined: options.isSmallest ? [] : NEVER_INLINED,
     isOwnFunction: (name) => originalNames([name], generated).every(isOwn),
   };
@@ -96,19 +105,28 @@ export async function compileTypeScript(
       `${message}\n  ${error.file}:${error.line} ${error.message}\n  ${error.excerpt}`,
     );
   }
-  const { rehearsal } = compiled;
   return {
-    ...compiled,
-    heapBytes: translation.heapBytes,
-    siteFiles: translation.siteFiles,
-    debugFacts: translation.debugFacts,
-    originOf: (place) => {
-      const origin = place.file === generated.file ? translation.origins[place.line - 1] : undefined;
-      return origin ? { file: origin[0], line: origin[1] + 1, column: origin[2] } : undefined;
-    },
+    ...inOwnFiles(compiled, generated),
     pitfalls: translation.warnings,
     names: originalNames(compiled.names, generated),
     lines: originalLines(compiled.lines, generated),
+  };
+}
+
+function inOwnFiles<Code extends Unoptimized>(code: Code, generated: Generated): Code & Translated {
+  const { heapBytes, siteFiles, debugFacts, pins, isRecursive, origins } = generated.translation;
+  const { rehearsal } = code;
+  return {
+    ...code,
+    heapBytes,
+    siteFiles,
+    debugFacts,
+    pins,
+    isRecursive,
+    originOf: (place) => {
+      const origin = place.file === generated.file ? origins[place.line - 1] : undefined;
+      return origin ? { file: origin[0], line: origin[1] + 1, column: origin[2] } : undefined;
+    },
     rehearsal: {
       ...rehearsal,
       names: originalNames(rehearsal.names, generated),
@@ -125,7 +143,10 @@ async function compileChanges(
 ): Promise<Compiled> {
   const updated = kept.module?.update(translation.text);
   kept.reused.code = updated !== undefined;
-  if (updated !== undefined) return updated;
+  if (updated !== undefined) {
+    await whole.check?.(updated);
+    return updated;
+  }
   closeModule(kept);
   const { OpenModule } = await import("../incremental/open-module.ts");
   return compile({
@@ -138,10 +159,11 @@ async function compileChanges(
 
 function hintSections(
   names: readonly string[],
-  { growing, wantsSpareStack, heapBytes }: Translation,
-  isSmallest: boolean,
+  { growing, isRecursive, heapBytes }: Translation,
+  { isSmallest, manifest }: TypeScriptOptions,
 ): Uint8Array {
   const hints = names.map((name) => (growing.includes(name.slice(name.lastIndexOf("/") + 1)) ? MAY_GROW : 0));
+  const wantsSpareStack = isRecursive && manifest.layout !== "large";
   const stack = wantsSpareStack ? customSection(SPARE_STACK_SECTION, new Uint8Array()) : [];
   // An app without a heap may fill its memory to the end.
   const unused = heapBytes === 0 ? { ...UNUSED, lastBytes: 0 } : UNUSED;
@@ -184,8 +206,8 @@ async function translated({
         : null;
     },
     make: async (read) =>
-      (await import("./translate.ts")).translate(
-        { ...settings, entry: path, root, supportFolder, read },
+      (await loadCompiler(() => import("./translate.ts"))).translate(
+        { ...settings, entry: path, root, supportFolder, read, checkPins: edit.checkPins },
         kept,
       ),
     names: ["translation.json"],

@@ -9,10 +9,12 @@ import type { Diagnostic } from "../compile.ts";
 import type { DebugFacts } from "../debug-facts.ts";
 import { KeptSources } from "../incremental/kept-sources.ts";
 import { closeModule, type KeptParts } from "../incremental/last-build.ts";
+import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import type { Declared } from "../source-map.ts";
 import { addDebugFacts } from "./debugging.ts";
 import { mayGrow } from "./economy.ts";
 import { withFinishedCode } from "./finish.ts";
+import { literalArgumentsOf } from "./literal-arguments.ts";
 import { isRecursive, lowerProgram } from "./lower.ts";
 import { type PrintOptions, printProgram } from "./print.ts";
 import type { Problem } from "./problems.ts";
@@ -29,6 +31,7 @@ export interface TranslateOptions extends ProgramOptions, PrintOptions {
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap: boolean;
   readonly isDebug?: boolean;
+  readonly checkPins?: (pins: readonly LiteralPin[]) => void;
 }
 
 export interface Translation {
@@ -43,8 +46,9 @@ export interface Translation {
   readonly functions: Readonly<Record<string, Declared>>;
   /** The functions that may grow for the sake of speed, by their names in `text`. */
   readonly growing: readonly string[];
-  /** Whether a function of the app can call itself, and the layout's own stack is the small one. */
-  readonly wantsSpareStack: boolean;
+  /** Whether a function of the app can call itself. */
+  readonly isRecursive: boolean;
+  readonly pins: readonly LiteralPin[];
   /** The size of the heap, or 0 if the app does not allocate after setup(). */
   readonly heapBytes: number;
   /** The app's files with their numbers of lines, in the order in which sites count them (world.ts). */
@@ -75,7 +79,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       origins: [],
       functions: {},
       growing: [],
-      wantsSpareStack: false,
+      isRecursive: false,
+      pins: [],
       heapBytes: 0,
       siteFiles: [],
     };
@@ -92,6 +97,13 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       },
     ]);
   }
+  const literals = literalArgumentsOf(program);
+  const pins = literals.pins.map(({ node, ...pin }) => {
+    const file = node.getSourceFile();
+    return { ...pin, file: pathOf(file), line: file.getLineAndCharacterOfPosition(node.getStart()).line + 1 };
+  });
+  // What is kept must see every edit, so an incremental build goes on to the rehearsal.
+  if (last === undefined) options.checkPins?.(pins);
   const inferred = lowerProgram(program, setup, options.checksInference ?? false, last);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
   if (lowered.problems.length > 0) return refused(lowered.problems);
@@ -105,7 +117,7 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
     debugFacts: options.isDebug ? addDebugFacts(lowered, pathOf) : undefined,
     ...printProgram(lowered, options, rootBytes),
   }));
-  const warnings = [...program.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
+  const warnings = [...program.warnings, ...literals.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
     diagnosticOf(problem, pathOf(problem.file)),
   );
   return {
@@ -125,9 +137,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
       lowered.units.map((unit) => [unit.name, declaredOf(program, unit, pathOf)]),
     ),
     growing: units.filter((unit) => mayGrow(program, unit)).map(({ name }) => name),
-    wantsSpareStack:
-      !options.hasLargeStack &&
-      units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
+    pins,
+    isRecursive: units.some((unit) => program.originOf(unit.node) === "app" && isRecursive(unit)),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,
     siteFiles: [...world.siteCounts].map(([file, count]) => [pathOf(file), count]),
   };

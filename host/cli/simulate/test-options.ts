@@ -17,6 +17,7 @@ export function addTest(program: Command): void {
         "pico2",
       ]),
     )
+    .option("--optimized", "run optimized code on the virtual board, and count its stack; builds more slowly")
     .option(
       "--timeout <time>",
       "time limit for a wait-serial step, in simulated time, such as 30s or 10m",

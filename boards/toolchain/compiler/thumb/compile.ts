@@ -74,6 +74,8 @@ export interface SpareStack {
 export interface MachineCode {
   readonly bytes: Uint8Array;
   readonly isShortened: boolean;
+  /** The code has lost its inlining and its routines for doubles, so that it fits `bytesMax`. */
+  readonly savesFlash?: boolean;
   readonly arena: Arena;
   readonly ram: Arena;
   /** Function pointers for C, in the order asked for. */
@@ -155,6 +157,7 @@ export function compileThumb(options: ThumbOptions, savesFlash = false): Machine
   return {
     bytes,
     isShortened,
+    savesFlash,
     arena,
     ram,
     pinned,

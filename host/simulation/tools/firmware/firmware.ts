@@ -10,6 +10,7 @@ import { wifiBoard } from "../../../../boards/definitions/targets.ts";
 import { Circuit, type Part } from "../../../../boards/parts/circuit.ts";
 import { type BuiltApp, buildApp } from "../../../../boards/toolchain/build.ts";
 import { ReportedFailure } from "../../../../boards/toolchain/reported-failure.ts";
+import { buildForTest } from "../../../../boards/toolchain/test-build.ts";
 import { virtualTrapText } from "../../../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../../../core/policy/options.ts";
@@ -37,6 +38,11 @@ export interface FirmwareOptions {
    * noticed when its record reaches the gateway.
    */
   readonly board?: "virtual" | "pico" | "pico2";
+  /**
+   * If true, the virtual board runs the optimized code of a release, and counts a Pico's stack. Otherwise it
+   * runs a draft, which builds faster and computes the same. An emulated Pico always runs optimized code.
+   */
+  readonly isOptimized?: boolean;
 }
 
 export interface StartOptions<Named> {
@@ -86,7 +92,7 @@ export async function buildFirmware<Wired = Parts>(
   app: string | URL,
   options: FirmwareOptions = {},
 ): Promise<Firmware<Wired>> {
-  checkOptionsOrWarn("testing", options, { board: "string" });
+  checkOptionsOrWarn("testing", options, { board: "string", isOptimized: "boolean" });
   const path = pathOf(app);
   const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
   if (board !== "virtual" && !isPico(board))
@@ -94,7 +100,7 @@ export async function buildFirmware<Wired = Parts>(
       "BUILD_BOARD",
       `Tests run on the boards virtual, pico and pico2, not on "${board}".`,
     );
-  const built = await buildApp({ path, board });
+  const built = await (isPico(board) || options.isOptimized ? buildApp({ path, board }) : buildForTest(path));
   for (const warning of built.warnings) console.warn(warning);
   return firmwareOf(built, path);
 }

@@ -11,7 +11,8 @@ import { SimulationError } from "../site/world.ts";
 import { junitOf, type ScenarioResult } from "./junit.ts";
 import { readScenario, runScenario } from "./scenario.ts";
 
-export interface ScenarioOptions extends FirmwareOptions {
+export interface ScenarioOptions extends Pick<FirmwareOptions, "board"> {
+  readonly optimized?: boolean;
   readonly app?: string;
   /** Virtual seconds. */
   readonly timeout: number;
@@ -93,8 +94,8 @@ async function run(
   }
 }
 
-async function build(app: string, { board, profile }: ScenarioOptions): Promise<Built> {
-  if (!profile) return buildFirmware(app, board === undefined ? {} : { board });
+async function build(app: string, { board, profile, optimized = false }: ScenarioOptions): Promise<Built> {
+  if (!profile) return buildFirmware(app, { isOptimized: optimized, ...(board && { board }) });
   const { buildProfiledFirmware } = await import("../firmware/profiled-firmware.ts");
   return buildProfiledFirmware(app, board === "pico2" ? board : "pico");
 }

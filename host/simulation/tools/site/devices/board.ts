@@ -10,6 +10,7 @@ import { MqttClient, type MqttClientOptions } from "../../../../../boards/simula
 import { VirtualSlots } from "../../../../../boards/simulators/virtual/slots.ts";
 import { type BuiltApp, buildApp } from "../../../../../boards/toolchain/build.ts";
 import { signingKey } from "../../../../../boards/toolchain/release/keys.ts";
+import { buildForTest } from "../../../../../boards/toolchain/test-build.ts";
 import { virtualTrapText } from "../../../../../boards/toolchain/trap-text.ts";
 import { checkOptions } from "../../../../../protocols/options.ts";
 import { ERRORS } from "../../../../../protocols/table.ts";
@@ -29,6 +30,7 @@ import { DEVICE_OPTIONS, Device, type Radio } from "./device.ts";
 const KEY_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
 export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
+  readonly path: string;
   readonly built: BuiltApp;
   readonly wiring: Wiring;
   /** The board is at this serial line, and does not use MQTT. */
@@ -37,8 +39,8 @@ export interface App extends Pick<VirtualBoardOptions, "system" | "image"> {
 
 export async function loadApp(file: string | URL): Promise<App> {
   const path = pathOf(file);
-  const built = await buildApp({ path, board: "virtual" });
-  return { built, wiring: wiringBeside(path), ...(await virtualModules(built)) };
+  const built = await buildForTest(path);
+  return { path, built, wiring: wiringBeside(path), ...(await virtualModules(built)) };
 }
 
 export class Board<Wired> extends Device implements SiteBoard<Wired> {
@@ -87,7 +89,8 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
   async update(version: string, app?: string | URL): Promise<void> {
     const { clock } = this.site.world;
     const file = await clock.outside(async () => {
-      const { built } = app === undefined ? this.#app : await loadApp(app);
+      // A draft may be too large for an update.
+      const built = await buildApp({ path: app === undefined ? this.#app.path : pathOf(app), board: "virtual" });
       const { makeRelease } = await import("../../../../../boards/toolchain/release/make.ts");
       this.#built = built;
       const sequence = ++this.site.world.releaseSequence;

@@ -1,0 +1,25 @@
+/**
+ * Loads TypeScript or AssemblyScript. A build runs their 25 MB of code only briefly, so V8's usual effort of
+ * optimizing it costs more than it saves. With these flags, a draft takes a third less CPU time.
+ */
+import { setFlagsFromString } from "node:v8";
+
+const FLAGS = [
+  "--no-wasm-inlining",
+  "--no-wasm-loop-unrolling",
+  "--no-wasm-loop-peeling",
+  "--wasm-tiering-budget=300000000",
+  "--invocation-count-for-turbofan=30000",
+  // Inference makes much garbage that dies young.
+  "--semi-space-growth-factor=16",
+];
+
+/** Other versions of V8 may lack a flag, and would print an error. Whoever tunes V8 themselves keeps that. */
+let isTuned =
+  !process.versions.v8.startsWith("13.") || process.execArgv.some((flag) => flag.startsWith("--wasm-"));
+
+export function loadCompiler<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
+  if (!isTuned) setFlagsFromString(FLAGS.join(" "));
+  isTuned = true;
+  return load();
+}
