@@ -13,7 +13,7 @@ import { hex, type SuiteOptions, sameChecksum } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { measurePeer } from "./bare-chip.ts";
 import { buildMicroPython } from "./micropython.ts";
-import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
+import { buildPrograms, FIRMWARE_PROGRAMS, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
 
 /** This allows three times the cycles of C. */
 const SHARE_OF_C_MIN = 0.334;
@@ -22,6 +22,7 @@ const FLASH_BYTES_MAX = 24 * 1024;
 interface Side {
   readonly name: string;
   readonly version: string;
+  has(program: string): boolean;
   inputsOf(program: string): readonly string[];
   readonly goals: { readonly each?: number; readonly mean?: number };
 }
@@ -40,6 +41,7 @@ async function sidesOf(folder: string, { say }: SuiteOptions): Promise<readonly 
   const inC: Side = {
     name: "gcc -O2",
     version: await gccVersion(),
+    has: () => true,
     inputsOf: (program) => [join(PROGRAMS_FOLDER, `${program}.c`)],
     goals: { mean: SHARE_OF_C_MIN },
   };
@@ -47,21 +49,25 @@ async function sidesOf(folder: string, { say }: SuiteOptions): Promise<readonly 
   say(
     hasSources ? "building MicroPython" : "MicroPython is left out. `npm test -- --all` fetches its sources.",
   );
-  return hasSources
-    ? [inC, { name: "MicroPython", ...(await buildMicroPython(folder)), goals: { each: 1 } }]
-    : [inC];
+  if (!hasSources) return [inC];
+  const has = (program: string): boolean => program in PROGRAMS;
+  return [inC, { name: "MicroPython", ...(await buildMicroPython(folder)), has, goals: { each: 1 } }];
 }
 
 async function speedRows(folder: string, sides: readonly Side[], { say }: SuiteOptions): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
-  const measure = await buildPrograms(folder, Object.keys(PROGRAMS));
-  for (const [program, line] of Object.entries(PROGRAMS)) {
-    say(program);
-    const ours = measure(program);
-    for (const side of sides) {
-      const peer = await measurePeer(folder, side.inputsOf(program));
-      const checksum = sameChecksum({ [program]: ours.result, [side.name]: peer.result });
-      rows.push(rowOf(line, side, { ours: ours.cycles, peer: peer.cycles, checksum, goal: side.goals.each }));
+  for (const programs of [PROGRAMS, FIRMWARE_PROGRAMS]) {
+    const measure = await buildPrograms(folder, Object.keys(programs));
+    for (const [program, line] of Object.entries(programs)) {
+      say(program);
+      const ours = measure(program);
+      for (const side of sides.filter(({ has }) => has(program))) {
+        const peer = await measurePeer(folder, side.inputsOf(program));
+        const checksum = sameChecksum({ [program]: ours.result, [side.name]: peer.result });
+        rows.push(
+          rowOf(line, side, { ours: ours.cycles, peer: peer.cycles, checksum, goal: side.goals.each }),
+        );
+      }
     }
   }
   const means = sides.map((side) => {

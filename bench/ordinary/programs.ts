@@ -27,6 +27,15 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   map: "Map with integer keys",
 };
 
+/** These do what drivers and codecs do. They are built as a second app, and have no peer in MicroPython. */
+export const FIRMWARE_PROGRAMS: Readonly<Record<string, string>> = {
+  modem: "lines of a modem, and a state machine",
+  cobs: "COBS, CRC-32 and DataView",
+  nmea: "sentences of a GPS receiver",
+  cbor: "CBOR, out and in",
+  "hex-records": "formatting of Intel HEX",
+};
+
 /** So many runs are measured, after one that is not. They include the collections that they cause. */
 export const ROUNDS = 4;
 

@@ -7,7 +7,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { measurePeer } from "../../bench/ordinary/bare-chip.ts";
 import { ordinarySuite } from "../../bench/ordinary/ordinary.ts";
-import { buildPrograms, PROGRAMS, PROGRAMS_FOLDER } from "../../bench/ordinary/programs.ts";
+import {
+  buildPrograms,
+  FIRMWARE_PROGRAMS,
+  PROGRAMS,
+  PROGRAMS_FOLDER,
+} from "../../bench/ordinary/programs.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { createAppFolder } from "../support/boards/app-folder.ts";
 
@@ -25,6 +30,6 @@ test("counting under string keys gives C's result in at most 3 times its cycles"
 test("TypeScript, C and MicroPython compute the same, and all goals are met", LONG, async () => {
   const rows = await ordinarySuite({ rounds: 1, scale: 1, folder: tmpdir(), say: () => {} });
   expectRows(rows);
-  expect(rows).toHaveLength(2 * Object.keys(PROGRAMS).length + 3);
+  expect(rows).toHaveLength(2 * Object.keys(PROGRAMS).length + Object.keys(FIRMWARE_PROGRAMS).length + 3);
   expect(rows.filter(({ ratio, goal }) => ratio < (goal ?? 0))).toEqual([]);
 });
