@@ -10,6 +10,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
+import { KeptBranches } from "./kept-branches.ts";
 import { dataEndIn } from "./listing.ts";
 import { loadCompiler } from "./load-compiler.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
@@ -192,6 +193,8 @@ export interface CompileOptions extends EditOptions {
   readonly isWatched?: boolean;
   /** Runs the optimizer once, and not until the code stops shrinking. The further runs save under 1 %. */
   readonly optimizesOnce?: boolean;
+  /** The optimizer does not turn a branch into code that computes both ways (kept-branches.ts). */
+  readonly keepsBranches?: boolean;
   /**
    * Looks for mistakes in a watched app before the optimizer runs, and ends the compilation by throwing.
    * It is called once, also if the result is in the cache.
@@ -241,6 +244,7 @@ function compileOrReuse(options: CompileOptions, ...variant: readonly string[]):
       ...(options.addedFlags ?? []),
       JSON.stringify([isWatched, !!isDraft, !!options.hasDeviceMath, options.neverInlined]),
       ...(options.keepsFunctions ? ["keeps functions"] : []),
+      ...(options.keepsBranches ? ["keeps branches"] : []),
       ...variant,
     ],
     root,
@@ -277,7 +281,9 @@ async function compileAnew(
   options: CompileOptions,
   read: (path: string) => string | null,
 ): Promise<Compiled> {
-  const asc = (await loadCompiler(() => import("assemblyscript/asc"))) as unknown as { default?: AscModule } & AscModule;
+  const asc = (await loadCompiler(() => import("assemblyscript/asc"))) as unknown as {
+    default?: AscModule;
+  } & AscModule;
   const diagnostics: Diagnostic[] = [];
   const outputs = new Map<string, Uint8Array | string>();
   const sources = new Map<string, string>();
@@ -321,6 +327,7 @@ async function compileAnew(
       },
       transforms: [
         UnsignedWordLoads,
+        ...(options.keepsBranches ? [KeptBranches] : []),
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
           declare readonly program: AscProgram;

@@ -78,7 +78,10 @@ export function fileLocator(lines: SourceLines | undefined): (at: number) => str
 }
 
 /** Gives the frames of an instruction, innermost first: two where the optimizer has inlined a function. */
-export function locator(app: { readonly names: readonly string[]; readonly lines?: SourceLines }) {
+export function locator(app: {
+  readonly names: readonly string[];
+  readonly lines?: SourceLines | undefined;
+}) {
   const { files = [], functions = [] } = app.lines ?? {};
   let map: SourceMap | undefined;
   const byFile = Map.groupBy(

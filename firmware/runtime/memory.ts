@@ -26,6 +26,8 @@ let collectedTop: u32 = 0;
 /** These are roots for the runtime itself. */
 let held: u32 = 0;
 let heldBox: u64 = 0;
+/** Only one variable or field holds this string, so it may grow in place (`appendUnit` in strings.ts). */
+export let growingText: u32 = 0;
 /** With COLLECTS_ALWAYS, each collection begins the heap with another amount of padding. */
 let paddingBytes: u32 = 0;
 
@@ -90,6 +92,17 @@ export function reserveIfFree(bytes: u32, reference: u32): u32 {
 /** Returns how many bytes can be allocated before the next collection. */
 export function bytesUntilDue(): u32 {
   return HEAP_BYTES == 0 ? PAGE_BYTES : fitting(max(dueTop, top) - top);
+}
+
+export function setGrowingText(text: u32): void {
+  growingText = text;
+}
+
+/** Gives an object 8 more bytes if it is the last one, and no collection is due. Returns whether it has. */
+export function extendIfLast(object: u32, bytes: u32): bool {
+  if (object + bytes != top || top + 8 > dueTop || (isWide() && bytes >= OBJECT_BYTES_MAX)) return false;
+  setTop(top + 8);
+  return true;
 }
 
 /** Keeps a value up to date during collections, and returns the one that was kept before. */
@@ -266,6 +279,8 @@ function heldContents(): u32 {
 
 function finishCollection(reservedBytes: u32): void {
   collectedTop = top;
+  // Another string may have moved to that address.
+  if (isDefined(HAS_GROWING_TEXT)) growingText = 0;
   noteLiveData(reservedBytes);
   dueTop = top + reservedBytes + (COLLECTS_ALWAYS ? 0 : allowanceBytes(reservedBytes));
 }

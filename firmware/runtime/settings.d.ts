@@ -30,3 +30,5 @@ declare const HAS_ATTACHMENTS: bool;
 declare const HAS_WEAK_ENTRIES: bool;
 /** The id of an ArrayBuffer. This is defined only in an app that compares them (values.ts). */
 declare const BUFFER_ID: u32;
+/** This is defined only in an app that calls `appendUnit` (strings.ts). */
+declare const HAS_GROWING_TEXT: bool;

@@ -1,7 +1,16 @@
 /** Strings. They consist of UTF-16 code units, as in JavaScript and AssemblyScript. */
 import { bottom, strideOf, top } from "./heap";
-import { allocateUncleared, bytesUntilDue, exchangeHeldBox, growInCollection, reserve } from "./memory";
-import { FALSE, HEADER_BYTES, NULL, SIZE, SPARE_ID, STRING_ID, sizeOf, TRUE } from "./values";
+import {
+  allocateUncleared,
+  bytesUntilDue,
+  exchangeHeldBox,
+  extendIfLast,
+  growInCollection,
+  growingText,
+  reserve,
+  setGrowingText,
+} from "./memory";
+import { FALSE, HEADER_BYTES, NULL, rarely, SIZE, SPARE_ID, STRING_ID, sizeOf, TRUE } from "./values";
 
 const LENGTH_TOO_LARGE: u32 = 0x100_0000;
 
@@ -74,6 +83,29 @@ function enlarged(text: u32, needed: u32, mayGrow: bool): u32 {
   return larger;
 }
 
+/**
+ * Implements `text += String.fromCharCode(unit)`. `used` is the size that `text` had before `unit` was
+ * computed, which may have appended to it too.
+ */
+export function appendUnit(text: u32, used: u32, unit: u32): u32 {
+  if (text == growingText && sizeOf(text) == used && (used << 29 != 0 || extendIfLast(text, used)))
+    store<u32>(text - HEADER_BYTES, used + 2, SIZE);
+  else {
+    rarely();
+    text = lengthenSlowly(text, used);
+  }
+  store<u16>(text + used, unit);
+  return text;
+}
+
+function lengthenSlowly(text: u32, used: u32): u32 {
+  text = reserve(strideOf(used + 2), text);
+  const longer = allocateUncleared(used + 2, STRING_ID);
+  copyUnits(longer, text, used);
+  setGrowingText(longer);
+  return longer;
+}
+
 export function substring(text: u32, from: u32, to: u32): u32 {
   if (to <= from) return changetype<u32>("");
   if ((to - from) << 1 == sizeOf(text)) return text;
@@ -85,8 +117,11 @@ export function substring(text: u32, from: u32, to: u32): u32 {
 
 export function isStringAt(text: u32, index: u32, piece: u32): bool {
   if (index > sizeOf(text) >> 1 || (index << 1) + sizeOf(piece) > sizeOf(text)) return false;
-  for (let at: u32 = 0; at < sizeOf(piece); at += 2)
-    if (load<u16>(text + (index << 1) + at) != load<u16>(piece + at)) return false;
+  const end = piece + sizeOf(piece);
+  for (text += index << 1; piece < end; piece += 2) {
+    if (load<u16>(text) != load<u16>(piece)) return false;
+    text += 2;
+  }
   return true;
 }
 

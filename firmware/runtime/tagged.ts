@@ -145,7 +145,9 @@ export function bitsIn(box: u64): i32 {
 
 /** The number must fit into an i32 or a u32. */
 export function longIn(box: u64): i64 {
-  return isInteger(box) ? i64(i32(box)) : i64(u32(takeBitsSlowly(box)));
+  if (isInteger(box)) return i64(i32(box));
+  rarely();
+  return i64(u32(takeBitsSlowly(box)));
 }
 
 /** The result is negative for a number that is no index. */
@@ -157,7 +159,12 @@ export function indexIn(box: u64): i32 {
 
 /** Drops the fraction and limits the result to a range of signed integers. NaN gives 0. */
 export function limited(box: u64, low: i32, high: i32): i32 {
-  return min(max(isInteger(box) ? i32(box) : limitSlowly(box), low), high);
+  let integer = i32(box);
+  if (!isInteger(box)) {
+    rarely();
+    integer = limitSlowly(box);
+  }
+  return min(max(integer, low), high);
 }
 
 /** Converts undefined to NaN, and keeps a number. */

@@ -80,7 +80,7 @@ export async function inspect(app: Inspectable): Promise<Inspection> {
       })),
     })),
     flows: flows
-      .map(({ from, to }) => ({ from: from.toSorted(byWords), to }))
+      .map((flow) => ({ ...flow, from: flow.from.toSorted(byWords) }))
       .sort((a, b) => byWords(a.to, b.to)),
     doubts: hasWildWrite
       ? [

@@ -82,10 +82,13 @@ export class Interpreter {
     return this.#trace;
   }
 
-  /** It has seen all that a callback can do only if the memory has not grown meanwhile. */
-  callBack(one: WasmFunction, values: readonly Value[]): Trace {
+  /**
+   * It has seen all that a callback can do only if the memory has not grown meanwhile. With `skipsKnown`, it
+   * leaves out the calls that the callback before has made too, so the trace is incomplete.
+   */
+  callBack(one: WasmFunction, values: readonly Value[], skipsKnown = false): Trace {
     this.#isSetup = false;
-    this.#results = new Map();
+    if (!skipsKnown) this.#results = new Map();
     this.#trace = { calls: new Map(), turns: new Map() };
     this.#call(one, values, UNSURE);
     return this.#trace;

@@ -20,6 +20,8 @@ export interface Reached {
 export interface Flow {
   readonly from: readonly string[];
   readonly to: string;
+  /** The analysis could rule out no input, so `from` has all of them. */
+  readonly isUnknown?: true;
 }
 export interface Reach {
   readonly entries: readonly Reached[];
@@ -33,6 +35,8 @@ const CALLBACK_ALARM = 8;
 const CALLBACK_EDGE = 9;
 const CALLBACK_TOPICS = 19;
 const INBOX_BYTES = 328;
+/** With fewer inputs or outputs, it is plausible that each input does affect each output. */
+const BLURRED_MIN = 3;
 
 export function checkIsApp(module: Module): void {
   const missing = EXPORTS.find((name) => !module.exports.has(name));
@@ -65,13 +69,19 @@ export function reachOf(module: Module, names: readonly string[]): Reach {
   system.isSetup = false;
   const inbox = system.inbox && only(system.inbox);
   if (system.inbox) memory.scramble(system.inbox, exactly(INBOX_BYTES), system.input(ARGUMENTS));
+  // The callbacks of an app with a heap share most of their code, such as that of promises. So the first
+  // rounds, which only find what memory can hold, follow that code once for all.
+  let isRough = runtime !== undefined;
+  let followed = 0;
   const callback = (name: string, from: string, id?: number) =>
-    follow(name, [from], () =>
-      interpreter.callBack(exported(from), [id === undefined ? anything() : exactly(id)]),
-    );
+    follow(name, [from], () => {
+      const values = [id === undefined ? anything() : exactly(id)];
+      return interpreter.callBack(exported(from), values, isRough && followed++ > 0);
+    });
   const progress = () => `${memory.growth} ${system.hasAlarm} ${system.watched.size}`;
   for (;;) {
     const before = progress();
+    followed = 0;
     const { timer, command, shadow } = system.declared;
     const callbacks = [
       ...timer.map((period, index) =>
@@ -86,14 +96,22 @@ export function reachOf(module: Module, names: readonly string[]): Reach {
       }),
       ...(shadow.length > 0 ? [callback("shadow changed", "on_shadow")] : []),
     ];
-    if (progress() === before)
-      return { entries: [setup, ...callbacks], flows: flowsOf(system), hasWildWrite: memory.hasWildWrite };
+    if (progress() !== before) continue;
+    const { hasWildWrite } = memory;
+    const flows = flowsOf(system, runtime !== undefined || hasWildWrite);
+    if (!isRough) return { entries: [setup, ...callbacks], flows, hasWildWrite };
+    isRough = false;
   }
 }
 
-function flowsOf(system: SystemCalls): Flow[] {
-  return [...system.outputs].flatMap(([to, causes]) => {
+/** `isBlurred` says that the analysis cannot keep the values in memory apart. */
+function flowsOf(system: SystemCalls, isBlurred: boolean): Flow[] {
+  const flows = [...system.outputs].flatMap(([to, causes]) => {
     const from = system.inputs.filter((input) => input !== to && (causes & system.input(input)) !== 0n);
     return from.length === 0 ? [] : { from, to };
   });
+  const inputs = [...new Set(flows.flatMap(({ from }) => from))];
+  const hasAll = ({ from, to }: Flow) => inputs.every((input) => input === to || from.includes(input));
+  const isUnknown = isBlurred && inputs.length >= BLURRED_MIN && flows.filter(hasAll).length >= BLURRED_MIN;
+  return flows.map((flow) => (isUnknown && hasAll(flow) ? { ...flow, isUnknown } : flow));
 }

@@ -1,14 +1,20 @@
 /**
- * `text += piece` in a loop. If the loop does nothing else with the variable, nobody can see the string
+ * `text += piece` without a copy of `text`. growing-text.ts explains the case of a single character.
+ *
+ * In a loop, any piece can be appended so. If the loop does nothing else with the variable, nobody can see the string
  * before the loop has ended, so it grows in place (`appendText` in firmware/runtime/strings.ts).
  */
 import ts from "typescript";
 import type { Body } from "./body.ts";
-import { ANY_STRING, toText } from "./conversions.ts";
+import { findMembers, libraryClass } from "./classes.ts";
+import { ANY_STRING, toSized, toText } from "./conversions.ts";
+import { letGrow } from "./growing-text.ts";
 import { isOnly, STRING } from "./inferred.ts";
+import { named } from "./names.ts";
 import { isGlobal, ownerOf } from "./scopes.ts";
 import { walk } from "./syntax.ts";
-import { codeAs, stringValue, type Value } from "./values.ts";
+import type { Place } from "./targets.ts";
+import { codeAs, low32Of, NO_VALUE, stringValue, type Value } from "./values.ts";
 import { assignVariable, readVariable, variableOf } from "./variables.ts";
 
 /** Runs before a loop, whose variables may begin with strings that something else uses. */
@@ -32,6 +38,34 @@ export function lowerAppend(body: Body, node: ts.BinaryExpression): Value | unde
   body.emit(`${isOwned} = true;`);
   assignVariable(body, declaration, text);
   return text;
+}
+
+/** Lowers `place += String.fromCharCode(unit)`, and returns undefined for any other assignment. */
+export function lowerUnitAppend(body: Body, node: ts.BinaryExpression, place: Place): Value | undefined {
+  const { world } = body;
+  const argument = ts.isExpressionStatement(node.parent) ? charCodeIn(body, node.right) : undefined;
+  const plain = argument && !world.program.isSmallest && body.isReachable ? place.plainSlot?.() : undefined;
+  if (argument === undefined || plain === undefined || !isOnly(body.read(plain.slot), STRING))
+    return undefined;
+  letGrow(body, plain.slot);
+  const text = codeAs(body.checked(plain.peek()), "reference");
+  const used = body.temporary("i32", `$.sizeOf(${text})`);
+  const given = body.expression(argument);
+  if (!body.isReachable) return NO_VALUE;
+  const unit = body.once("i32", low32Of(toSized(body, given, "i32")));
+  const longer = body.allocate(ANY_STRING, `$.appendUnit(${text}, ${used}, ${unit})`);
+  if (body.isReachable) place.write(longer);
+  return longer;
+}
+
+/** Returns the only argument of a call of `String.fromCharCode`. */
+function charCodeIn(body: Body, call: ts.Expression): ts.Expression | undefined {
+  if (!ts.isCallExpression(call) || call.arguments.length !== 1) return undefined;
+  const { world } = body;
+  const callee = named(body, call.expression);
+  const [method] = findMembers(world, libraryClass(world, "String"), "fromCharCode", true);
+  const isIt = callee?.kind === "function" && callee.declaration === method;
+  return isIt ? call.arguments.find((one) => !ts.isSpreadElement(one)) : undefined;
 }
 
 /** Returns the local that says whether the loop has created the variable's string. */

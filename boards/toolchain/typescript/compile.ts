@@ -49,7 +49,10 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual" | "che
   readonly check: (code: Unoptimized & Translated) => Promise<void>;
 }
 
-export type Translated = Pick<Translation, "heapBytes" | "siteFiles" | "debugFacts" | "pins" | "isRecursive"> &
+export type Translated = Pick<
+  Translation,
+  "heapBytes" | "siteFiles" | "debugFacts" | "pins" | "isRecursive"
+> &
   Pick<CheckedCode, "originOf">;
 
 const DEFAULT_HEAP_BYTES = 32_768;
@@ -81,6 +84,7 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
     ...options,
     check,
     optimizesOnce: !options.isSmallest,
+    keepsBranches: !options.isSmallest,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
       ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],

@@ -94,8 +94,9 @@ export function lengthOf(body: Body, sequence: Sequence, value: Value): Value {
     ? ofRange(known ?? 0, known ?? LENGTH_MAX)
     : ofRange(value.type.shortest, value.type.longest);
   const code = storedLengthCode(sequence, value);
-  // The string in a variable that changes may grow in place (appends.ts).
-  if (isString && value.origin && !variable) return body.load(type, code);
+  // The string in a variable or a field that changes may grow in place (appends.ts).
+  if (isString && !variable && (value.origin || body.isSet(body.world.growsText)))
+    return body.load(type, code);
   return simplified({ ...typedValue(type, code), lengthOf: variable });
 }
 

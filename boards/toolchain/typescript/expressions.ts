@@ -1,7 +1,7 @@
 /** Lowers an expression, by the kind of its node. */
 import ts from "typescript";
 import { lowerAccess, lowerDelete, lowerNew, readThis } from "./access.ts";
-import { lowerAppend } from "./appends.ts";
+import { lowerAppend, lowerUnitAppend } from "./appends.ts";
 import { arithmetic, isArithmetic, negation } from "./arithmetic.ts";
 import type { Body } from "./body.ts";
 import { createClosure } from "./calls.ts";
@@ -136,6 +136,8 @@ function lowerBinary(body: Body, node: ts.BinaryExpression): Value {
     return operator === "," ? right() : combine(body, operator, left, right);
   }
   const place = placeOf(body, node.left);
+  const appended = operator === "+=" ? lowerUnitAppend(body, node, place) : undefined;
+  if (appended !== undefined) return appended;
   const store = (value: Value): Value => {
     place.write(value);
     return value;

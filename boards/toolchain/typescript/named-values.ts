@@ -30,6 +30,7 @@ import { createSymbol, fixedSymbol, TAG_KEY } from "./symbols.ts";
 import { isFunctionNode, isPrivateKey, isStatic, keyOf, parametersOf } from "./syntax.ts";
 import { NO_VALUE, numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, readVariable } from "./variables.ts";
+import type { World } from "./world.ts";
 
 /** The library's classes for these only hold methods. Their objects would not wrap a value, as Node's do. */
 const WRAPPERS = ["Object", "Function", "Number", "String", "Boolean", "BigInt"];
@@ -74,7 +75,7 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
   const { world } = body;
   switch (target.kind) {
     case "function":
-      return callDeclared(body, target.declaration, { given });
+      return callDeclared(body, versionForCount(world, target.declaration, given), { given });
     case "sdk":
       return callSdk(body, target.declaration as ts.FunctionDeclaration, given);
     case "primitive":
@@ -118,6 +119,14 @@ export function callNamed(body: Body, target: Named, given: Arguments): Value {
     default:
       return body.refuse("This cannot be called.");
   }
+}
+
+/** The library can have a static method for one count of arguments, which needs no array for them. */
+function versionForCount(world: World, method: ts.Node, given: Arguments): ts.Node {
+  if ("packed" in given || !ts.isMethodDeclaration(method) || !ts.isClassLike(method.parent)) return method;
+  if (world.program.originOf(method) !== "library" || !method.parameters.at(-1)?.dotDotDotToken)
+    return method;
+  return findMembers(world, method.parent, `${keyOf(method.name)}${given.length}`, true)[0] ?? method;
 }
 
 export function constructNamed(body: Body, target: Named, given: Arguments): Value {

@@ -1,5 +1,6 @@
 /** Creating objects, and reading and writing their fields. */
 import type { Body } from "./body.ts";
+import { noteRead } from "./growing-text.ts";
 import { ofShapes, type Representation, representationOf } from "./inferred.ts";
 import type { Field, Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
@@ -50,6 +51,13 @@ export function storeCode(
 
 /** The field must hold a value of the program. */
 export function loadField(body: Body, object: Value, field: Field): Value {
+  const value = peekField(body, object, field);
+  noteRead(body, field.content as Slot);
+  return value;
+}
+
+/** Works like `loadField`, but lets a string go on growing in place (growing-text.ts). */
+export function peekField(body: Body, object: Value, field: Field): Value {
   const type = body.read(field.content as Slot);
   return body.load(type, loadCode(representationOf(type), codeAs(object, "reference"), field));
 }

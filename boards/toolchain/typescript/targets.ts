@@ -4,7 +4,7 @@ import { readThis, superMembers } from "./access.ts";
 import { type Body, type Condition, negated } from "./body.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { asDeclared, asDeclaredVariable } from "./declared-types.ts";
-import { dispatch, isOf, split } from "./dispatch.ts";
+import { dispatch, isOf, split, variantsOf } from "./dispatch.ts";
 import { throwError, warnOfDifference } from "./exceptions.ts";
 import { unlessFrozen } from "./freezing.ts";
 import { readIndexed, writeIndexed } from "./indexing.ts";
@@ -14,14 +14,19 @@ import { memberOf } from "./member-lookup.ts";
 import { callGetter, callSetter, readMember, writeMember } from "./members.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { named } from "./names.ts";
+import { peekField } from "./objects.ts";
 import { accessorKindOf, rejectChange } from "./properties.ts";
+import type { Field } from "./shapes.ts";
+import type { Slot } from "./slot.ts";
 import { isAssignment, isPrivateKey, keyOf, unwrapped } from "./syntax.ts";
 import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
-import { assignVariable, initializeVariable, readVariable } from "./variables.ts";
+import { assignVariable, initializeVariable, peekVariable, readVariable, variableOf } from "./variables.ts";
 
 export interface Place {
   read(): Value;
   write(value: Value): void;
+  /** Returns the variable or field, if a write does nothing but store there. */
+  plainSlot?(): { readonly slot: Slot; peek(): Value } | undefined;
 }
 
 /** One element of a pattern, whether it declares variables or assigns to existing ones. */
@@ -49,6 +54,14 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   if (target?.kind === "variable")
     return {
       read: () => readVariable(body, target.declaration),
+      plainSlot: () => {
+        const { slot, isChecked, isConstant } = variableOf(body, target.declaration);
+        const isPlain = !isChecked && !isConstant && !isOwnName(target.declaration);
+        const mayChange = (ts.getCombinedNodeFlags(target.declaration) & ts.NodeFlags.Const) === 0;
+        return isPlain && mayChange
+          ? { slot, peek: () => peekVariable(body, target.declaration) }
+          : undefined;
+      },
       // The name of a function expression is a constant inside it.
       write: (value) =>
         isOwnName(target.declaration) ? rejectChange(body) : assignVariable(body, target.declaration, value),
@@ -69,6 +82,10 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
     const key = keyOf(node.name) as string;
     return {
       read: () => asDeclared(body, readMember(body, object, key), node),
+      plainSlot: () => {
+        const field = plainFieldOf(body, object, key);
+        return field && { slot: field.content as Slot, peek: () => peekField(body, object, field) };
+      },
       write: (value) =>
         unlessFrozen(
           body,
@@ -95,6 +112,16 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
       : `${node.getText()} cannot be replaced. Assign to a variable, a property or an element.`,
   );
   return { read: () => refused, write: () => undefined };
+}
+
+/** Returns the field that a key stands for in all possible objects, unless one of them can be frozen. */
+function plainFieldOf(body: Body, object: Value, key: string): Field | undefined {
+  const fields = variantsOf(body, object.type).map((variant) => {
+    const member = memberOf(body, variant, key);
+    const isPlain = member.kind === "field" && !body.isSet(body.world.flag(variant, "is frozen"));
+    return isPlain && key !== "__proto__" ? member.field : undefined;
+  });
+  return new Set(fields).size === 1 ? fields[0] : undefined;
 }
 
 /** Setters and private fields still work in a frozen object. */

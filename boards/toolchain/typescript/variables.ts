@@ -4,6 +4,7 @@ import { assertType } from "./assertions.ts";
 import type { Body, Fact } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
 import { throwError } from "./exceptions.ts";
+import { noteRead } from "./growing-text.ts";
 import { type Representation, representationOf } from "./inferred.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, loadCode, storeCode } from "./objects.ts";
@@ -117,12 +118,20 @@ export function renewCells(body: Body, declarations: readonly ts.Node[]): void {
     const variable = variableOf(body, declaration);
     if (variable.cell === undefined) continue;
     const content = body.temporary(storageOf(body, variable), contentCode(body, variable));
+    noteRead(body, variable.slot);
     enterScope(body, [declaration]);
     storeVariable(body, variable, content);
   }
 }
 
 export function readVariable(body: Body, declaration: ts.Node): Value {
+  const value = peekVariable(body, declaration);
+  if (body.isReachable && value.type.hasComputedText) noteRead(body, variableOf(body, declaration).slot);
+  return value;
+}
+
+/** Works like `readVariable`, but lets a string go on growing in place (growing-text.ts). */
+export function peekVariable(body: Body, declaration: ts.Node): Value {
   if (!body.isReachable) return NO_VALUE;
   const variable = variableOf(body, declaration);
   if (variable.owner === undefined) body.set(body.world.flag(variable.declaration, "is read"));

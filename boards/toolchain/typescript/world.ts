@@ -51,6 +51,8 @@ export class World {
   readonly parsesJson: Slot = new Slot();
   /** This becomes true if a `+` that TypeScript takes for a string can give a number. */
   readonly hasNumbersAsText: Slot = new Slot();
+  /** This becomes true if a string can grow in place, character by character (growing-text.ts). */
+  readonly growsText: Slot = new Slot();
   /** This becomes true if the program uses promises. */
   readonly hasJobs: Slot = new Slot();
   /** Top-level declarations of the generated code by name, such as imports and static data. */

@@ -51,6 +51,7 @@ function lower(unit: number): number {
 
 function upper(unit: number): number {
   if (isAbove32(unit)) return unit - 32;
+  if (unit < 0x80) return unit;
   if (unit >= 0x450 && unit <= 0x45f) return unit - 0x50;
   if (isPairedLower(unit)) return unit - 1;
   const special = "\u00b5\u00df\u00ff\u0131\u017f\u03c2\u03ac\u03ad\u03ae\u03af\u03cc\u03cd\u03ce".indexOf(

@@ -29,6 +29,12 @@ export class StringObject extends StringPatterns {
     for (let index = 0; index < codes.length; index++) setCodeUnit(text, index, codes[index] & 0xffff);
     return text;
   }
+  static fromCharCode1(code: number): string {
+    const unit = code & 0xffff;
+    const text = newString(1);
+    setCodeUnit(text, 0, unit);
+    return text;
+  }
   /** @loose */
   static fromCodePoint(...points: number[]): string {
     const units: number[] = [];

@@ -16,7 +16,11 @@ const HOW_SURE = [
 
 export function inspectionText(inspection: Inspection, { calls }: Wanted): string {
   const { entries, flows, doubts, memoryBytes } = inspection;
-  const flowLines = flows.map(({ from, to }) => `  ${to} <- ${from.join("; ")}`);
+  const unknown = flows.filter(({ isUnknown }) => isUnknown).map(({ to }) => to);
+  const flowLines = [
+    ...flows.filter(({ isUnknown }) => !isUnknown).map(({ from, to }) => `  ${to} <- ${from.join("; ")}`),
+    ...(unknown.length > 0 ? [`  unknown, because no input could be ruled out: ${unknown.join("; ")}`] : []),
+  ];
   return text([
     `${titleOf(inspection)}, ${memoryBytes} bytes of memory`,
     ...entries.flatMap((entry) => ["", ...entryLines(entry), ...(calls ? callLines(entry) : [])]),

@@ -152,6 +152,13 @@ export function part() { return first() + table[1]; }`);
   expect(app.outcome).toContain("is 8");
 });
 
+test("a warning that a whole build has given does not make the next save a whole build", SLOW, async () => {
+  const part = `export function part() { const book = JSON.parse("{}"); book.grams = 1; return 7; }`;
+  using app = await appWith(part);
+  expect(await app.save({ "part.ts": `\n${part.replace("7", "8")}` })).toBe("code");
+  expect(app.outcome).toMatch(/part\.ts:2: This may get a value.*is 8/s);
+});
+
 test.runIf(IS_HUNT)("a warning goes when its cause does", SLOW, async () => {
   using app = await appWith(`import { event } from "tardigrade/firmware";
 const IS_LOUD: boolean = true;

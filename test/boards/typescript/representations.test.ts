@@ -7,13 +7,21 @@ import { Comparison } from "../../support/typescript/compare.ts";
 import { representationModule, SUBJECT_NAMES } from "../../support/typescript/random-representations.ts";
 
 const SEEDS = seedsByTier({ short: 1, hunt: 5 });
-const PROGRAMS = { integers: 30, settings: 12, elements: 40, keys: 8, texts: 12, fractions: 20 };
+const PROGRAMS = {
+  integers: 30,
+  settings: 12,
+  elements: 40,
+  keys: 8,
+  texts: 12,
+  characters: 30,
+  fractions: 20,
+};
 const LONG = { timeout: 300_000 };
 
 describe.each(SUBJECT_NAMES)("random programs about %s", (subject) => {
   // A string keeps its spare room only until the next collection.
   test.each(SEEDS)("show what Node shows, with seed %i", LONG, async (seed) => {
-    for (const collectsAlways of subject === "texts" ? [true, false] : [true]) {
+    for (const collectsAlways of subject === "texts" || subject === "characters" ? [true, false] : [true]) {
       const count = Math.ceil(PROGRAMS[subject] / byTier({ short: 4, hunt: 1 }));
       const source = representationModule(subject, 1 + count * (seed - 1), count);
       using comparison = new Comparison(source, { isDraft: true, collectsAlways });

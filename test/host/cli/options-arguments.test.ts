@@ -249,6 +249,10 @@ test("an inspection sums up memory, and names three causes of a missing limit", 
   expect(flat(inspectionText({ ...app, flows: [{ from: ["x"], to: "y" }] }, { calls: false }))).toContain(
     "1 more Which inputs can affect which outputs y <- x Hm.",
   );
+  const unknown = [{ from: ["x"], to: "y", isUnknown: true }];
+  expect(flat(inspectionText({ ...app, flows: unknown }, { calls: false }))).toContain(
+    "which outputs unknown, because no input could be ruled out: y Hm.",
+  );
   expect(flat(changesText({ before: app, after: app, changes: ["sets GP3"] }, { calls: false }))).toBe(
     "app 1, compared with app 1, sets GP3 Hm.",
   );

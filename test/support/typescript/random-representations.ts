@@ -135,6 +135,29 @@ const GRAMMAR: Grammar = {
     "for (let inner = 0; inner < 2; inner++) text += «piece»;",
     "if (at === 2) kept.push(second);",
   ],
+  holder: ["text", "shared", "line.text", "other.text", "record.text", "captured"],
+  unit: [
+    "97 + at",
+    "next()",
+    "«edge»",
+    "«holder».length",
+    "(kept.push(«holder»), 65)",
+    "(line.add(66), 67)",
+    "addShared()",
+    "(shared = line.text, 68)",
+  ],
+  collecting: [
+    "«holder» += String.fromCharCode(«unit»);",
+    "line.add(«unit»);",
+    "kept.push(«holder»);",
+    "«holder» = «holder»;",
+    "if («holder».length > «0¦1¦3¦4¦5¦9») «holder» = '';",
+    "stir(«holder».length + addShared() + line.text.length + line.add(70));",
+    "kept.push({ ...record }.text, JSON.stringify(line));",
+    "«holder» += 'xy';",
+    "if (at === «0¦1¦3¦4¦5¦9») Object.freeze(frozen);",
+    "try { frozen.frozen += String.fromCharCode(«unit»); } catch { stir(at); }",
+  ],
 
   fraction: [
     "next() / «small»",
@@ -196,6 +219,18 @@ const SUBJECTS = {
     const at = 1, before = 'b';
     note(text.split('' + «piece»).length); note(text.indexOf('' + «piece», «small»));
     note(JSON.stringify(kept)); show(JSON.parse(JSON.stringify(text)) === text);`,
+  characters: `const kept: string[] = [], later: (() => string)[] = [];
+    const line = new Line(), other = new Line(), record = { text: '' }, frozen = { frozen: '' };
+    let text = '', captured = '';
+    shared = '';
+    for (let at = 0, own = ''; at < 14; at++) {
+      «collecting» «collecting»
+      for (let turn = 0; turn < «0¦1¦3¦4¦5¦9»; turn++) «holder» += String.fromCharCode(«unit»);
+      «collecting»
+      if (at < «0¦1¦3¦4¦5¦9») { later.push(() => own + captured); own += String.fromCharCode(48 + at); }
+    }
+    for (const one of [...kept, text, shared, line.text, other.text, record.text, frozen.frozen]) note(one);
+    for (const read of later) note(read());`,
   fractions: `for (let turn = 0; turn < 12; turn++) {
       const a = «fraction», b = «fraction»;
       mix(a + b); mix(a - b); mix(a * b); mix(a / b); mix(+(a < b) + 2 * +(a >= b));
@@ -216,6 +251,9 @@ function mix(value: number): void {
   view.setFloat64(0, Number.isNaN(+value) ? 0.125 : value);
   stir(view.getInt32(0)); stir(view.getInt32(4));
 }
+let shared = '';
+function addShared(): number { shared += String.fromCharCode(69); return shared.length; }
+class Line { text = ''; add(unit: number): number { this.text += String.fromCharCode(unit); return 1; } }
 function note(value: unknown): void {
   const text = Object.is(value, -0) ? "-0" : typeof value + value;
   for (let at = 0; at < text.length; at++) stir(text.charCodeAt(at));
