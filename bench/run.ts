@@ -126,6 +126,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 9,
     load: async () => (await import("./develop.ts")).developSuite,
   },
+  builds: {
+    about:
+      "CPU time of a test, a Pico image, a release and a wrong pin, with an empty cache (npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./develop.ts")).buildsSuite,
+  },
   "large-app": {
     about: "saves under tardi dev and the Pico image, for an app of 2,000 lines",
     rounds: 9,

@@ -102,9 +102,8 @@ test("a refused declaration names its line when it leaves out optional arguments
   const message = await refusal(
     [
       'import { Pwm, Uart } from "tardigrade/firmware";',
-      "const gps = new Uart(4, 5, 9600);",
-      "const fan = new Pwm(41);",
-      "export function setup() {}",
+      "export function setup() { const gps = new Uart(4, 5, 9600);",
+      "const fan = new Pwm(41); }",
     ],
     { capabilities: ["pins", "uart"] },
   );

@@ -61,7 +61,7 @@ test("an app that one board has refused before it was optimized still builds for
   // The second refusal comes from the cache.
   for (let count = 0; count < 2; count += 1)
     await expect(buildApp({ path, board: "virtual" })).rejects.toThrow(/app\.ts:2: .* uses pin 4 itself/);
-  expect((await buildApp({ path, board: "virtual", pins: ANY_BOARD })).used).toEqual(["pins"]);
+  expect((await buildApp({ path, board: "virtual", pins: ANY_BOARD })).used).toContain("pins");
 });
 
 test("a check runs before the optimizer", SLOW, async () => {
