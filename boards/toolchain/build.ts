@@ -9,7 +9,14 @@ import { appMemoryBytes, inLayout } from "../definitions/layouts.ts";
 import { wifiBoard } from "../definitions/targets.ts";
 import { ALL_PINS_SECTION, BOARD_SECTION, LARGE_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
-import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot, type Unoptimized } from "./compile.ts";
+import {
+  type Compiled,
+  type CompileOptions,
+  compile,
+  type EditOptions,
+  packageRoot,
+  type Unoptimized,
+} from "./compile.ts";
 import { decode } from "./compiler/decode.ts";
 import { unusedIn } from "./compiler/short/request.ts";
 import type { DebugFacts } from "./debug-facts.ts";
@@ -162,7 +169,8 @@ async function buildForm(options: BuildOptions): Promise<BuiltApp> {
   const definition = boardNamed(board);
   if (isTypeScript && definition.kind === "native" && placed && !options.isSmallest) {
     const { overflowsSlot } = await import("./slot-fit.ts");
-    if (overflowsSlot(inLayout(definition, layout), placed)) return buildApp({ ...options, isSmallest: true });
+    if (overflowsSlot(inLayout(definition, layout), placed))
+      return buildApp({ ...options, isSmallest: true });
   }
   const watched = placed ? await watchedWithStack(placed, layout) : compiled.watched;
   const used = usedCapabilities(module);

@@ -76,7 +76,9 @@ function fitsNative(board: NativeDefinition, app: Measured): boolean {
 
 export function overflowsSlot(board: NativeDefinition, app: Placed): boolean {
   const bytesMax = placeOf(board).slot.bytes - HEADER_BYTES;
-  return GROWTH_MAX * app.wasm.length >= bytesMax && slotCode(board, app, kindOf(app)).bytes.length > bytesMax;
+  return (
+    GROWTH_MAX * app.wasm.length >= bytesMax && slotCode(board, app, kindOf(app)).bytes.length > bytesMax
+  );
 }
 
 function kindOf({ wasm }: Placed): BaseKind {

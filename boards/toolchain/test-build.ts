@@ -14,6 +14,7 @@ export async function buildForTest(path: string): Promise<BuiltApp> {
     if (!isTardigradeError(error) || error.code !== "BUILD_IMPORT") throw error;
   });
   // A draft does not count the stack, which a recursion can exhaust. It also imports what dead code calls.
-  const isTrue = draft && !draft.isRecursive && draft.used.every((one) => draft.manifest.capabilities.includes(one));
+  const isTrue =
+    draft && !draft.isRecursive && draft.used.every((one) => draft.manifest.capabilities.includes(one));
   return isTrue ? draft : buildApp(options);
 }

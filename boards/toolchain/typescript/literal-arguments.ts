@@ -59,7 +59,8 @@ function pinsOf(program: Program, node: ts.NewExpression): readonly Pin[] {
   const isCertain = CLAIMS_AT_ONCE.test(nameOf(callee?.parent ?? node) ?? "") && runsAtStart(program, node);
   return (callee?.parameters ?? []).flatMap(({ name }, index) => {
     const literal = literals[index];
-    if (literal === undefined || !ts.isNumericLiteral(literal) || !PIN_PARAMETER.test(name.getText())) return [];
+    if (literal === undefined || !ts.isNumericLiteral(literal) || !PIN_PARAMETER.test(name.getText()))
+      return [];
     const pin = Number(literal.text);
     return pin === (pin & 0xffff) ? { node, pin, isCertain } : [];
   });

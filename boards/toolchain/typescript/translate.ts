@@ -117,8 +117,8 @@ export function translate(options: TranslateOptions, last?: KeptParts): Translat
     debugFacts: options.isDebug ? addDebugFacts(lowered, pathOf) : undefined,
     ...printProgram(lowered, options, rootBytes),
   }));
-  const warnings = [...program.warnings, ...literals.warnings, ...lowered.warnings, ...lowered.risks].map((problem) =>
-    diagnosticOf(problem, pathOf(problem.file)),
+  const warnings = [...program.warnings, ...literals.warnings, ...lowered.warnings, ...lowered.risks].map(
+    (problem) => diagnosticOf(problem, pathOf(problem.file)),
   );
   return {
     text,

@@ -90,7 +90,10 @@ export class Board<Wired> extends Device implements SiteBoard<Wired> {
     const { clock } = this.site.world;
     const file = await clock.outside(async () => {
       // A draft may be too large for an update.
-      const built = await buildApp({ path: app === undefined ? this.#app.path : pathOf(app), board: "virtual" });
+      const built = await buildApp({
+        path: app === undefined ? this.#app.path : pathOf(app),
+        board: "virtual",
+      });
       const { makeRelease } = await import("../../../../../boards/toolchain/release/make.ts");
       this.#built = built;
       const sequence = ++this.site.world.releaseSequence;
