@@ -9,9 +9,8 @@ import { HEADINGS } from "./headings.ts";
 import type { Layout } from "./layout.ts";
 import { isMissing, numberOf, partsOf } from "./numbers.ts";
 import { type ImportOptions, listText, optionText } from "./options.ts";
-import type { Row } from "./source.ts";
+import type { Row, Table } from "./rows.ts";
 import { type Column, copyOf } from "./survey.ts";
-import type { Table } from "./table.ts";
 import { chooseTimes, type TimeReader, type TwoTimes } from "./times.ts";
 
 const GROUPS_MAX = 5000;

@@ -114,7 +114,7 @@ function parse(heading: string): Named & { readonly serial: string | undefined }
 /** Reads `Temp, °F`, `Energy / kWh`, `Verbrauch in kWh`, `Temperature_Fahrenheit` and `kWh`. */
 function trailingUnitOf(text: string): Named {
   const [, name = "", mark = "", last = ""] =
-    /^(?:(.+?)(, ?| \/ | in |[ _]|(?=°)|(?<=[a-z])(?=Kwh$|KWh$)))?([^ _,]+)$/.exec(text) ?? [];
+    /^(?:(.{1,200}?)(, ?| \/ | in |[ _]|(?=°)|(?<=[a-z])(?=Kwh$|KWh$)))?([^ _,]{1,32})$/.exec(text) ?? [];
   const isSure =
     /[,/]| in /.test(mark) ||
     (last.length > 1 && !WORDS.test(last)) ||

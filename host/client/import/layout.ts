@@ -12,8 +12,9 @@ import { truthOfWord } from "../../model/value-words.ts";
 import { HEADINGS, namesOf, stemOf } from "./headings.ts";
 import { isMissing } from "./numbers.ts";
 import { type DecimalMark, type ImportOptions, isSameName } from "./options.ts";
+import type { Table } from "./rows.ts";
 import { type Column, NAMES_MAX, type Survey, verdictOf } from "./survey.ts";
-import { columnNamed, type Table } from "./table.ts";
+import { columnNamed } from "./table.ts";
 import { type TimeColumns, timeColumnsOf } from "./time-columns.ts";
 
 const STATE = /^(true|false|yes|no|y|n|open|closed|ok)$/i;

@@ -2,8 +2,7 @@
 import { DAY_MS } from "../../store/history/streams.ts";
 import { HEADINGS } from "./headings.ts";
 import { partsOf } from "./numbers.ts";
-import type { Row } from "./source.ts";
-import type { Table } from "./table.ts";
+import type { Row, Table } from "./rows.ts";
 import { clockMsOf, isNumericTime, rangeOf } from "./times.ts";
 
 /** Fewer headings that are times of day may be the names of something. */

@@ -89,7 +89,7 @@ function candidateOf(group: Group, field: Field, used: readonly number[], layout
   const parts = used.map((at) => partOf(layout.keys[at]?.heading ?? "", group.names[at] ?? ""));
   const whole = parts.filter((part) => part && (layout.isOwn || !HEADINGS.value(part))).join(" ");
   // The name of a series may end with its unit, as in Import (kWh).
-  const [, stem = "", inName = ""] = /^(.+?) *[([]([^()[\]]+)[)\]]$/.exec(whole) ?? [];
+  const [, stem = "", inName = ""] = /^(.{1,200}?) ?[([]([^()[\]]{1,32})[)\]]$/.exec(whole) ?? [];
   const hasUnit = !layout.isOwn && !/^[ABC]$/.test(inName) && knownUnitOf(inName) !== undefined;
   const prefix = hasUnit ? stem : whole;
   const label = prefix && HEADINGS.value(field.name) ? prefix : `${prefix} ${field.name}`.trim();

@@ -9,7 +9,7 @@ const FORMS: Readonly<Record<DecimalMark, RegExp>> = {
 const PLAIN = /^-?\d+(\.\d+)?$/;
 const MISSING =
   /^(|[-–—]+(\.-+)?|nan|[-+]?inf(inity)?|null|none|undefined|#?n\/?a|#nv|unknown|unavailable)$/i;
-const WITH_UNIT = /^([-+−]?)([$€£]?)([\d.,][\d.,\s'’]*?)\s*([^\d\s.,'’].{0,15})?$/;
+const WITH_UNIT = /^([-+−]?)([$€£]?)([\d.,][\d.,\s'’]{0,30}?)\s{0,3}([^\d\s.,'’].{0,15})?$/;
 
 export function isMissing(text: string): boolean {
   return MISSING.test(text);

@@ -17,7 +17,8 @@ import { collect, undecided } from "./collect.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import { type NamedSeries, nameSeries } from "./naming.ts";
 import { type ImportOptions, listText } from "./options.ts";
-import { type Bytes, sourcesOf } from "./source.ts";
+import type { Bytes } from "./rows.ts";
+import { sourcesOf } from "./source.ts";
 import { surveyOf } from "./survey.ts";
 import { findTable } from "./table.ts";
 

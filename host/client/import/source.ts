@@ -5,30 +5,13 @@ import { readFile, stat } from "node:fs/promises";
 import papaparse from "papaparse";
 import { requestError, TardigradeError } from "../../../protocols/error.ts";
 import type { ImportOptions } from "./options.ts";
+import type { Bytes, Row, Source } from "./rows.ts";
 
 const SEPARATORS = ["\t", ";", ",", "|", " "];
 /** A file is not held in memory, but its numbers are, with eight bytes each. */
 const FILE_MB_MAX = 100;
 /** A longer row has lost a quotation mark. */
 const ROW_CHARS_MAX = 2 ** 20;
-
-export interface Row {
-  /** Its number in a spreadsheet. */
-  readonly line: number;
-  readonly cells: readonly string[];
-}
-
-/** One way to read a file: with one separator, or as one sheet. */
-export interface Source {
-  /** It is absent in a workbook. */
-  readonly separator?: string;
-  readonly sheet?: string;
-  /** Yields the rows that are not empty. A trial goes on after a wrong quotation mark. */
-  pages(isTrial?: boolean): AsyncIterable<Row[]>;
-}
-
-/** Each call reads the file from its start. */
-export type Bytes = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Throws FILE_UNREADABLE, or REQUEST_INVALID if the file is too large. */
 export async function openFile(file: string): Promise<Bytes> {

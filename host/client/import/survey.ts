@@ -1,8 +1,7 @@
 /** The first pass over a table. It keeps a few facts about each column, from which the layout follows. */
 import { isMissing, markOf, partsOf } from "./numbers.ts";
 import type { DateOrder, DecimalMark } from "./options.ts";
-import type { Row } from "./source.ts";
-import type { Table } from "./table.ts";
+import type { Row, Table } from "./rows.ts";
 import { isDate, isNumericTime, orderOf } from "./times.ts";
 
 /** A column with more different cells than this does not name series. */

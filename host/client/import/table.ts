@@ -10,7 +10,7 @@ import { HEADINGS } from "./headings.ts";
 import { unfolded } from "./matrix.ts";
 import { partsOf } from "./numbers.ts";
 import { type ImportOptions, isSameName, listText } from "./options.ts";
-import type { Row, Source } from "./source.ts";
+import type { Row, Source, Table } from "./rows.ts";
 import { formatReader, isDate, isNumericTime, rangeOf } from "./times.ts";
 
 /** The table must begin among this many rows. */
@@ -20,19 +20,6 @@ const HEADER_ROWS = 5;
 /** More rows than this without a time are no footer. */
 const FOOTER_ROWS = 30;
 const TOTAL = /^(total|sum|gesamt|average|avg|mean|min|max)/i;
-
-export interface Table {
-  /** It grows during the first pass if a later part of the file has further columns. */
-  readonly header: readonly string[];
-  /** The cells of a row of units, if there is one. */
-  readonly units: readonly string[];
-  /** A unit that the lines above the header name. */
-  readonly unitAbove: string | undefined;
-  readonly source: Source;
-  /** The lines that the last pass has left out, because they have no time. */
-  readonly untimed: readonly number[];
-  pages(): AsyncIterable<readonly Row[]>;
-}
 
 interface Found {
   readonly source: Source;

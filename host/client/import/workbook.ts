@@ -1,7 +1,7 @@
 /** Reads the sheets of an Excel workbook as rows of text. Import this file only when it is needed. */
 import { readXls, streamXlsxRows } from "hucre/xlsx";
 import { isTardigradeError, requestError } from "../../../protocols/error.ts";
-import type { Bytes, Row, Source } from "./source.ts";
+import type { Bytes, Row, Source } from "./rows.ts";
 
 /** A workbook is compressed, and its texts are held in memory. */
 const WORKBOOK_MB_MAX = 20;
