@@ -18,6 +18,9 @@ export function isMissing(text: string): boolean {
 /** Divides a cell such as "21.5 °C" or "$0.12". Returns undefined if it is no number. */
 export function partsOf(text: string): { readonly digits: string; readonly unit: string } | undefined {
   if (FORMS.point.test(text) || FORMS.comma.test(text)) return { digits: text, unit: "" };
+  // Accountants write -5 as (5) or 5-.
+  const [, inBrackets, negative = inBrackets] = /^(?:\(([\d.,]+)\)|([\d.,]+)-)$/.exec(text) ?? [];
+  if (negative !== undefined) return partsOf(`-${negative}`);
   const [, sign = "", currency = "", rest = "", suffix = ""] = WITH_UNIT.exec(text) ?? [];
   const unit = suffix === "" || /^[$€£]$/.test(suffix) ? currency + suffix : knownUnitOf(suffix);
   const digits = sign + rest;

@@ -3,8 +3,10 @@ import { readXls, streamXlsxRows } from "hucre/xlsx";
 import { isTardigradeError, requestError } from "../../../protocols/error.ts";
 import type { Bytes, Row, Source } from "./rows.ts";
 
-/** A workbook is compressed, and its texts are held in memory. */
-const WORKBOOK_MB_MAX = 20;
+/** A workbook is held in memory while it is compressed. */
+const WORKBOOK_MB_MAX = 10;
+/** The library needs about 25 times the size of a workbook's list of texts. This is 100,000 times as text. */
+const TEXTS_MB_MAX = 4;
 /** Without --sheet, so many sheets are searched for a table. */
 const SHEETS_MAX = 12;
 const PAGE_ROWS = 500;
@@ -26,6 +28,8 @@ export async function sheetsOf(bytes: Bytes, wanted: string | undefined): Promis
     throw requestError(
       `The workbook has more than ${WORKBOOK_MB_MAX} MB. Save its sheet as CSV, and import that.`,
     );
+  if (textBytesOf(whole) > TEXTS_MB_MAX * 2 ** 20)
+    throw requestError("The workbook has too many different texts. Save its sheet as CSV, and import that.");
   // The format before 2007 cannot be read in pieces, and has at most 65,536 rows.
   const old = whole[0] === 0xd0 ? (await readXls(whole).catch(unreadable)).sheets : undefined;
   const rowsOf = (name: string): AsyncIterable<Cells> | Iterable<Cells> => {
@@ -36,6 +40,12 @@ export async function sheetsOf(bytes: Bytes, wanted: string | undefined): Promis
   };
   const names = wanted === undefined ? Array.from({ length: SHEETS_MAX }, (_, at) => `${at + 1}`) : [wanted];
   return names.map((sheet) => ({ sheet, pages: () => pagesOf(rowsOf(sheet)) }));
+}
+
+/** In the directory at the end of a ZIP file, an entry's full size stands 22 bytes before its name. */
+function textBytesOf(zip: Buffer): number {
+  const at = zip.lastIndexOf("xl/sharedStrings.xml");
+  return at < 22 ? 0 : zip.readUInt32LE(at - 22);
 }
 
 async function* pagesOf(rows: AsyncIterable<Cells> | Iterable<Cells>): AsyncGenerator<Row[]> {

@@ -209,6 +209,7 @@ test.each<[string, string, string, Options?]>([
     "t 2026-03-29T00:45=1 2026-03-29T01:00=2 2026-03-29T01:15=3",
     { timeZone: "Europe/Berlin" },
   ],
+  ["an accountant's negative numbers", "time,a,b\n2026-03-13 10:00,(1.5),2-", "a 10:00=-1.5; b 10:00=-2"],
   ["equal headings", "time,t,t\n2026-03-13 10:00,1,2", "t 10:00=1; t 2 10:00=2"],
   [
     "a later part",
@@ -275,6 +276,13 @@ test("a workbook's dates are local times, and its column of offsets places them"
   for (const options of [{}, { sheet: "Log" }])
     expect(await shown(bytes, options)).toBe("t [Cel] 05:30=1.234 06:30=1.234");
   await expect(shown(bytes, { sheet: "Other" })).rejects.toThrow('on a sheet "Other"');
+});
+
+test("a workbook whose texts would fill the heap is refused", async () => {
+  const entry = Buffer.alloc(46);
+  entry.writeUInt32LE(5 * 2 ** 20, 24);
+  const zip = Buffer.concat([Buffer.from("PK\u0003\u0004"), entry, Buffer.from("xl/sharedStrings.xml")]);
+  await expect(shown(zip)).rejects.toThrow("too many different texts");
 });
 
 test("a file gives the same readings wherever its pieces end", async () => {
