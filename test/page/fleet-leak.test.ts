@@ -117,15 +117,18 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await press("Save");
   await sees(/3 cards/);
   await press("Done");
-  await sees(/chest \(west\).*old.*Ice cream \(north\).*Ice cream \(south\).*Alert.*Air\s+-4 °C/s);
+  await sees(
+    /leak\s+north, since.*Ice cream \(south\).*Alert.*Air\s+-4 °C.*alert above -15 °C.*chest \(west\).*old.*Ice cream \(north\)/s,
+  );
   await page.locator('.card[data-device="south/f-chest"] canvas').waitFor();
   await sees(/wet.*-4 °C.*highest first.*south.*west.*north/s, "dashboard");
   await page.getByRole("link", { name: "Wall screen" }).click();
   await sees(/live at.*Ice cream \(south\).*highest first/s);
   await open(`http://127.0.0.1:${httpPort}/#/reports`);
+  await page.getByLabel("Devices").selectOption("tag:freezer");
+  await page.getByLabel("Time").selectOption("Other days");
   await fill({
-    Device: "tag:freezer",
-    From: new Date(Date.now() - 2 * 86_400_000).toISOString().slice(0, 10),
+    "First day": new Date(Date.now() - 2 * 86_400_000).toISOString().slice(0, 10),
   });
   await press("Show");
   await sees(/south, Ice cream: Air in °C.*upper limit -15 °C.*In all\s+-20\s+-4\s.*1 h 3\d min/s, "report");

@@ -6,7 +6,7 @@ import type { DeviceSummary } from "../../../model/service/devices.ts";
 import { LEVELS } from "../../../model/service/log-search.ts";
 import { nowMs } from "../../clock.ts";
 import { counted, timeText } from "../../format.ts";
-import { store, useStore } from "../../store.ts";
+import { siteName, store, useStore } from "../../store.ts";
 import { alertsByDevice, isUnanswered, keyOf, moodOf, openAlerts } from "../../triage.ts";
 import type { Directory } from "./directory.ts";
 
@@ -48,6 +48,7 @@ export function Trouble({ dashboard: { sections = [], tiles }, directory }: Trou
             <span class={`pill ${mood}`}>{alert.severity}</span>
             <strong>{headlineOf(alert)}</strong>
             <small>
+              {store.fleet?.isAllSites && `${siteName(alert.id.split("/")[0] ?? "")}, `}
               since {timeText(alert.sinceMs ?? alert.raisedMs, nowMs())}
               {!isUnanswered(alert) && ", being handled"}
             </small>
