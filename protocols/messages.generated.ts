@@ -27,6 +27,7 @@ export const KINDS = {
   topic: 24,
   backlog: 25,
   commandProgress: 26,
+  appData: 27,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -354,6 +355,11 @@ export interface Shadow {
    */
   readonly changes?: Uint8Array;
   /**
+   * Which reported entries were kept or are about to change, and what the app has to offer;
+   * protocols/app-data.ts documents the layout.
+   */
+  readonly facts?: Uint8Array;
+  /**
    * The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.
    */
   readonly hlc?: bigint;
@@ -598,6 +604,16 @@ export interface CommandProgress {
   readonly percent: number;
 }
 
+/**
+ * Carries what fits no other message between an app and its gateway, such as a list, or the reason for a
+ * refusal. It has no sequence number, and the gateway asks again for what it lacks. (both)
+ */
+export interface AppData {
+  readonly kind: "appData";
+  /** The contents; protocols/app-data.ts documents the layout. */
+  readonly bytes: Uint8Array;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -621,4 +637,5 @@ export type Message =
   | Sealed
   | Topic
   | Backlog
-  | CommandProgress;
+  | CommandProgress
+  | AppData;

@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 18;
+export const PROTOCOL_MINOR = 19;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -64,6 +64,10 @@ export const LIMITS = {
   SHADOW_TEXTS_MAX: 4,
   /** The descriptions of all states of an app. They fit into a sealed message beside the longest entries. */
   STATE_DESCRIPTIONS_BYTES_MAX: 384,
+  /** The JSON of a setting that is a list or a record, and a message that carries it. */
+  TABLE_BYTES_MAX: 1024,
+  APP_DATA_BYTES_MAX: 1026,
+  APP_FACTS_BYTES: 12,
   /** Numbers that an app keeps in flash. */
   STORED_MAX: 16,
   /** Writes of all of them together. Four sectors of 100,000 erases take 21,000 a day for ten years. */
@@ -1742,6 +1746,13 @@ export const MESSAGES = [
         max: LIMITS.SHADOW_ENTRIES_MAX * 6,
         doc: "When the app itself changed reported entries, or after when such a change outranks a desired entry; protocols/shadow-times.ts documents the layout.",
       }),
+      later(19, {
+        key: 7,
+        name: "facts",
+        type: "bytes",
+        max: 2 * LIMITS.APP_FACTS_BYTES,
+        doc: "Which reported entries were kept or are about to change, and what the app has to offer; protocols/app-data.ts documents the layout.",
+      }),
       stamp(
         "The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.",
       ),
@@ -2062,5 +2073,23 @@ export const MESSAGES = [
     since: 15,
     doc: "Says that a command is still running. It is sent when the percentage changes, has no sequence number, and is not repeated.",
     fields: [uint(4, "id", U32, "The command's id."), uint(5, "percent", 100, "How much of it is done.")],
+  },
+  {
+    kind: 27,
+    name: "appData",
+    direction: "both",
+    since: 19,
+    doc:
+      "Carries what fits no other message between an app and its gateway, such as a list, or the reason for a " +
+      "refusal. It has no sequence number, and the gateway asks again for what it lacks.",
+    fields: [
+      {
+        key: 4,
+        name: "bytes",
+        type: "bytes",
+        max: LIMITS.APP_DATA_BYTES_MAX,
+        doc: "The contents; protocols/app-data.ts documents the layout.",
+      },
+    ],
   },
 ] as const satisfies readonly MessageRow[];

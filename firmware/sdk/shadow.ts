@@ -13,10 +13,18 @@ export const TYPE_BOOL: u32 = 1;
 export const TYPE_NUMBER: u32 = 2;
 export const TYPE_TEXT: u32 = 3;
 
+let newestSlot: i32 = -1;
+
 export function declareEntry(name: string, type: u32, value: f64): i32 {
   textStart();
   textAppend(name);
-  return tardi.shadow_declare(textPtr(), textLength(), type, value);
+  newestSlot = tardi.shadow_declare(textPtr(), textLength(), type, value);
+  return newestSlot;
+}
+
+/** Returns the slot of the entry that was declared last, for `tardigrade/app`. */
+export function lastSlot(): i32 {
+  return newestSlot;
 }
 
 export class ShadowNumber {

@@ -19,6 +19,8 @@ const CHOICES: u32 = 6;
 
 /** The system takes the text of this slot as the description. One from before protocol 1.17 refuses it. */
 const DESCRIPTION_SLOT: u32 = 0xffff_ffff;
+/** As in firmware/system/app.ts. */
+const FOLLOWS: i32 = 0x100;
 const COMMA: u8 = 0x2c;
 /** A longer string may have been cut in the buffer of text.ts. */
 const STRING_BYTES_MAX: i32 = 156;
@@ -120,6 +122,21 @@ export class DescribedState {
     tardi.shadow_report_text(DESCRIPTION_SLOT, description, end);
     return at + 2;
   }
+}
+
+/**
+ * Reports a switch's number, which may not be the app's own decision. Returns a status. A system before protocol 1.19
+ * refuses it, and the state then holds that number until the app reports a boolean.
+ */
+export function reportLevel(slot: i32, level: f64, isOwn: bool): i32 {
+  let state = newest;
+  while (state !== null) {
+    if (state.slot == slot) state.number = level;
+    state = state.older;
+  }
+  // An older system would take -1 for true, so this asks it first, without a change.
+  const status = tardi.shadow_report(slot | FOLLOWS, tardi.shadow_value(slot));
+  return status < 0 ? status : tardi.shadow_report(isOwn ? slot : slot | FOLLOWS, level);
 }
 
 function checkStates(): void {

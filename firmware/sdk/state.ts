@@ -4,6 +4,7 @@
  * `stateNumber("setPoint", -20).range(-30, -10, 0.5).unit("Cel").settable()`.
  */
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import { noteInitial } from "./kept-states";
 import { declareEntry, TYPE_BOOL, TYPE_NUMBER, TYPE_TEXT } from "./shadow";
 import { CLASS, DescribedState, LABEL, UNIT } from "./state-description";
 import * as tardi from "./tardi";
@@ -133,13 +134,17 @@ export class StateText {
  * 16 settings.
  */
 export function stateBool(key: string, initial: bool): StateBool {
-  const state = new StateBool(declareEntry(key, TYPE_BOOL, 0));
+  const slot = declareEntry(key, TYPE_BOOL, 0);
+  noteInitial(slot, initial ? 1 : 0);
+  const state = new StateBool(slot);
   state.report(initial);
   return state;
 }
 /** Declares a state that is a number, in the same way as `stateBool()`. */
 export function stateNumber(key: string, initial: f64): StateNumber {
-  const state = new StateNumber(declareEntry(key, TYPE_NUMBER, 0));
+  const slot = declareEntry(key, TYPE_NUMBER, 0);
+  noteInitial(slot, initial);
+  const state = new StateNumber(slot);
   state.report(initial);
   return state;
 }
@@ -148,6 +153,11 @@ export function stateText(key: string, initial: string): StateText {
   const state = new StateText(declareEntry(key, TYPE_TEXT, 0));
   state.report(state.value.text(initial));
   return state;
+}
+
+/** Returns the number in a slot, now or at the end of its timer. A switch tells more than true and false with it. */
+export function readLevel(slot: i32, isFinal: bool): f64 {
+  return isFinal ? finalValueOf(slot) : tardi.shadow_value(<u32>slot);
 }
 
 /** The system of 0.4.0 or earlier has no timers, and returns NaN for a slot with the bit FINAL. */

@@ -1,7 +1,9 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
+/// <reference path="../runtime/settings.d.ts" />
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
 import { announce, USES_WRITES_A_DAY } from "./announce";
+import { noteStored } from "./kept-states";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
@@ -88,6 +90,7 @@ export function stored(name: string, initial: f64, writesADay: u32 = 288): Store
   textAppend(name);
   announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
+  if (!(isDefined(IS_SMALLEST) && IS_SMALLEST)) noteStored(tardi.stored_read(index, NaN));
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }
 

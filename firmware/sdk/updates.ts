@@ -10,12 +10,22 @@ export const HOLD_RESTART: u32 = 1;
 /** Delays both the download and the restart. Use it when the battery is low, for example. */
 export const HOLD_ALL: u32 = 2;
 
+let ownLevel: u32 = HOLD_NONE;
+let runs: i32 = 0;
+
 /**
  * Sets how far updates are held back, until the next call or until the app traps. An operator can still force
  * an update.
  */
 export function holdUpdates(level: u32): void {
-  tardi.update_hold(level);
+  ownLevel = level;
+  tardi.update_hold(runs > 0 ? max(level, HOLD_RESTART) : level);
+}
+
+/** Counts the timed runs of `tardigrade/app`, during which no update restarts the board. */
+export function countRun(change: i32): void {
+  runs += change;
+  holdUpdates(ownLevel);
 }
 
 /**

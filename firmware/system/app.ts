@@ -21,6 +21,7 @@ import {
   SETUP_ONLY,
   SEVERITY_ERROR,
 } from "../../assembly/errors/codes.generated";
+import { appDataRead, appDataSend } from "./app-data";
 import { appFigureAdd, appFiguresClear } from "./app-figures";
 import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
@@ -30,6 +31,7 @@ import { adcRead, pinMode, pinOutput, pinRead, pinWrite } from "./pins";
 import {
   shadowClear,
   shadowDeclare,
+  shadowFactsAt,
   shadowReport,
   shadowReportText,
   shadowText,
@@ -54,6 +56,11 @@ import { NEVER, timerAdd, timerAlarm, timersClear } from "./timers";
 const PERIOD_MIN_US: u64 = 100;
 const PERIOD_MAX_US: u64 = 7 * 24 * 3600 * 1_000_000;
 const COMPONENT_APP: usize = memory.data<u8>([0x61, 0x70, 0x70]);
+/** These slots select other calls. With imports of their own, an app would not run on older bases. */
+const DATA_SLOT: u32 = 0xffff_fffe;
+const FACTS_SLOT: u32 = 0xffff_fffd;
+/** With this bit in the slot, a reported value follows from an earlier decision, and is not the app's own. */
+const FOLLOWS: u32 = 0x100;
 
 let inSetup: bool = false;
 let inShadow: bool = false;
@@ -179,12 +186,15 @@ export function shadow_value(slot: u32): f64 {
   return shadowValue(slot);
 }
 export function shadow_report(slot: u32, value: f64): i32 {
-  return allowed(CAPABILITY_SHADOW) ? shadowReport(slot, value, decidedAt()) : -CAPABILITY_DENIED;
+  if (!allowed(CAPABILITY_SHADOW)) return -CAPABILITY_DENIED;
+  return shadowReport(slot & ~FOLLOWS, value, slot & FOLLOWS ? NEVER : decidedAt());
 }
 export function shadow_text(slot: u32, ptr: usize): i32 {
-  return shadowText(slot, ptr);
+  return slot == DATA_SLOT ? appDataRead(ptr) : shadowText(slot, ptr);
 }
 export function shadow_report_text(slot: u32, ptr: usize, length: u32): i32 {
+  if (slot == DATA_SLOT) return appDataSend(ptr, length);
+  if (slot == FACTS_SLOT) return shadowFactsAt(ptr);
   return shadowReportText(slot, ptr, length, decidedAt());
 }
 /** Returns the time of the app's own change. A default and an answer to the gateway have none. */

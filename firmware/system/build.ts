@@ -82,7 +82,7 @@ export function buildFloat(key: u8, value: f64): void {
 }
 /** A `value` field; numbers that are integers travel as integers. */
 export function buildValue(key: u8, type: u32, value: f64): void {
-  if (type == VALUE_BOOL) put(TYPE_BOOL, key, 0, value != 0 ? 1 : 0);
+  if (type == VALUE_BOOL) put(TYPE_BOOL, key, 0, value > 0 ? 1 : 0);
   else if (isReducible(value)) put(TYPE_INT, key, 0, <u64>(<i64>value));
   else buildFloat(key, value);
 }

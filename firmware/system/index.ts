@@ -4,6 +4,7 @@
  * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
 import {
+  KIND_APP_DATA,
   KIND_BACKLOG,
   KIND_COMMAND,
   KIND_DURABLE_ACK,
@@ -27,6 +28,7 @@ import {
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
+import { appDataLength } from "./app-data";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
 import {
@@ -314,10 +316,12 @@ function dispatch(ptr: usize, length: i32): void {
   else if (kind == <i32>KIND_SHADOW && first == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
-    if (appStopped() == 0 && shadowApply()) callShadow();
+    if (appStopped() == 0 && shadowApply()) callShadow(0);
   } else if (kind == <i32>KIND_COMMAND) {
     status = clockHear();
     runCommand();
+  } else if (kind == <i32>KIND_APP_DATA) {
+    if (appStopped() == 0) callShadow(appDataLength());
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind == <i32>KIND_BACKLOG && hasBacklog()) backlogAcknowledged();
@@ -339,9 +343,10 @@ function refuse(code: i32): void {
   errorSeldom(<u32>code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
 }
 
-function callShadow(): void {
+/** With `dataBytes` above 0, the call is for a message `appData`, and no value has changed. */
+function callShadow(dataBytes: i32): void {
   appEnter(hal_now_us(), IN_SHADOW);
-  afterCallback(hal_app_shadow(0, 0));
+  afterCallback(hal_app_shadow(0, dataBytes));
 }
 function runCommand(): void {
   if (commandIsAnswered()) return;
@@ -361,7 +366,7 @@ export function poll(): u64 {
   crashLogHealthy(now);
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
-  if (shadowDeadline() <= now && shadowExpire(now)) callShadow();
+  if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
   for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
   pinsTrip(now);
   let deadline = min(

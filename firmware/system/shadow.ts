@@ -6,10 +6,18 @@
  * An entry can have a timer, which sets another value later and needs no link. A report says when the app
  * changed a value itself, so that the gateway can tell which decision is the latest.
  * protocols/shadow-times.ts draws both fields.
+ *
+ * A boolean is reported as true if its number is above 0. A switch that cannot follow yet holds -1 or 2, so that any
+ * desired value differs from its slot, and reaches it.
  */
 
 import { utf8Status } from "../../assembly/codec/cbor";
-import { KIND_SHADOW, NAME_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/schema.generated";
+import {
+  APP_FACTS_BYTES,
+  KIND_SHADOW,
+  NAME_BYTES_MAX,
+  TEXT_VALUE_BYTES_MAX,
+} from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import {
   buildAppBytes,
@@ -75,6 +83,8 @@ let unreported: bool = true;
  * address x 512 + their length, because the compact build has no RAM for a second word.
  */
 let descriptions: u32 = 0;
+/** The address of the facts in the app's memory (protocols/app-data.ts), or 0. */
+let facts: usize = 0;
 /** The uptime at which the first timer ends. It is 0 after a message, until the next poll finds it. */
 let deadlineUs: u64 = NEVER;
 
@@ -83,6 +93,7 @@ export function shadowClear(): void {
   slotCount = 0;
   textCount = 0;
   descriptions = 0;
+  facts = 0;
   shadowStop();
 }
 
@@ -187,6 +198,13 @@ export function shadowReportText(slot: u32, app: usize, length: u32, decidedUs: 
   // It would keep the whole shadow from being encoded.
   if (utf8Status(buildSpare(), length) != 0) return -ARGUMENT;
   if (setText(at, buildSpare(), length)) noteChange(at, decidedUs);
+  return 0;
+}
+
+/** The app says where its facts are, each time that it has changed them. */
+export function shadowFactsAt(app: usize): i32 {
+  facts = app;
+  unreported = true;
   return 0;
 }
 
@@ -311,6 +329,7 @@ function buildReport(hasChanges: bool): i32 {
   }
   if (descriptions != 0) buildAppBytes(4, descriptions >> 9, descriptions & 511);
   if (hasChanges) buildChanges();
+  if (hasChanges && facts != 0) buildFacts();
   clockStamp();
   return buildEnd();
 }
@@ -327,4 +346,9 @@ function buildChanges(): void {
     end += CHANGE_BYTES;
   }
   if (end != items) buildBytes(6, items, <i32>(end - items));
+}
+
+function buildFacts(): void {
+  const copy = tokensSpare(<usize>SHADOW_ENTRIES_MAX * CHANGE_BYTES + APP_FACTS_BYTES);
+  if (hal_app_read(facts, copy, APP_FACTS_BYTES) == 0) buildBytes(7, copy, APP_FACTS_BYTES);
 }

@@ -159,15 +159,18 @@ export class SystemCalls {
         // The bits above the slot ask for the final value of a timer.
         return read(this.#names("shadow", partOf(a, 0, 1)));
       case "shadow_text": {
+        if (isOtherCall(a)) {
+          memory.scramble(b, exactly(LIMITS.APP_DATA_BYTES_MAX), this.input(ARGUMENTS));
+          return anything();
+        }
         const answer = read(this.#names("shadow", a));
         memory.scramble(b, TEXT_BYTES, answer.inputs);
         return answer;
       }
       case "shadow_report":
-        return write("sends", this.#names("shadow", a));
+        return write("sends", this.#names("shadow", partOf(a, 0, 1)));
       case "shadow_report_text":
-        // The slot -1 takes the descriptions of the states.
-        if (BigInt.asIntN(32, only(a) ?? 0n) === -1n) return OK;
+        if (isOtherCall(a)) return anything();
         return write("sends", this.#names("shadow", a), memory.inputsIn(b, c));
       case "command_text":
         memory.scramble(b, TEXT_BYTES, this.input(ARGUMENTS));
@@ -270,4 +273,9 @@ function onPins(bus: string, packed: Value, count: number): string[] {
 
 function period(us: number): string {
   return us % 1_000_000 === 0 ? `${us / 1_000_000} s` : `${us / 1000} ms`;
+}
+
+/** A negative slot takes the descriptions of the states, the facts of a report, or a message `appData`. */
+function isOtherCall(slot: Parameters<typeof only>[0]): boolean {
+  return BigInt.asIntN(32, only(slot) ?? 0n) < 0n;
 }

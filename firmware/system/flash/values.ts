@@ -32,6 +32,11 @@ const ATTEMPTS_MAX: u32 = 3;
  * of a full storage multiplies that by about 3, so 64 KB with 100,000 erases last more than ten years.
  */
 const BURST_BYTES: u32 = 131_072;
+/**
+ * Settings may use a second burst, so that an app which writes all the time cannot keep them from being saved. Their keys
+ * begin with "setting:", which this is as a little-endian number.
+ */
+const SETTING_PREFIX: u64 = 0x3a67_6e69_7474_6573;
 const BYTE_US_BITS: u64 = 18;
 
 let isOpen: bool = false;
@@ -62,7 +67,8 @@ export function value_write(key: usize, keyLength: u32, from: usize, length: u32
   if (isSameLength && memory.compare(built(), entry, entryBytes) == 0) return 0;
   const usedAfter = usedBytes + RECORD_HEAD_BYTES + entryBytes - (old > 0 ? bytesOf(old) : 0);
   if (usedAfter > <u32>STORAGE_BYTES_MAX) return -STORAGE_FULL;
-  if (!spend(RECORD_HEAD_BYTES + entryBytes)) return -STORAGE_WEAR;
+  if (!spend(RECORD_HEAD_BYTES + entryBytes, isSetting(entry) ? 2 * BURST_BYTES : BURST_BYTES))
+    return -STORAGE_WEAR;
   if (log.freeSectors < FREE_SECTORS_WANTED) {
     if (!compact()) return -JOURNAL_FAILED;
     old = find();
@@ -175,10 +181,16 @@ function append(entry: usize, length: u32): bool {
   return false;
 }
 
-function spend(bytes: u32): bool {
+function isSetting(entry: usize): bool {
+  let prefix: u64 = 0;
+  for (let at: usize = 8; at > 0; at -= 1) prefix = (prefix << 8) | load<u8>(entry + at);
+  return load<u8>(entry) > 8 && prefix == SETTING_PREFIX;
+}
+
+function spend(bytes: u32, burstBytes: u32): bool {
   const now = <u32>(hal_now_us() >> BYTE_US_BITS);
   const until = max(spentUntil, now) + bytes;
-  if (until - now > BURST_BYTES) return false;
+  if (until - now > burstBytes) return false;
   spentUntil = until;
   return true;
 }

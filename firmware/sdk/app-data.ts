@@ -1,0 +1,57 @@
+/**
+ * The app's side of the message `appData`, and of the facts in its reports. protocols/app-data.ts draws both. Only
+ * `tardigrade/app` calls these functions, as primitives. They are slots of older imports, which a system before
+ * protocol 1.19 refuses with -ARGUMENT, so the same app still runs there.
+ */
+import { APP_FACTS_BYTES } from "../../assembly/codec/limits.generated";
+import * as tardi from "./tardi";
+
+/** As in firmware/system/app.ts. */
+const DATA_SLOT: u32 = 0xffff_fffe;
+const FACTS_SLOT: u32 = 0xffff_fffd;
+
+let listener: (() => void) | null = null;
+let receivedBytes: i32 = 0;
+
+export function sendAppData(bytes: usize, length: u32): i32 {
+  return tardi.shadow_report_text(DATA_SLOT, bytes, length);
+}
+
+export function setAppDataListener(callback: () => void): void {
+  listener = callback;
+}
+
+/** Calls the listener if the system has called the app for a message of so many bytes. Returns whether it did. */
+export function callAppData(length: i32): bool {
+  const callback = listener;
+  if (callback === null || length == 0) return false;
+  receivedBytes = length;
+  callback();
+  return true;
+}
+
+export function appDataBytes(): i32 {
+  return receivedBytes;
+}
+
+/** Copies the received bytes into an array that has room for them. */
+export function readAppData(into: usize): i32 {
+  return tardi.shadow_text(DATA_SLOT, into);
+}
+
+/** Sets the digest at this word of the facts. */
+export function setFactWord(word: u32, value: u32): void {
+  store<u32>(facts() + 4 * word, value);
+  tardi.shadow_report_text(FACTS_SLOT, facts(), APP_FACTS_BYTES);
+}
+
+/** Sets a bit of the first word. A change is reported. */
+export function setFactBit(bit: u32, isSet: bool): void {
+  const before = load<u32>(facts());
+  if (((before >> bit) & 1) != u32(isSet)) setFactWord(0, before ^ (1 << bit));
+}
+
+// This is a function, because a constant would take its memory in apps that never use it.
+function facts(): usize {
+  return memory.data(APP_FACTS_BYTES, 4);
+}
