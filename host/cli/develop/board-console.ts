@@ -17,8 +17,8 @@ export class BoardConsole {
 
   constructor(board: AttachedBoard, onLine?: (line: string) => void) {
     this.#onLine = onLine;
-    // The page of a simulated board shows the descriptions of its states, which protocol 1.3 lacks.
-    const minor = onLine && PROTOCOL_MINOR;
+    // A real board is told an old version, because it would otherwise hand over the backlog that is for its gateway.
+    const minor = (onLine ?? board.powerOn) && PROTOCOL_MINOR;
     this.monitor = new BoardMonitor(
       board,
       {

@@ -1,4 +1,6 @@
 /** Commands that ask a running gateway: devices, monitor, command, shadow. */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
@@ -142,6 +144,9 @@ export async function shadowGetCommand(device: string, options: SiteOptions): Pr
   printShadow(await withBridge(options, (bridge) => bridge.request("shadow/get", { device })), options);
 }
 
+/** An app that is online has usually refused a value by then, if it is going to. */
+const VERDICT_MS = 500;
+
 export async function shadowSetCommand(
   device: string,
   pairs: readonly string[],
@@ -149,13 +154,20 @@ export async function shadowSetCommand(
 ): Promise<void> {
   checkDeviceId(device);
   const desired = parsePairs(pairs, true);
-  printShadow(
-    await withBridge(options, (bridge) =>
-      bridge.request("shadow/set", { device, desired, ...(options.enforce && { enforce: true }) }),
-    ),
-    options,
-    Object.keys(desired),
-  );
+  const keys = Object.keys(desired);
+  const shadow = await withBridge(options, async (bridge) => {
+    const stored = await bridge.request("shadow/set", {
+      device,
+      desired,
+      ...(options.enforce && { enforce: true }),
+    });
+    if (options.json || !keys.some((key) => key in stored.delta)) return stored;
+    await sleep(VERDICT_MS);
+    const later = await bridge.request("shadow/get", { device }).catch(() => stored);
+    return keys.some((key) => later.refused?.[key]) ? later : stored;
+  });
+  printShadow(shadow, options, keys);
+  if (keys.some((key) => shadow.refused?.[key])) process.exitCode = 1;
 }
 
 /** The device has had no time to confirm the keys in `justSet`. */
@@ -184,6 +196,10 @@ export function printShadow(
       ? "The device has no desired or reported settings yet."
       : table(["key", "desired", "reported", ""], rows),
   );
+  for (const [key, { reported }] of Object.entries(shadow.tables ?? {}))
+    if (reported !== undefined) print(`${key}=${JSON.stringify(reported)}`);
+  for (const [key, { value, reason }] of Object.entries(shadow.refused ?? {}))
+    print(`${red("refused")}  ${key}=${value}: ${reason}`);
   for (const { key, writes } of shadow.conflicts ?? []) {
     const [first, ...others] = writes.map(
       ({ gateway, value = "removed" }) => `${value}${gateway ? ` at ${gateway}` : ""}`,

@@ -16,7 +16,9 @@ import type {
   Shadow,
   Value,
 } from "../../../protocols/messages.generated.ts";
+import { LOG_LEVELS } from "../../../protocols/table.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
+import { LocalAppData } from "../local-app-data.ts";
 
 /** Longer than any backoff of a hello that was lost. */
 const ANSWER_MS = 10_000;
@@ -56,7 +58,10 @@ export class BoardSession {
   readonly lines: string[] = [];
   hello: Hello | undefined;
   report: Shadow | undefined;
+  readonly appData: LocalAppData;
   #desired: Shadow | undefined;
+  /** The uptime of the last message that had one. */
+  #uptimeUs = 0;
   #bytes = 0;
   #frames = 0;
   #damaged = 0;
@@ -78,6 +83,7 @@ export class BoardSession {
     this.#options = options;
     this.clock = clock;
     this.#nextId = firstId;
+    this.appData = new LocalAppData(clock, (message) => this.#send(message));
     this.#link = new StreamLink({
       send: (bytes) => {
         stream.write(bytes);
@@ -192,11 +198,21 @@ export class BoardSession {
     const decoded = decodeMessage(payload);
     if (!decoded.ok) return;
     const { message } = decoded;
+    if ("uptimeUs" in message) this.#uptimeUs = message.uptimeUs;
+    const refusal = this.appData.take(message);
+    if (refusal !== undefined) this.#warn(refusal);
     if (message.kind === "hello") this.#greet(message);
     else if (message.kind === "commandResult") this.#answers.set(message.id, message);
     else if (message.kind === "shadow") this.report = message;
     else if (message.kind === "backlog") this.#takeBacklog(message);
     else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
+  }
+
+  /** Shows a sentence among the lines of the board's log. */
+  #warn(text: string): void {
+    const { boot, seq } = this.#durable;
+    const level = LOG_LEVELS.indexOf("warn");
+    this.#options.onRecord?.({ kind: "log", boot, seq, uptimeUs: this.#uptimeUs, level, text });
   }
 
   #greet(hello: Hello): void {

@@ -8,7 +8,7 @@ import { problemOf } from "../../model/outside-values.ts";
 import type { BoardSession } from "../board-check/session.ts";
 import type { AppView } from "./types.ts";
 
-export function appViewOf({ hello, report }: BoardSession): AppView {
+export function appViewOf({ hello, report, appData }: BoardSession): AppView {
   const described = report === undefined ? [] : statesDescribedIn(report);
   const usageOf = (name: string): string =>
     (hello === undefined ? [] : declaredArguments(hello))
@@ -19,14 +19,15 @@ export function appViewOf({ hello, report }: BoardSession): AppView {
     settings: (report?.entries ?? []).map(({ key, value }) => ({
       name: key,
       ...described.find(({ name }) => name === key),
-      value,
+      value: appData.shown(value),
     })),
     commands: (hello?.commands ?? []).map(({ name }) => ({ name, usage: usageOf(name) })),
   };
 }
 
 /** Throws ARGUMENT for a value that the board would not take. */
-export function changeSetting(session: BoardSession, key: string, value: Value): void {
+export function changeSetting(session: BoardSession, key: string, given: Value): void {
+  const value = session.appData.desired(key, given);
   const setting = appViewOf(session).settings.find(({ name }) => name === key);
   if (setting === undefined) throw new TardigradeError("ARGUMENT", `The app has no setting "${key}".`);
   const problem =

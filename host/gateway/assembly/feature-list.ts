@@ -4,6 +4,7 @@
 
 import { alerts } from "../alerts/index.ts";
 import { rulePreview } from "../alerts/rule-preview.ts";
+import { appData } from "../control/app-data/index.ts";
 import { automations } from "../control/automations/index.ts";
 import { commands } from "../control/commands/index.ts";
 import { gaps } from "../control/index.ts";
@@ -49,6 +50,7 @@ export const FEATURES = {
   alerts,
   outputs,
   gaps,
+  appData,
   shadows,
   commands,
   updates,

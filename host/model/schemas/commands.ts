@@ -25,6 +25,7 @@ export const Command = Type.Object(
     code: Type.Optional(Type.String()),
     result: Type.Optional(ShadowValue),
     percent: Type.Optional(Type.Integer({ description: "The progress that the device last reported" })),
+    reason: Type.Optional(Type.String({ description: "Why the device has refused the command" })),
     sentMs: TimeMs("When the command was sent"),
     endedMs: Type.Optional(TimeMs("When the command ended")),
   },

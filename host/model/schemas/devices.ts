@@ -75,6 +75,25 @@ const State = Type.Object({
   field: SourceField,
 });
 
+const Form = Type.Object({
+  kind: oneOf(["command", "list", "record"]),
+  name: Type.String(),
+  fields: Type.Array(
+    Type.Object({
+      name: Type.String(),
+      type: Type.String({ description: "number, boolean, string, or time for a time of day such as 08:30" }),
+      label: Type.Optional(Type.String()),
+      unit: Type.Optional(Type.String()),
+      min: Type.Optional(Type.Number()),
+      max: Type.Optional(Type.Number()),
+      maxBytes: Type.Optional(Type.Number()),
+      default: Type.Optional(Type.Union([Type.Boolean(), Type.Number(), Type.String()])),
+      isOptional: Type.Optional(Type.Boolean()),
+      choices: Type.Optional(Type.Unsafe<readonly string[]>(Type.Array(Type.String()))),
+    }),
+  ),
+});
+
 const Metric = Type.Object({
   name: Type.String(),
   label: ValueLabel,
@@ -153,6 +172,11 @@ export const Device = Type.Object(
         }),
         { description: "Arguments of each command, if the app declares them" },
       ),
+    ),
+    forms: Type.Optional(
+      Type.Array(Form, {
+        description: "Fields of the app's commands, and of its settings that are lists or records",
+      }),
     ),
     stopped: Type.Optional(Type.String({ description: "Error code that explains why the app is stopped" })),
     label: Type.Optional(Type.String({ description: "Display name of the device" })),

@@ -1,5 +1,6 @@
 /** The schemas of shadows. */
 import { Type } from "typebox";
+import type { Table } from "../../../protocols/app-data.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import {
   AnyValue,
@@ -10,6 +11,11 @@ import {
 } from "../operations/schema-parts.ts";
 
 export const Values = Type.Record(Type.String(), ShadowValue);
+
+const TableRow = valuesByName(AnyValue);
+const TableValue = Type.Unsafe<Table>(
+  Type.Union([TableRow, Type.Array(TableRow)], { description: "A setting that is a record or a list" }),
+);
 
 const ShadowConflict = Type.Object({
   key: Type.String(),
@@ -38,6 +44,18 @@ export const Shadow = Type.Object(
         description: "Who keeps each desired value from applying",
       }),
     ),
+    tables: Type.Optional(
+      Type.Record(
+        Type.String(),
+        Type.Object({ desired: Type.Optional(TableValue), reported: Type.Optional(TableValue) }),
+        { description: "The contents of the settings that are lists or records" },
+      ),
+    ),
+    refused: Type.Optional(
+      Type.Record(Type.String(), Type.Object({ value: AnyValue, reason: Type.String() }), {
+        description: "The values that the app has refused, each until its key is set again",
+      }),
+    ),
     conflicts: Type.Optional(
       Type.Array(ShadowConflict, {
         description:
@@ -49,11 +67,17 @@ export const Shadow = Type.Object(
 );
 
 export const Desired = valuesByName(Type.Union([AnyValue, Type.Null()]));
+export const DesiredChange = valuesByName(Type.Union([AnyValue, TableValue, Type.Null()]));
 export const Enforce = Type.Optional(
   Type.Boolean({ description: "Undo changes that are made at the device" }),
 );
 /** What the routes that change desired settings have in common. */
 export const DESIRED_ROUTE = {
-  fields: { desired: limitedValuesByName(Type.Union([ShadowValue, Type.Null()]), LIMITS.SHADOW_ENTRIES_MAX) },
+  fields: {
+    desired: limitedValuesByName(
+      Type.Union([ShadowValue, TableValue, Type.Null()]),
+      LIMITS.SHADOW_ENTRIES_MAX,
+    ),
+  },
   body: { description: "Desired settings to change; null removes a setting." },
 } as const;

@@ -12,6 +12,8 @@ export interface CommandView {
   readonly result?: Value;
   /** The progress that the device last reported, from 0 to 100. Only a deferred command has one. */
   readonly percent?: number;
+  /** Why the device has refused it, in the words of its app or its adapter. */
+  readonly reason?: string;
   readonly sentMs: number;
   readonly endedMs?: number;
 }

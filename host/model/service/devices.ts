@@ -1,5 +1,6 @@
 /** What a gateway answers about devices and their history. */
 
+import type { Form } from "../../../protocols/app-data.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../device-model.ts";
 import type { ReadOptions } from "../long-reads.ts";
@@ -52,6 +53,8 @@ export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly commands: readonly string[];
   /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
+  /** The fields of the app's lists and records, and of those commands that declare more than ranges. */
+  readonly forms?: readonly Form[];
   /** The error code that explains why the app is stopped. It is absent while the app runs. */
   readonly stopped?: string;
   /** The factory-set id of the board's chip, as 16 hexadecimal digits. It is absent if the chip has none. */

@@ -3,7 +3,7 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { CommandRequest } from "./commands.ts";
-import type { DesiredOptions } from "./shadows.ts";
+import type { DesiredOptions, DesiredPatch } from "./shadows.ts";
 
 /** The outcome of a group's command or shadow change on one device. */
 export interface GroupOutcome {
@@ -40,7 +40,7 @@ export interface GroupService {
   /** Works like setDesired(), for every device with the tag. */
   setDesiredGroup(
     tag: string,
-    patch: Readonly<Record<string, Value | null>>,
+    patch: DesiredPatch,
     tell?: (outcome: GroupOutcome) => void,
     options?: Pick<DesiredOptions, "enforce" | "by">,
   ): GroupRun;

@@ -1,4 +1,5 @@
 /** What a gateway answers about shadows. */
+import type { Table } from "../../../protocols/app-data.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 
 export interface ShadowView {
@@ -16,7 +17,14 @@ export interface ShadowView {
   readonly overruled?: Readonly<Record<string, string>>;
   /** Absent when there are none. */
   readonly conflicts?: readonly ShadowConflict[];
+  /** The contents of the settings that are lists or records. `desired` and `reported` only name them. */
+  readonly tables?: Readonly<Record<string, { readonly desired?: Table; readonly reported?: Table }>>;
+  /** The values that the app has refused, each until its key is set again or the gateway restarts. */
+  readonly refused?: Readonly<Record<string, { readonly value: Value; readonly reason: string }>>;
 }
+
+/** A change of desired values, where null removes a key. A list or a record may also be given as JSON. */
+export type DesiredPatch = Readonly<Record<string, Value | Table | null>>;
 
 /** A key that gateways changed concurrently. Writing the key again resolves the conflict. */
 export interface ShadowConflict {
@@ -46,9 +54,5 @@ export interface ShadowService {
    * Changes desired values, where null removes a key. Resolves when the change is on disk. Rejects with
    * SHADOW_INVALID, SHADOW_VERSION or DEVICE_UNKNOWN.
    */
-  setDesired(
-    id: string,
-    patch: Readonly<Record<string, Value | null>>,
-    options?: DesiredOptions,
-  ): Promise<ShadowView>;
+  setDesired(id: string, patch: DesiredPatch, options?: DesiredOptions): Promise<ShadowView>;
 }

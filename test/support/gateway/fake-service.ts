@@ -220,7 +220,7 @@ export function fakeService(): FakeService {
       }
       for (const [name, value] of Object.entries(patch)) {
         if (value === null) delete desired[name];
-        else desired[name] = value;
+        else desired[name] = typeof value === "object" ? JSON.stringify(value) : value;
       }
       version += 1;
       return view(id);

@@ -1,6 +1,8 @@
 /** Checks the arguments of a command before it is sent, because the gateway can say what to write instead. */
 import type { Command } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import type { Forms } from "../../../model/app-data/exchange.ts";
+import { problemOfRow } from "../../../model/app-data/forms.ts";
 import { problemOf } from "../../../model/outside-values.ts";
 import type { CommandRequest } from "../../../model/service/commands.ts";
 import type { DeclaredArgument } from "../../../model/service/devices.ts";
@@ -28,6 +30,12 @@ export function checkedArguments(
   const misfit = misfitOf(request, declared);
   if (misfit !== undefined) refuse(misfit);
   return args as Command["args"];
+}
+
+/** Says why an app has refused the arguments, as far as its form shows that. */
+export function misfitOfForm({ name, args }: Command, forms: Forms | undefined): string | undefined {
+  const form = forms?.list.find((one) => one.kind === "command" && one.name === name);
+  return form && problemOfRow(form.fields, Object.fromEntries(args.map(({ key, value }) => [key, value])));
 }
 
 /** Says why a board would refuse the arguments. `declared` is undefined for a third-party device. */

@@ -12,16 +12,23 @@ export function argsText({ args }: Command): string {
 }
 
 /** The device's answer, to whoever asks under its key. */
-export async function answered(view: CommandView, reason?: string): Promise<CommandView> {
-  if (view.state === "failed") throw rejection(view, reason);
+export async function answered(view: CommandView): Promise<CommandView> {
+  if (view.state === "failed") throw rejection(view);
   return view;
 }
 
-export function rejection(
-  { device, id, name, code = "COMMAND_FAILED", percent }: CommandView,
-  reason?: string,
-): TardigradeError {
-  const what = percent === undefined ? `refused ${name}` : `failed at ${percent} % of ${name}`;
+export function rejection({
+  device,
+  id,
+  name,
+  code = "COMMAND_FAILED",
+  percent,
+  reason,
+}: CommandView): TardigradeError {
+  const what =
+    percent === undefined || (percent === 0 && reason)
+      ? `refused ${name}`
+      : `failed at ${percent} % of ${name}`;
   const message = `${device} ${what}: ${reason ?? ERRORS[code].help}`;
   return problem("COMMAND_REJECTED", device, message, { deviceCode: code, id });
 }

@@ -21,9 +21,10 @@ import type { Dispose } from "../../../io/seams.ts";
 import type { CommandRequest, CommandView } from "../../../model/service/commands.ts";
 import { keptCommands, type SentTo } from "../../data/state/kept-commands.ts";
 import type { GatewayHost } from "../../feature-api/feature.ts";
+import type { AppData } from "../app-data/app-data.ts";
 import { decideCommand } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
-import { checkedArguments } from "./command-arguments.ts";
+import { checkedArguments, misfitOfForm } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
 import { answered, argsText, endedView, problem, rejection, timeoutText } from "./command-outcome.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
@@ -184,16 +185,25 @@ export class Commands {
     else if (code === "COMMAND_EXPIRED") this.#correct(outstanding, result);
     else {
       this.#drop(outstanding);
-      const view = endedView(this.#view(outstanding), result, code, this.#host.clock.wallMs());
+      const why = code === undefined ? undefined : (reason ?? this.#reasonOf(outstanding, code));
+      const ended = endedView(this.#view(outstanding), result, code, this.#host.clock.wallMs());
+      const view = why === undefined ? ended : { ...ended, reason: why };
       this.#end(view, outstanding);
       if (code === undefined) this.totals.acked += 1;
       else {
-        const { message } = rejection(view, reason);
+        const { message } = rejection(view);
         this.#host.monitor.report("COMMAND_REJECTED", { component: "commands", device, message });
       }
-      answered(view, reason).then(outstanding.resolve, outstanding.reject);
+      answered(view).then(outstanding.resolve, outstanding.reject);
     }
     return true;
+  }
+
+  #reasonOf({ device, command }: Outstanding, code: ErrorCode): string | undefined {
+    const host = this.#host;
+    if (code === "ARGUMENT") return misfitOfForm(command, host.row(device)?.appData?.forms);
+    const appData = host.serviceOf("appData") as AppData;
+    return code === "COMMAND_FAILED" ? appData.reasonOf(device, command.name) : undefined;
   }
 
   /** Progress is not logged, so its event has no offset. */

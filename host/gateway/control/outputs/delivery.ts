@@ -78,6 +78,8 @@ export interface Report {
   readonly value: Value | undefined;
   /** It is newer than the last write. */
   readonly isAnswer: boolean;
+  /** A board has taken the write, and will follow it soon, as when its switch must still rest. */
+  readonly isWaiting?: boolean;
   readonly accepts?: Accepted | undefined;
   readonly change?: Change | undefined;
   /** The app may report a measurement in place of the setting, so another value means nothing. */
@@ -120,6 +122,8 @@ export class Delivery {
   timer: "set" | "unknown" | undefined;
   /** The adapter has not finished the last write, which may be waiting for its bus. */
   isWriting = false;
+  /** The board has taken the last write, and has not followed it yet. */
+  isWaiting = false;
   /** Why the last write failed. */
   failure: string | undefined;
   /** Since when the output has not been as decided, by the monotonic clock. */
@@ -180,7 +184,7 @@ export class Delivery {
   dueMs(output: Output, winner: Decision, now: Moment): number {
     const { seen } = output;
     const isBoard = now.boot !== undefined;
-    if (winner.delivery === "command" || this.isWriting) return Number.POSITIVE_INFINITY;
+    if (winner.delivery === "command" || this.isWriting || this.isWaiting) return Number.POSITIVE_INFINITY;
     if (seen !== undefined && isAnswered(output, now.boot)) {
       // An app has had its say, and would act on each repetition.
       if (seen.isDifferent)
@@ -215,6 +219,7 @@ export class Delivery {
   /** Reports may be missed from now on. */
   lostSight(monotonicMs: number): void {
     this.isWatched = false;
+    this.isWaiting = false;
     this.#recheck.lostSight(monotonicMs);
   }
 
@@ -278,8 +283,10 @@ export class Delivery {
   take(output: Output, report: Report, now: Moment): Output {
     this.aim(output);
     const winner = winnerOf(output);
+    const isOpen = this.sends > 0 && report.change === undefined && report.value !== presentValue(winner);
+    this.isWaiting = report.isWaiting === true && isOpen && (report.isAnswer || this.isWaiting);
     const next =
-      winner === undefined || presentValue(winner) === undefined
+      winner === undefined || presentValue(winner) === undefined || this.isWaiting
         ? output
         : this.#interpret(output, winner, report, now);
     this.reported = report.value;
@@ -472,6 +479,7 @@ export class Delivery {
     this.#phase = "unsent";
     this.timer = undefined;
     this.isWriting = false;
+    this.isWaiting = false;
     this.failure = undefined;
     this.#refusals = 0;
   }

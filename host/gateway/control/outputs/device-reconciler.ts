@@ -4,7 +4,6 @@
  */
 
 import type { Hello, Shadow, Value } from "../../../../protocols/messages.generated.ts";
-import { changesIn } from "../../../../protocols/shadow-times.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import {
   deadlineOf,
@@ -29,6 +28,7 @@ import type { GatewayHost } from "../../feature-api/feature.ts";
 import { afterUnknownOutage, followDeadlines, type SiteTime } from "../site-time.ts";
 import { AdapterChannel, alwaysAnswers } from "./adapter-channel.ts";
 import { BoardChannel } from "./board-channel.ts";
+import { boardValueOf } from "./board-reports.ts";
 import type { Book } from "./book.ts";
 import {
   afterFirstReport,
@@ -208,15 +208,13 @@ export class DeviceReconciler {
     const session = this.#board.unwelcomed ?? host.openSession(this.id);
     if (session === undefined) return;
     const startMs = now.wallMs - session.uptime.atLeastUs(now.monotonicMs) / 1000;
-    const changes = changesIn(shadow);
     this.#board.reported(shadow, now);
-    for (const [state, { seen }] of Object.entries(this.outputs)) {
-      const uptimeMs = changes?.get(state);
+    for (const [state, before] of Object.entries(this.outputs)) {
       const isAnswer = this.#board.isAnswer(shadow, state);
-      if ((seen?.boot !== now.boot && !isAnswer) || (shadow.version === 0 && uptimeMs === undefined))
-        this.change(state, (output) => this.deliveryOf(state).restarted(output, now));
+      const { hasRestarted, uptimeMs, ...told } = boardValueOf(shadow, state, before, { ...now, isAnswer });
+      if (hasRestarted) this.change(state, (output) => this.deliveryOf(state).restarted(output, now));
       this.#take(state, {
-        value: shadow.entries.find(({ key }) => key === state)?.value,
+        ...told,
         isAnswer,
         change: uptimeMs === undefined ? undefined : this.#changeAt(state, uptimeMs, startMs),
         // Under a version that this node lacks, another value is one that another node has sent.
@@ -375,6 +373,7 @@ export class DeviceReconciler {
     const restMs = this.relays.restMs(state, winner?.rank, presentValue(winner));
     const isRight =
       restMs > 0 ||
+      (delivery.isWaiting && winner?.rank !== "interlock") ||
       presentValue(winner) === undefined ||
       isLocked ||
       (isAnswered(output, now.boot) && !output.seen?.isDifferent && !delivery.isContested(now));

@@ -28,6 +28,8 @@ export const DOUBTS: Readonly<Record<NonNullable<Doubt["reason"]>, string>> = {
   restored: "The gateway was restored from a backup, and the decisions since that backup are lost.",
 };
 
+const BOARD_WAITS = "The board will switch when its minimum on or off time is over.";
+
 export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
   const { now } = device;
   return Object.entries(device.outputs).flatMap(([state, output]): OutputView | [] => {
@@ -44,7 +46,9 @@ export function viewsOf(device: DeviceReconciler): readonly OutputView[] {
     const hasFailed = status === "different" || device.deliveryOf(state).failure !== undefined;
     const restMs = device.relays.restMs(state, winner?.rank, value);
     const resting =
-      restMs > 0 && `A minimum on or off time holds this decision back for another ${duration(restMs)}.`;
+      restMs > 0
+        ? `A minimum on or off time holds this decision back for another ${duration(restMs)}.`
+        : device.deliveryOf(state).isWaiting && typeof value === "boolean" && BOARD_WAITS;
     const problem = hasFailed
       ? differenceOf(device, state, output)
       : resting || (output.doubt?.reason && DOUBTS[output.doubt.reason]);

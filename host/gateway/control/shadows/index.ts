@@ -4,7 +4,7 @@ import { knownDevice } from "../../../model/known-device.ts";
 import { AT_OWNER } from "../../../model/operations/call.ts";
 import { operation } from "../../../model/operations/operation.ts";
 import { Count, fields, OfDevice, Word } from "../../../model/operations/schema-parts.ts";
-import { DESIRED_ROUTE, Desired, Enforce, Shadow } from "../../../model/schemas/shadows.ts";
+import { DESIRED_ROUTE, DesiredChange, Enforce, Shadow } from "../../../model/schemas/shadows.ts";
 import type { ShadowView } from "../../../model/service/shadows.ts";
 import { declareFeature } from "../../feature-api/declaration.ts";
 
@@ -31,7 +31,7 @@ const OPERATIONS = [
     role: "operator",
     input: fields({
       device: Word,
-      desired: Desired,
+      desired: DesiredChange,
       ifVersion: Type.Optional(Count),
       enforce: Enforce,
       yieldToAutomations: Type.Optional(

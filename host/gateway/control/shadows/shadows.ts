@@ -7,6 +7,7 @@ import { conflictsOf } from "../../data/state/desired-replica.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
 import { shownDesired } from "../../data/state/shown-desired.ts";
 import type { Answering, GatewayHost } from "../../feature-api/feature.ts";
+import type { AppData } from "../app-data/app-data.ts";
 import { desire } from "../outputs/people.ts";
 import type { Reconciler } from "../outputs/reconciler.ts";
 import { acceptedValues, splitVariables, VariableStore } from "./variable-store.ts";
@@ -17,7 +18,7 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
   const changed = (applied: readonly Applied[]): void => {
     store.applied();
     for (const { type, offset, row } of applied)
-      if (type === "desired" || type === "reported")
+      if (type === "desired" || type === "reported" || (type === "edited" && row.appData))
         host.events.emit({ type: "shadow", offset, shadow: viewOf(host, row) });
   };
   return {
@@ -27,7 +28,8 @@ export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
     copied: changed,
     answers: {
       shadow: (device) => viewOf(host, reconciler.rowOf(device)),
-      setDesired: async (device, patch, options = {}) => {
+      setDesired: async (device, given, options = {}) => {
+        const patch = (host.serviceOf("appData") as AppData).patchOf(device, given);
         const { variables, others } = splitVariables(host.row(device), patch);
         // A request that is refused changes nothing.
         if (variables) acceptedValues(reconciler.rowOf(device), variables);
@@ -60,6 +62,7 @@ function viewOf(host: GatewayHost, row: DeviceRow): ShadowView {
     version: row.desired.version,
     reportedVersion: row.reported.version,
     ...conflictsOf(row),
+    ...(host.serviceOf("appData") as AppData).viewOf(row, shown.desired),
     ...(readOnly.length > 0 && { readOnly }),
   };
 }

@@ -28,6 +28,7 @@ export const ROUTES = {
   commandProgress: "newest",
   updateStatus: "newest",
   topic: "newest",
+  appData: "newest",
   backlog: "backlog",
   welcome: "ours",
   helloRequest: "ours",

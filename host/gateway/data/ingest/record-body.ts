@@ -39,6 +39,7 @@ import type {
   Shadow,
 } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel } from "../../../model/device-model.ts";
 import type { Formulas } from "../../../model/service/automations.ts";
@@ -63,6 +64,8 @@ export interface DeviceEdit {
   readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
   /** The parts of its outputs that have changed. */
   readonly outputs?: Outputs;
+  /** Forms or tables of the device's app. */
+  readonly appData?: StoredAppData;
   /** An edit that has this field has no other. */
   readonly variables?: VariableEdit;
   /** The settings of a computed metric. An edit that has this field has no other. */

@@ -208,6 +208,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   // Answered, and never stored.
   commandResult: () => undefined,
   commandProgress: () => undefined,
+  appData: () => undefined,
   // Relayed, and never stored.
   topic: () => undefined,
 };

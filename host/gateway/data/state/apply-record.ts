@@ -1,5 +1,6 @@
 /** What one record of the log does to its device's row. */
 
+import { takeAppData } from "../../../model/app-data/stored.ts";
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
 import { lifeAfter } from "../ingest/life.ts";
 import type { RecordBody } from "../ingest/record.ts";
@@ -56,6 +57,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       applyEdit(row, body.edit, isNews);
       takeReplica(row, replica && replicaOf(replica, stampText(stamp)));
       takeOutputs(row, outputs);
+      takeAppData(row, body.edit.appData, source === undefined);
       effects.applied.push(
         outputs
           ? { type: "outputs", offset, row, outputs }

@@ -5,6 +5,7 @@
 
 import type { Command, Hello, Telemetry, Value } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, LIMITS } from "../../../../protocols/table.ts";
+import type { StoredAppData } from "../../../model/app-data/stored.ts";
 import type { Outputs } from "../../../model/arbiter/decisions.ts";
 import type { DeviceModel, StateModel } from "../../../model/device-model.ts";
 import type { Formulas } from "../../../model/service/automations.ts";
@@ -116,6 +117,7 @@ export interface DeviceRow extends Lives {
   rivalVersion?: number;
   outputs?: Outputs;
   variables?: StoredVariables;
+  appData?: StoredAppData;
   /** `states` has those that a board's app has described, and `variables` those that the gateway keeps. */
   reported: Reported & {
     readonly states?: readonly StateModel[];

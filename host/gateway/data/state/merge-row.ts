@@ -3,6 +3,7 @@
  * version of each part wins, so the order of merges and records does not matter.
  */
 
+import { takeAppData } from "../../../model/app-data/stored.ts";
 import { takeOutputs } from "../../../model/arbiter/decisions.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { originBy } from "./boot-clocks.ts";
@@ -101,6 +102,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   takeReplica(row, told.replica);
   takeOutputs(row, told.outputs);
   takeVariables(row, told.variables);
+  takeAppData(row, told.appData);
   takeFormulas(row, told.formulas);
   if (told.memberships && (told.memberships.at(-1)?.untilMs ?? 0) > (row.memberships?.at(-1)?.untilMs ?? 0))
     row.memberships = told.memberships;

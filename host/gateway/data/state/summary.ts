@@ -30,6 +30,7 @@ export function summaryOf(
     ...(Object.keys(row.reported.entries).length > 0 && { reported: row.reported.entries }),
     commands: row.commands,
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
+    ...(row.appData?.forms?.list.length ? { forms: row.appData.forms.list } : {}),
     ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),

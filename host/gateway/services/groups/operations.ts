@@ -8,7 +8,7 @@ import {
   withIdempotencyKey,
 } from "../../../model/schemas/commands.ts";
 import { GroupReport } from "../../../model/schemas/groups.ts";
-import { DESIRED_ROUTE, Desired, Enforce } from "../../../model/schemas/shadows.ts";
+import { DESIRED_ROUTE, DesiredChange, Enforce } from "../../../model/schemas/shadows.ts";
 
 export const OPERATIONS = [
   operation({
@@ -32,7 +32,7 @@ export const OPERATIONS = [
     summary: "Changes the desired settings of all devices with a tag",
     role: "operator",
     isForGroup: true,
-    input: fields({ tag: Word, desired: Desired, enforce: Enforce }),
+    input: fields({ tag: Word, desired: DesiredChange, enforce: Enforce }),
     output: GroupReport,
     mqtt: { verb: "shadow/set" },
     http: {

@@ -50,6 +50,8 @@ export interface StartOptions<Named> {
   readonly parts?: Named;
   /** The gateway's time at the start. The default is "2026-01-01T00:00Z". */
   readonly at?: string | Date;
+  /** The site's time zone, which schedules follow, such as "Europe/Berlin". The default is "UTC". */
+  readonly timeZone?: string;
   /** The random seed (default 1). The same seed repeats the same run. */
   readonly seed?: number;
   /** If true, traps and hangs are only recorded as errors, and do not fail the test. */
@@ -117,6 +119,7 @@ export function firmwareOn<Wired>(built: BuiltApp, path: string, open: OpenTarge
       checkOptionsOrWarn("testing", given, {
         parts: "object",
         at: "any",
+        timeZone: "string",
         seed: "number",
         allowTraps: "boolean",
         hostFunctions: "object",
@@ -135,7 +138,14 @@ async function start(
   open: OpenTarget,
   options: StartOptions<Parts> & { readonly parts: Parts; readonly circuit: Circuit },
 ): Promise<Omit<FirmwareTest<Parts>, "parts">> {
-  const { parts, circuit, at = "2026-01-01T00:00Z", seed = 1, allowTraps = false } = options;
+  const {
+    parts,
+    circuit,
+    at = "2026-01-01T00:00Z",
+    timeZone = "UTC",
+    seed = 1,
+    allowTraps = false,
+  } = options;
   const clock = new SimulatedClock({ wallMs: wallMsOf(at), isPure: true });
   const random = seededRandom(seed);
   const broker = new SimulatedBroker({ clock, random: random.fork("broker"), latencyMs: 1 });
@@ -167,7 +177,7 @@ async function start(
   await loadBuiltIns();
   const opening = openGatewayWith(
     {
-      ...{ ...SILENT, ...target.gatewayOptions, site: SITE, clock, broker, random, onFatal: fail },
+      ...{ ...SILENT, ...target.gatewayOptions, site: SITE, timeZone, clock, broker, random, onFatal: fail },
       disk: new SimulatedDisk({ clock, random: random.fork("disk") }).mount(),
       state: new SimulatedState({ clock, random: random.fork("state") }).mount(),
       log: { segmentBytes: SEGMENT_BYTES },

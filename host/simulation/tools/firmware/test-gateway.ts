@@ -4,7 +4,7 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import { checkOptions } from "../../../../protocols/options.ts";
 import type { DeviceSummary, HistoryPoint } from "../../../model/service/devices.ts";
 import type { GatewayService } from "../../../model/service/service.ts";
-import type { ShadowView } from "../../../model/service/shadows.ts";
+import type { DesiredPatch, ShadowView } from "../../../model/service/shadows.ts";
 import { DEVICE } from "./target.ts";
 import { SETTLE_MS } from "./test-board.ts";
 import type { VirtualTime } from "./test-clock.ts";
@@ -33,8 +33,8 @@ export interface TestGateway {
     options?: { readonly timeoutMs?: number; readonly onProgress?: (percent: number) => void },
   ): Promise<Value | undefined>;
   /** Changes the desired values, where null removes a key, and gives the board 250 ms to report them. */
-  setDesired(patch: Readonly<Record<string, Value | null>>): Promise<void>;
-  /** Returns the shadow's `desired` and `reported` values, and their `delta`. */
+  setDesired(patch: DesiredPatch): Promise<void>;
+  /** Returns the shadow's `desired` and `reported` values, their `delta`, the `tables`, and what was `refused`. */
   shadow(): ShadowView;
   /** Returns the `timeMs` and `value` of each reading. Throws ARGUMENT if the app has no such metric. */
   readings(metric: string): HistoryPoint[];

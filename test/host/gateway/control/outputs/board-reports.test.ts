@@ -1,0 +1,106 @@
+/** What a board's facts mean for a person's decision: a value that was kept, one that waits, and one that is refused. */
+import { expect, test } from "vitest";
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { alertRig, MINUTE } from "../../../../support/gateway/alert-rig.ts";
+
+/** Returns a board that has confirmed `value` for its state "out", and answers nothing by itself from then on. */
+async function start(value: Value) {
+  const rig = await alertRig();
+  const board = await rig.world.device("tank");
+  const sent: Value[] = [];
+  const report = async (
+    now: Value,
+    { kept = 0, waiting = 0, version = board.desired?.version ?? 0 } = {},
+  ) => {
+    const facts = new Uint8Array(Uint32Array.of(kept | (waiting << 16), 0, 0).buffer);
+    const descriptions = Uint8Array.of(1, 0);
+    board.raw({
+      kind: "shadow",
+      role: 1,
+      version,
+      entries: [{ key: "out", value: now }],
+      descriptions,
+      facts,
+      ...board.stamped(),
+    });
+    await rig.pass(100);
+  };
+  const set = async (out: Value) => {
+    await rig.world.settle(rig.world.gateway.setDesired("tank", { out }));
+    await rig.pass(100);
+  };
+  board.onDesired = ({ entries }) => void sent.push(...entries.map((entry) => entry.value));
+  board.connect();
+  await rig.pass(100);
+  await report(value);
+  await set(value);
+  await report(value);
+  sent.length = 0;
+  const restart = async () => {
+    board.powerCut();
+    board.connect();
+    await rig.pass(100);
+  };
+  const alerts = () => rig.world.gateway.alerts().map(({ code }) => code);
+  return {
+    ...rig,
+    board,
+    sent,
+    report,
+    set,
+    restart,
+    alerts,
+    shadow: () => rig.world.gateway.shadow("tank"),
+  };
+}
+
+test.each([
+  ["a kept value replaces the confirmed decision", 1, undefined, []],
+  ["a default does not", 0, undefined, [18]],
+  ["a decision that the board has not confirmed stands", 1, 19, [19]],
+])("after a restart, %s", async (_, kept, later, expected) => {
+  const { sent, report, set, restart, pass } = await start(18);
+  if (later !== undefined) await set(later);
+  await restart();
+  sent.length = 0;
+  await report(2, { kept, version: 0 });
+  await pass(1000);
+  expect(sent.filter((value) => value !== 2)).toEqual(expected);
+});
+
+test("a switch that waits is not pressed, raises no alert, and confirms the decision later", async () => {
+  const { world, sent, report, set, pass, alerts } = await start(false);
+  await set(true);
+  await report(false, { waiting: 1 });
+  await pass(3 * MINUTE);
+  expect([sent, alerts(), world.gateway.outputs("tank")]).toMatchObject([
+    [true],
+    [],
+    [{ status: "pending" }],
+  ]);
+  await report(true);
+  expect(world.gateway.outputs("tank")).toMatchObject([
+    { status: "confirmed", decision: { source: "person" } },
+  ]);
+});
+
+test.each([
+  [13, { out: 18 }, { out: { value: 13, reason: "no" } }, []],
+  [12, { out: 13 }, undefined, ["OUTPUT_DIFFERS"]],
+])("a refusal of %i ends only the request for that value", async (refused, desired, shown, raised) => {
+  const { board, report, set, pass, alerts, shadow } = await start(18);
+  const number = (letter: string, value: number) => [
+    letter.charCodeAt(0),
+    0xfe,
+    ...new Uint8Array(Float64Array.of(value).buffer),
+  ];
+  await set(13);
+  board.raw({
+    kind: "appData",
+    bytes: Uint8Array.of(3, ...Buffer.from("S\x03outw\x02no"), ...number("v", refused), ...number("k", 18)),
+  });
+  await pass(100);
+  await report(18);
+  await pass(3 * MINUTE);
+  expect([shadow().desired, shadow().refused, alerts()]).toEqual([desired, shown, raised]);
+});
