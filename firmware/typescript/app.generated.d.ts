@@ -39,107 +39,30 @@ declare module "tardigrade/app" {
   export { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
   export { RotaryEncoder } from "tardigrade/firmware/drivers/rotary-encoder";
   export { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
-  /** Following all changes. */
-  /**
-   * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
-   * has got a reading. Use it to draw a display. What these listeners change does not call them again.
-   */
-  export function onAnyChange(listener: () => void): void;
-  /** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
-  export type Argument = {
-    readonly isOptional?: boolean;
-  } & ({
-    readonly type: "number";
-    readonly min: number;
-    readonly max: number;
-    readonly default?: number;
-  } | {
-    readonly type: "boolean";
-    readonly default?: boolean;
-  } | {
-    readonly type: "string";
-    readonly choices?: readonly string[];
-    readonly maxBytes?: number;
-    readonly default?: string;
-  });
-
-  /** The values that a handler gets for its declared arguments. */
-  export type ArgumentValues<Declared extends Record<string, Argument>> = {
-    [Name in keyof Declared]: (Declared[Name] extends {
-      choices: readonly (infer Choice)[];
-    } ? Choice : {
-      number: number;
-      boolean: boolean;
-      string: string;
-    }[Declared[Name]["type"]]) | (Declared[Name] extends {
-      type: string;
-      isOptional?: false;
-    } | {
-      default: NonNullable<unknown>;
-    } ? never : undefined);
-  };
-
-  /**
-   * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
-   * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0.
-   */
-  export type CommandHandler<Values> = (values: Values, progress: (percent: number) => void) => void | number | boolean | Promise<void | number | boolean>;
-
-  /** Throw this in a handler to fail its command. The message is logged. Other exceptions restart the app. */
-  export class CommandError extends Error {
-    name: string;
+  export interface CalibrationOptions {
+    readonly label?: string;
+    /** The unit of the actual values. */
+    readonly unit?: string;
+    /**
+     * A point is refused if it is further from its declared value than this share of the distance between the two. The
+     * default is 0.4, which catches the wrong buffer or weight.
+     */
+    readonly tolerance?: number;
+    /** How long the command waits for the next reading. The default is a minute. */
+    readonly timeoutMs?: number;
+    /** To refuse the command, return the reason instead of true. */
+    readonly when?: () => true | string;
   }
 
   /**
-   * Declares one of up to eight commands, which can have eight arguments in all. The handler runs only if the
-   * arguments are as declared. It needs the capability `commands`.
-   * @example command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => dose(ml));
+   * Converts readings along the line through two points, like `calibrate()`, and declares the command `calibrate-NAME`.
+   * That takes the next reading as the measured value of one point. The first point moves the line, and the other one,
+   * within 30 minutes, sets its slope. The setting NAME, of up to 14 bytes, keeps both in flash. It needs the capabilities
+   * `shadow`, `storage` and `commands`.
+   * @example metric("ph", "[pH]", { filters: [median(5), calibration("phProbe", [[1.5, 7], [2.03, 4]])] });
    */
-  export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>): void;
-  export interface ControlOptions<Level> {
-    /** Returns the value that the input should have, or undefined to switch the output off. */
-    readonly target: () => number | undefined;
-    /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
-    readonly effect: "raises" | "lowers";
-    /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
-    readonly timeoutMs: number;
-    /** The level at the start, after a failed measurement and after the timeout. The default is off. */
-    readonly safeLevel?: Level;
-  }
+  export function calibration(name: string, points: readonly [readonly [measured: number, actual: number], readonly [measured: number, actual: number]], options?: CalibrationOptions): Filter;
 
-  export interface TwoPointOptions extends ControlOptions<boolean> {
-    /** The output switches when the input is this far below the target. */
-    readonly below: number;
-    /** The output switches the other way when the input is this far above the target. */
-    readonly above: number;
-  }
-
-  /**
-   * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
-   * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
-   * Without a reading or a target, the write is urgent, so a relay does not wait for its `minOnMs`.
-   */
-  export function twoPointControl(input: Metric, load: {
-    write(on: boolean, isUrgent?: boolean): void;
-  }, options: TwoPointOptions): void;
-
-  export interface PidOptions extends ControlOptions<number> {
-    /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
-    readonly kp: number;
-    /** The level that is added in each second for each unit of error. The default is 0. */
-    readonly ki?: number;
-    /** The level that opposes a change of the input by one unit a second. The default is 0. */
-    readonly kd?: number;
-  }
-
-  /**
-   * Drives a load, such as a `Pwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
-   * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
-   * of the input, so a new target causes no kick.
-   */
-  export function pidControl(input: Metric, load: {
-    setDuty(level: number): void;
-  }, options: PidOptions): void;
   /**
    * Returns the value to pass on, or undefined to drop the reading. `isAfterGap` says that the last three or
    * more readings failed or were dropped before this filter, so it should forget the earlier ones.
@@ -172,6 +95,210 @@ declare module "tardigrade/app" {
   /** Rounds readings to 0 to 9 decimals. */
   export function round(decimals: number): Filter;
   /**
+   * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
+   * has got a reading. Use it to draw a display. What these listeners change does not call them again.
+   */
+  export function onAnyChange(listener: () => void): void;
+  /**
+   * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
+   * open until it ends, and can report 0 to 100 percent meanwhile. Its boolean result arrives as 1 or 0.
+   */
+  export type CommandHandler<Values> = (values: Values, progress: (percent: number) => void) => void | number | boolean | Promise<void | number | boolean>;
+
+  /** Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions restart the app. */
+  export class CommandError extends Error {
+    name: string;
+  }
+
+  /**
+   * Declares one of up to eight commands, which can have eight arguments in all. The handler runs only if the
+   * arguments are as declared. It needs the capability `commands`.
+   * @example command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => dose(ml));
+   */
+  export function command<const Declared extends Record<string, Argument>>(name: string, args: Declared, handler: CommandHandler<ArgumentValues<Declared>>): void;
+  export interface ControlOptions<Level> {
+    /** Returns the value that the input should have, or undefined to switch the output off. */
+    readonly target: () => number | undefined;
+    /** What the output does to the input. A heater "raises" it, and a cooler "lowers" it. */
+    readonly effect: "raises" | "lowers";
+    /** After this time without a reading (up to a day), the output goes safe and PART_MISSING is reported. */
+    readonly timeoutMs: number;
+    /** The level at the start, after a failed measurement and after the timeout. The default is off. */
+    readonly safeLevel?: Level;
+  }
+
+  export interface TwoPointOptions extends ControlOptions<boolean> {
+    /** The output switches when the input is this far below the target. */
+    readonly below: number;
+    /** The output switches the other way when the input is this far above the target. */
+    readonly above: number;
+  }
+
+  /**
+   * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
+   * stays as it is. It can be a `Switch` or your own object, and also gets unchanged levels.
+   * Without a reading or a target, the write is urgent, so a relay does not wait for its `minOnMs`.
+   */
+  export function twoPointControl(input: Metric, load: {
+    write(on: boolean, isUrgent?: boolean): void;
+  }, options: TwoPointOptions): void;
+
+  /** A gain that is a function is read at each step, so a setting can change it while the controller runs. */
+  export type Gain = number | (() => number);
+
+  export interface PidOptions extends ControlOptions<number> {
+    /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
+    readonly kp: Gain;
+    /** The level that is added in each second for each unit of error. The default is 0. */
+    readonly ki?: Gain;
+    /** The level that opposes a change of the input by one unit a second. The default is 0. */
+    readonly kd?: Gain;
+  }
+
+  /**
+   * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
+   * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
+   * of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives `safeLevel`.
+   */
+  export function pidControl(input: Metric, load: {
+    setDuty(level: number): void;
+  }, options: PidOptions): void;
+
+  /**
+   * Switches a load on for a share of each period, so that `pidControl()` can drive a heater. There is one pulse in a
+   * period, and a new level changes its length. The level 0 is urgent, so it overrides `minOnMs`.
+   * @example pidControl(temperature, new SlowPwm(heater, 60_000), { … });
+   */
+  export class SlowPwm {
+    /** The period is from 100 ms to a day. A pulse or a pause below `minPulseMs` is left out. */
+    constructor(load: {
+      write(on: boolean, isUrgent?: boolean): void;
+    }, periodMs: number, minPulseMs?: number);
+    /** Sets the share of the time for which the load is on. It is limited to 0 to 1, and NaN means off. */
+    setDuty(share: number): void;
+  }
+  /** How much of something was given out today, such as feed or a chemical. */
+  export interface DailyAmount {
+    readonly today: number;
+    /** What the maximum still allows today. */
+    readonly left: number;
+    /** All that was ever taken. */
+    readonly total: number;
+    /** The time since the last amount was taken. While the clock is unknown, it counts from the start. */
+    readonly sinceLastMs: number;
+    /**
+     * Books an amount in flash, and returns true. Give it out only after that, so that a power cut causes too little and
+     * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
+     */
+    take(amount: number): boolean;
+  }
+
+  export interface DailyAmountOptions {
+    /** Returns the most that may be taken in a day. */
+    readonly max: () => number;
+    /** The name of a second metric, which has the total. */
+    readonly totalAs?: string;
+    /** The default is `siteTime()`. */
+    readonly time?: LocalClock;
+  }
+
+  /**
+   * Declares an amount that begins at 0 at each local midnight, survives power cuts, and is sent as a metric. While the
+   * clock is unknown, no new day begins. It needs the capabilities `telemetry` and `storage`.
+   * @example const feed = dailyAmount("fedToday", "g", { max: () => feedMax.value });
+   */
+  export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount;
+
+  export interface ScheduleOptions<Columns> {
+    /** The columns that each row has beside its time `at` and its switch `isOn`. */
+    readonly fields: Columns;
+    readonly label?: string;
+    /**
+     * A time that was missed, as in a power cut, is made up for so long, or with 0 not at all. Only the latest of several
+     * is made up. Each other one causes the warning event `NAME-missed`, whose value counts them.
+     */
+    readonly catchUpMs: number;
+    /** While this returns false, a time that is due waits, for up to `catchUpMs`. */
+    readonly when?: () => boolean;
+    /** The default is `siteTime()`. A board that never has a gateway needs a `LocalTime`. */
+    readonly time?: LocalClock;
+  }
+
+  /**
+   * Declares a setting with daily times, which people edit as a table, and calls `run` for each time at most once. It
+   * needs no network. A `CommandError` in `run` counts as a miss. Ten minutes without a clock cause the warning event
+   * `NAME-no-time`. The name has up to 16 bytes. It needs the capabilities `shadow`, `storage` and `events`.
+   * @example schedule("meals", [{ at: "08:00", grams: 120 }], { fields: { grams }, catchUpMs: 3_600_000 }, feed);
+   */
+  export function schedule<const Columns extends Record<string, Column>>(name: string, initial: readonly NoInfer<WrittenRow<Columns> & {
+    at: string;
+    isOn?: boolean;
+  }>[], options: ScheduleOptions<Columns>, run: (row: ArgumentValues<Columns> & {
+    at: string;
+  }) => unknown): State<readonly (ArgumentValues<Columns> & {
+    at: string;
+    isOn: boolean;
+  })[], readonly (WrittenRow<Columns> & {
+    at: string;
+    isOn?: boolean;
+  })[]>;
+  /**
+   * An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. The dashboard's
+   * form shows the label, the unit, the choices and the default.
+   */
+  export type Argument = {
+    readonly isOptional?: boolean;
+    readonly label?: string;
+    readonly unit?: string;
+  } & ({
+    readonly type: "number";
+    readonly min: number;
+    readonly max: number;
+    readonly default?: number;
+  } | {
+    readonly type: "boolean";
+    readonly default?: boolean;
+  } | {
+    readonly type: "string";
+    readonly choices?: readonly string[];
+    readonly maxBytes?: number;
+    readonly default?: string;
+  });
+
+  /** A column of a list or a record is declared like an argument. It can also be a time of day, such as "08:30". */
+  export type Column = Argument | {
+    readonly type: "time";
+    readonly isOptional?: boolean;
+    readonly label?: string;
+    readonly default?: string;
+  };
+
+  /** The values that a handler gets for its declared arguments, and the app for a row. */
+  export type ArgumentValues<Declared extends Record<string, Column>> = {
+    [Name in keyof Declared]: (Declared[Name] extends {
+      choices: readonly (infer Choice)[];
+    } ? Choice : {
+      number: number;
+      boolean: boolean;
+      string: string;
+      time: string;
+    }[Declared[Name]["type"]]) | (Declared[Name] extends {
+      type: string;
+      isOptional?: false;
+    } | {
+      default: NonNullable<unknown>;
+    } ? never : undefined);
+  };
+
+  /** A row as the app writes it. It may leave out the columns that have a default or are optional. */
+  export type WrittenRow<Declared extends Record<string, Column>> = Partial<ArgumentValues<Declared>> & {
+    [Name in keyof Declared as Declared[Name] extends {
+      isOptional: true;
+    } | {
+      default: NonNullable<unknown>;
+    } ? never : Name]: ArgumentValues<Declared>[Name];
+  };
+  /**
    * The time of day in a time zone. The zone is a POSIX TZ rule, which is the last line of the zone's file in
    * /usr/share/zoneinfo, such as "CET-1CEST,M3.5.0,M10.5.0/3" or "IST-5:30".
    */
@@ -181,9 +308,26 @@ declare module "tardigrade/app" {
     setZone(zone: string): boolean;
     /** Minutes since local midnight. It is undefined until a gateway or `setClock()` has given the time. */
     get minuteOfDay(): number | undefined;
+    /** The local days since 1 January 1970, or undefined while the time is unknown. */
+    get day(): number | undefined;
     /** The local weekday from 0 for Sunday to 6 for Saturday, or undefined while the time is unknown. */
     get weekday(): number | undefined;
   }
+
+  /** The date and the time of day at some place. Each is undefined while the time or the zone is unknown. */
+  export interface LocalClock {
+    /** The days since 1 January 1970. It rises at local midnight. */
+    readonly day: number | undefined;
+    readonly minuteOfDay: number | undefined;
+    /** It is 0 for Sunday, and 6 for Saturday. */
+    readonly weekday: number | undefined;
+  }
+
+  /**
+   * Returns the local time in the site's `timeZone`, which the board keeps in flash from its first connection on. After a
+   * power cut, the time comes from a gateway or from `setClock()`. It needs the capability `storage`.
+   */
+  export function siteTime(): LocalClock;
   /** A named series of readings. */
   export interface Metric {
     /** The last filtered reading. It is undefined before the first one, and after a failed measurement. */
@@ -257,14 +401,17 @@ declare module "tardigrade/app" {
     readonly minOnMs?: number;
   }
 
-  /** An output with minimum times, for a pump, a valve or a compressor. It needs the capability `pins`. */
+  /** An output with minimum times, but without a state. A `Switch` has both. It needs the capability `pins`. */
   export class Relay {
     constructor(pin: number, options: RelayOptions);
     /** Whether the relay really is on. */
     get isOn(): boolean;
     /** Whether the last `write(true)` was ignored because of `maxOnMs`. */
     get hasTripped(): boolean;
-    /** A relay that still rests ignores true, so write it again later. `isUrgent` overrides `minOnMs`. */
+    /**
+     * A relay that still rests ignores true, so write it again later. Only a listener of `onChange()` need not do that.
+     * `isUrgent` overrides `minOnMs`.
+     */
     write(on: boolean, isUrgent?: boolean): void;
   }
 
@@ -283,6 +430,59 @@ declare module "tardigrade/app" {
     constructor(channel: number);
     /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
     measure(low?: number, high?: number): number | undefined;
+  }
+
+  export interface SwitchOptions {
+    /** The level of the pin at which the load is off. Most relay modules are off at the high level. */
+    readonly offLevel: "low" | "high";
+    /** The name that people see. */
+    readonly label?: string;
+    /** A device class of Home Assistant, such as "running". */
+    readonly deviceClass?: string;
+    /** Lets people and automations switch it. It then needs `afterPowerCut`. */
+    readonly isSettable?: boolean;
+    /**
+     * What it does after a power cut or any other restart. "restore" needs the capability `storage`, and does not continue
+     * a timed run. The default is the safe state.
+     */
+    readonly afterPowerCut?: "off" | "on" | "restore";
+    /** What the board does with the load when the app stops. The default is "off". */
+    readonly safeState?: "off" | "on";
+    /** It stays in its safe state for this time after a restart. Different times start several loads in turn. */
+    readonly startAfterMs?: number;
+    /** It rests for this time before each start, also the first. */
+    readonly minOffMs?: number;
+    readonly minOnMs?: number;
+    /** The board switches the load off after this time (up to a day). It stays off until it is switched off too. */
+    readonly maxOnMs?: number;
+  }
+
+  /**
+   * A load on a pin, with the state that shows it. A request that the minimum times do not allow yet waits, until a later
+   * one replaces it. It counts among the 16 settings and states, and needs the capabilities `pins` and `shadow`.
+   * @example const pump = new Switch("pump", 7, { offLevel: "high", isSettable: true, afterPowerCut: "restore" });
+   */
+  export class Switch {
+    /** The app has asked for the wanted level, and not the gateway. */
+    /** The number in its slot. */
+    /** The uptime from which the level may change. */
+    constructor(name: string, pin: number, options: SwitchOptions);
+    /** Whether the load really is on. */
+    get isOn(): boolean;
+    /** The level that was last asked for. */
+    get isWanted(): boolean;
+    /** Whether the board has switched the load off because of `maxOnMs`. Switching it off ends that. */
+    get hasTripped(): boolean;
+    /** Switches now, or when the minimum times allow. `isUrgent` overrides them on the way to the safe state. */
+    write(on: boolean, isUrgent?: boolean): void;
+    /**
+     * Switches on for this time, from `minOnMs` to a day, and then off. It waits for earlier runs and for `minOffMs`, and
+     * no update restarts the board meanwhile. It gives false if the load was switched off early, or a call is reported.
+     */
+    runFor(ms: number, progress?: (percent: number) => void): Promise<boolean>;
+    /** Adds a listener for each change of the real level. */
+    onChange(listener: (isOn: boolean) => void): void;
+    /** A system before protocol 1.19 knows only 0 and 1. It gets the wanted level, so that no "off" is lost. */
   }
   /** A field has an initial value, and the options of a setting of that type except for `check`. */
   export interface Field extends Omit<NumberOptions, "check"> {
@@ -313,7 +513,7 @@ declare module "tardigrade/app" {
    * @example settingGroup("day", { from: { initial: 6 }, to: { initial: 22 } });
    */
   export function settingGroup<const Fields extends Record<string, Field>>(name: string, fields: Fields, options?: {
-    readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean;
+    readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean | string;
   }): State<GroupValue<Fields>, {
     readonly [Name in keyof Fields]?: WrittenField<Fields[Name]>;
   }>;
@@ -330,8 +530,8 @@ declare module "tardigrade/app" {
   export interface ValueOptions<Value> {
     /** The name that people see. */
     readonly label?: string;
-    /** Returns false to refuse a value. */
-    readonly check?: (value: Value) => boolean;
+    /** To refuse a value, return the reason, which the person who asked for it gets to read, or false. */
+    readonly check?: (value: Value) => boolean | string;
   }
 
   export interface StoredOptions {
@@ -364,8 +564,13 @@ declare module "tardigrade/app" {
   }
 
   export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>> {
-    /** Turns the string that users write into the app's value. To refuse it, throw or return undefined. */
+    /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
     readonly parse: (text: string) => Value | undefined;
+  }
+
+  export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>> {
+    /** The columns of the list or the record. People edit it as a table, whose JSON can have 1,024 bytes. */
+    readonly fields: Columns;
   }
 
   export interface StateOptions {
@@ -377,12 +582,16 @@ declare module "tardigrade/app" {
 
   /**
    * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
-   * states. Four of them can be strings, of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
+   * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
    * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
    */
   export function setting<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice>): State<Choice>;
 
   export function setting<Value>(name: string, initial: string, options: ParseOptions<Value>): State<Value, string>;
+
+  export function setting<const Columns extends Record<string, Column>>(name: string, initial: readonly NoInfer<WrittenRow<Columns>>[], options: TableOptions<Columns, readonly ArgumentValues<Columns>[]>): State<readonly ArgumentValues<Columns>[], readonly WrittenRow<Columns>[]>;
+
+  export function setting<const Columns extends Record<string, Column>>(name: string, initial: NoInfer<WrittenRow<Columns>>, options: TableOptions<Columns, ArgumentValues<Columns>>): State<ArgumentValues<Columns>, WrittenRow<Columns>>;
 
   export function setting(name: string, initial: string, options?: ValueOptions<string>): State<string>;
 
@@ -815,6 +1024,8 @@ declare module "tardigrade/app" {
     read(): number | undefined;
     /** Sets the clock to a time in the years 2000 to 2099, and cancels its alarm. */
     write(ms: number): boolean;
+    /** Gives the board this clock's time now, and corrects this clock every hour from the gateway's. */
+    keepTime(): void;
     /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
     wakeAfter(seconds: number): boolean;
     /** The driver reports only what fails in a read. */
@@ -996,8 +1207,8 @@ declare module "tardigrade/app" {
     constructor(name: string, bus: sdk.I2c, address: number);
     /**
      * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
-     * unless the last attempt had the same. Attempts take turns, so do not wait for one inside another. A ninth open
-     * one fails as PART_BUSY.
+     * unless the last attempt had the same. Attempts take turns. A ninth open one fails as PART_BUSY, and so do
+     * those that wait for one which has run for 15 s, such as an attempt inside another.
      */
     attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
     /** Works like `attempt()`, for steps that do not wait. It fails as PART_BUSY during another attempt. */

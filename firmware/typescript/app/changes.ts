@@ -1,7 +1,9 @@
 /** Following all changes. */
+import { isSmallestForm } from "../library/primitives";
 
 let listeners: (() => void)[] | undefined;
 let isDue = false;
+let isInListener = false;
 
 /**
  * Adds a listener that runs once after each callback in which a setting or a state has changed, or a metric
@@ -20,4 +22,17 @@ export function noteChange(): void {
     for (const listener of all) listener();
     isDue = false;
   });
+}
+
+/** Calls the listeners of a setting or a state. */
+export function notifyAll(all: readonly ((value: unknown) => void)[], value: unknown): void {
+  const wasInListener = isInListener;
+  if (!isSmallestForm()) isInListener = true;
+  for (const listener of all) listener(value);
+  if (!isSmallestForm()) isInListener = wasInListener;
+}
+
+/** Returns whether such a listener is running. What it asks for, it will not ask for again. */
+export function isNotifying(): boolean {
+  return isInListener;
 }

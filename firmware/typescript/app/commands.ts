@@ -1,29 +1,8 @@
 /** Commands. */
 import * as sdk from "tardigrade/firmware";
-import { mayReturnPromise } from "../library/primitives";
-
-/** An argument is required, unless it has a `default` or `isOptional`. A string has up to 48 bytes. */
-export type Argument = { readonly isOptional?: boolean } & (
-  | { readonly type: "number"; readonly min: number; readonly max: number; readonly default?: number }
-  | { readonly type: "boolean"; readonly default?: boolean }
-  | {
-      readonly type: "string";
-      readonly choices?: readonly string[];
-      readonly maxBytes?: number;
-      readonly default?: string;
-    }
-);
-
-/** The values that a handler gets for its declared arguments. */
-export type ArgumentValues<Declared extends Record<string, Argument>> = {
-  [Name in keyof Declared]:
-    | (Declared[Name] extends { choices: readonly (infer Choice)[] }
-        ? Choice
-        : { number: number; boolean: boolean; string: string }[Declared[Name]["type"]])
-    | (Declared[Name] extends { type: string; isOptional?: false } | { default: NonNullable<unknown> }
-        ? never
-        : undefined);
-};
+import { isSmallestForm, mayReturnPromise } from "../library/primitives";
+import { refuseCommand } from "./app-data.ts";
+import { type Argument, type ArgumentValues, type FieldOptions, isAllowed, offerFields } from "./fields.ts";
 
 /**
  * A number or a boolean that a handler returns is the command's result. An async handler keeps the command
@@ -35,7 +14,7 @@ export type CommandHandler<Values> = (
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything.
 ) => void | number | boolean | Promise<void | number | boolean>;
 
-/** Throw this in a handler to fail its command. The message is logged. Other exceptions restart the app. */
+/** Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions restart the app. */
 export class CommandError extends Error {
   override name = "CommandError";
 }
@@ -54,7 +33,7 @@ export function command<const Declared extends Record<string, Argument>>(
   sdk.onCommand(name, (received) => {
     const values: Record<string, unknown> = {};
     for (const key in args) {
-      const argument: Fields = args[key];
+      const argument: FieldOptions = args[key];
       const value = read(received, key, argument) ?? argument.default;
       if (value === undefined ? !argument.isOptional : !isAllowed(value, argument)) {
         // The response has only a code, so an error record names the argument.
@@ -67,7 +46,7 @@ export function command<const Declared extends Record<string, Argument>>(
       // This precedes the handler, which must not begin if four commands are open. Also, released firmware
       // forgets which command is running as soon as the app logs or reports anything.
       const handle = received.defer();
-      if (handle >= 0) void runToEnd(handle, handler, values);
+      if (handle >= 0) void runToEnd(name, handle, handler, values);
       return Math.min(handle, 0);
     }
     try {
@@ -76,52 +55,52 @@ export function command<const Declared extends Record<string, Argument>>(
       else if (typeof result === "boolean") received.answerBool(result);
       return 0;
     } catch (error) {
-      return statusOf(error);
+      return statusOf(name, error);
     }
   });
-  for (const key in args) declare(key, args[key]);
-}
-
-interface Fields {
-  readonly type: string;
-  readonly min?: number;
-  readonly max?: number;
-  readonly choices?: readonly string[];
-  readonly maxBytes?: number;
-  readonly default?: unknown;
-  readonly isOptional?: boolean;
+  let hasMore = false;
+  for (const key in args) {
+    declare(key, args[key]);
+    if (!isSmallestForm() && tellsMore(args[key])) hasMore = true;
+  }
+  if (hasMore) offerFields("C", name, args);
 }
 
 const text = new sdk.Text(48);
 
-function declare(name: string, argument: Fields): void {
+function declare(name: string, argument: FieldOptions): void {
   if (argument.type === "string") sdk.commandText(name, argument.maxBytes);
   else sdk.commandArgument(name, argument.min ?? 0, argument.max ?? 1);
-  if (argument.default !== undefined && !isAllowed(argument.default, argument))
+  if (!isSmallestForm() && argument.default !== undefined && !isAllowed(argument.default, argument))
     throw new RangeError("A default must be within its argument's range or choices.");
 }
 
-function read(received: sdk.Args, name: string, argument: Fields): number | string | undefined {
+function read(received: sdk.Args, name: string, argument: FieldOptions): number | string | undefined {
   if (argument.type === "string") return received.text(name, text) ? text.toString() : undefined;
   const value = received.number(name, NaN);
   return Number.isNaN(value) ? undefined : value;
 }
 
-function isAllowed(value: unknown, { min, max, choices }: Fields): boolean {
-  if (typeof value === "string") return choices === undefined || choices.includes(value);
-  if (typeof value !== "number") return true;
-  return min === undefined || max === undefined ? value === 0 || value === 1 : value >= min && value <= max;
+/** The hello has only the ranges of the arguments. */
+function tellsMore({ choices, default: initial, isOptional, label, unit }: FieldOptions): boolean {
+  return (choices ?? initial ?? isOptional ?? label ?? unit) !== undefined;
 }
 
-function statusOf(error: unknown): number {
+function statusOf(name: string, error: unknown): number {
   if (!(error instanceof CommandError)) throw error;
+  if (!isSmallestForm()) refuseCommand(name, error.message);
   console.warn(error.message);
   return -sdk.COMMAND_FAILED;
 }
 
 function ignoreProgress(): void {}
 
-async function runToEnd(handle: number, handler: CommandHandler<never>, values: unknown): Promise<void> {
+async function runToEnd(
+  name: string,
+  handle: number,
+  handler: CommandHandler<never>,
+  values: unknown,
+): Promise<void> {
   try {
     const result: unknown = await handler(
       values as never,
@@ -129,6 +108,6 @@ async function runToEnd(handle: number, handler: CommandHandler<never>, values: 
     );
     sdk.commandFinish(handle, 0, typeof result === "number" || typeof result === "boolean" ? +result : NaN);
   } catch (error) {
-    sdk.commandFinish(handle, statusOf(error));
+    sdk.commandFinish(handle, statusOf(name, error));
   }
 }

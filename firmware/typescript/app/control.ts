@@ -1,5 +1,6 @@
 /** Control. */
 import * as sdk from "tardigrade/firmware";
+import { isSmallestForm } from "../library/primitives";
 import type { Metric } from "./metrics.ts";
 
 const TIMEOUT_MS_MAX = 86_400_000;
@@ -24,7 +25,7 @@ export interface TwoPointOptions extends ControlOptions<boolean> {
 
 /**
  * Switches a load like a thermostat, at each filtered reading of `input`. Between the two points, the load
- * stays as it is. It can be an `Output`, a `Relay` or your own object, and also gets unchanged levels.
+ * stays as it is. It can be a `Switch` or your own object, and also gets unchanged levels.
  * Without a reading or a target, the write is urgent, so a relay does not wait for its `minOnMs`.
  * @setup
  */
@@ -44,24 +45,27 @@ export function twoPointControl(
   });
 }
 
+/** A gain that is a function is read at each step, so a setting can change it while the controller runs. */
+export type Gain = number | (() => number);
+
 export interface PidOptions extends ControlOptions<number> {
   /** The level for each unit of error. With 0.2, an error of 5 gives the full level. */
-  readonly kp: number;
+  readonly kp: Gain;
   /** The level that is added in each second for each unit of error. The default is 0. */
-  readonly ki?: number;
+  readonly ki?: Gain;
   /** The level that opposes a change of the input by one unit a second. The default is 0. */
-  readonly kd?: number;
+  readonly kd?: Gain;
 }
 
 /**
- * Drives a load, such as a `Pwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
+ * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
  * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
- * of the input, so a new target causes no kick.
+ * of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives `safeLevel`.
  * @setup
  */
 export function pidControl(input: Metric, load: { setDuty(level: number): void }, options: PidOptions): void {
-  const { kp, ki = 0, kd = 0, safeLevel = 0 } = options;
-  if (!(Math.min(kp, ki, kd, safeLevel) >= 0 && kp + ki + kd < Infinity && safeLevel <= 1))
+  const { kp: p, ki: i = 0, kd: d = 0, safeLevel = 0 } = options;
+  if (!isSmallestForm() && !(areGains(gainOf(p), gainOf(i), gainOf(d)) && safeLevel >= 0 && safeLevel <= 1))
     throw new RangeError("kp, ki and kd must be 0 or more, and safeLevel must be 0 to 1.");
   const sign = options.effect === "raises" ? 1 : -1;
   let integral = 0;
@@ -70,7 +74,13 @@ export function pidControl(input: Metric, load: { setDuty(level: number): void }
   follow(input, options, (value, target) => {
     const elapsedMs = (sdk.now() - lastUs) / 1000;
     if (target === undefined || elapsedMs >= options.timeoutMs) integral = 0;
-    if (target === undefined || value === undefined) {
+    const kp = gainOf(p);
+    const ki = gainOf(i);
+    const kd = gainOf(d);
+    const isLive = typeof p === "function" || typeof i === "function" || typeof d === "function";
+    const isWrong = isLive && !areGains(kp, ki, kd);
+    if (isWrong) sdk.reportError(sdk.ARGUMENT, "controller gain", 0, sdk.WARNING);
+    if (target === undefined || value === undefined || isWrong) {
       last = undefined;
       load.setDuty(target === undefined ? 0 : safeLevel);
       return;
@@ -86,6 +96,14 @@ export function pidControl(input: Metric, load: { setDuty(level: number): void }
     lastUs = sdk.now();
     load.setDuty(clamp(direct + integral, 0, 1));
   });
+}
+
+function gainOf(gain: Gain): number {
+  return typeof gain === "function" ? gain() : gain;
+}
+
+function areGains(kp: number, ki: number, kd: number): boolean {
+  return Math.min(kp, ki, kd) >= 0 && kp + ki + kd < Infinity;
 }
 
 /** Calls `act` at each reading. It gets no value at the start, after a failure and after the timeout. */

@@ -46,21 +46,19 @@ export { I2cPart } from "./buses/i2c-part.ts";
 export { PulsePart } from "./buses/pulse-part.ts";
 export { SpiPart } from "./buses/spi-part.ts";
 export { type FrameOptions, UartPart } from "./buses/uart-part.ts";
+export { type CalibrationOptions, calibration } from "./calibration.ts";
 export { onAnyChange } from "./changes.ts";
-export {
-  type Argument,
-  type ArgumentValues,
-  CommandError,
-  type CommandHandler,
-  command,
-} from "./commands.ts";
+export { CommandError, type CommandHandler, command } from "./commands.ts";
 export {
   type ControlOptions,
+  type Gain,
   type PidOptions,
   pidControl,
   type TwoPointOptions,
   twoPointControl,
 } from "./control.ts";
+export { type DailyAmount, type DailyAmountOptions, dailyAmount } from "./daily-amount.ts";
+export { type Argument, type ArgumentValues, type Column, type WrittenRow } from "./fields.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
 export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";
@@ -85,8 +83,11 @@ export { Pzem004t } from "./parts/pzem004t.ts";
 export { Rc522 } from "./parts/rc522.ts";
 export { Sht3x } from "./parts/sht3x.ts";
 export { Analog, Output, type OutputOptions, Pwm, Relay, type RelayOptions } from "./pins.ts";
+export { type ScheduleOptions, schedule } from "./schedule.ts";
 export { Ads1115, Bh1750, Bme280, Dht22, Ds18b20, HcSr04, Hx711, Ina219, Scd4x, Sht4x } from "./sensors.ts";
 export { type Field, type GroupValue, settingGroup, type WrittenField } from "./setting-group.ts";
+export { type LocalClock, siteTime } from "./site-time.ts";
+export { SlowPwm } from "./slow-pwm.ts";
 export {
   type BooleanOptions,
   type ChoiceOptions,
@@ -97,7 +98,9 @@ export {
   type StoredOptions,
   setting,
   state,
+  type TableOptions,
   type ValueOptions,
 } from "./states.ts";
 export { Storage, type Stored, stored } from "./storage.ts";
+export { Switch, type SwitchOptions } from "./switch.ts";
 export { publish, subscribe, subscribeBytes } from "./topics.ts";

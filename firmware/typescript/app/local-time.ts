@@ -22,6 +22,13 @@ export class LocalTime {
     const { minuteOfDay } = this.time;
     return minuteOfDay < 0 ? undefined : minuteOfDay;
   }
+  /** The local days since 1 January 1970, or undefined while the time is unknown. */
+  get day(): number | undefined {
+    const { weekday } = this.time;
+    const utcDay = Math.floor(sdk.wallMs() / 86_400_000);
+    // The local day is at most one away, and 1 January 1970 was a Thursday.
+    return weekday < 0 ? undefined : utcDay + ((weekday + 11 - (utcDay % 7)) % 7) - 1;
+  }
   /** The local weekday from 0 for Sunday to 6 for Saturday, or undefined while the time is unknown. */
   get weekday(): number | undefined {
     const { weekday } = this.time;

@@ -1,6 +1,8 @@
 /** Outputs and analog inputs. */
 import * as sdk from "tardigrade/firmware";
 import { Relay as RelayDriver } from "tardigrade/firmware/drivers/relay";
+import { isSmallestForm } from "../library/primitives";
+import { isNotifying } from "./changes.ts";
 
 const FULL_SCALE = 65_535;
 const DAY_MS = 86_400_000;
@@ -44,17 +46,18 @@ export interface RelayOptions extends OutputOptions {
   readonly minOnMs?: number;
 }
 
-/** An output with minimum times, for a pump, a valve or a compressor. It needs the capability `pins`. */
+/** An output with minimum times, but without a state. A `Switch` has both. It needs the capability `pins`. */
 export class Relay {
   private readonly driver: RelayDriver;
-  private readonly run: MinimumRun | undefined;
+  private readonly run: MinimumRun | LateStart | undefined;
   private status = 0;
 
   /** @setup */
   constructor(pin: number, options: RelayOptions) {
     const { minOnMs, maxOnMs = 0 } = options;
     this.driver = new RelayDriver(pin, offLevelOf(options), maxOnMs, options.minOffMs ?? 0);
-    this.run = minOnMs === undefined ? undefined : new MinimumRun(this.driver, minOnMs, maxOnMs);
+    const run = minOnMs === undefined ? undefined : new MinimumRun(this.driver, minOnMs, maxOnMs);
+    this.run = isSmallestForm() || options.minOffMs === undefined ? run : new LateStart(this.driver, run);
   }
   /** Whether the relay really is on. */
   get isOn(): boolean {
@@ -64,10 +67,31 @@ export class Relay {
   get hasTripped(): boolean {
     return this.status === -sdk.OUTPUT_TRIPPED;
   }
-  /** A relay that still rests ignores true, so write it again later. `isUrgent` overrides `minOnMs`. */
+  /**
+   * A relay that still rests ignores true, so write it again later. Only a listener of `onChange()` need not do that.
+   * `isUrgent` overrides `minOnMs`.
+   */
   write(on: boolean, isUrgent?: boolean): void {
     const { run } = this;
     this.status = run === undefined ? this.driver.write(on) : run.write(on, isUrgent === true);
+  }
+}
+
+/** Repeats an "on" that a state's listener has written during the rest, because the state already shows it. */
+class LateStart {
+  private timer = 0;
+
+  constructor(
+    private readonly driver: RelayDriver,
+    private readonly run: MinimumRun | undefined,
+  ) {}
+
+  write(on: boolean, isUrgent: boolean): number {
+    const status = this.run === undefined ? this.driver.write(on) : this.run.write(on, isUrgent);
+    const isWaiting = status === -sdk.PART_BUSY && (this.timer !== 0 || isNotifying());
+    clearTimeout(this.timer);
+    this.timer = isWaiting ? setTimeout(() => void this.write(true, false), 1000) : 0;
+    return status;
   }
 }
 

@@ -8,21 +8,20 @@
  * string value, and a byte with the length precedes each of the two.
  */
 import * as sdk from "tardigrade/firmware";
-import { bitsOfFloat, floatFromBits, readStored } from "../library/primitives";
+import { bitsOfFloat, floatFromBits, isSmallestForm, readStored } from "../library/primitives";
+import { FlashWriter, type Source } from "./flash-writer.ts";
 import type { Plain, ShadowEntry } from "./shadow-entry.ts";
 
 const BOOLEAN = 0x62;
 const GROUP = 0x67;
 const NUMBER = 0x6e;
 const STRING = 0x73;
-const RETRY_MS = 60_000;
 
 const storage = new sdk.Storage();
 const key = new sdk.Text(32);
 const item = new sdk.Text(49);
 const group = new sdk.Text(512);
-let newest: Writer | undefined;
-let isRetrySet = false;
+let isFound = false;
 
 /** Returns what this or an earlier version has saved, if it has the type of `initial`, or else `initial`. */
 export function loadSetting({ name, options }: ShadowEntry, initial: Plain): Plain {
@@ -30,18 +29,30 @@ export function loadSetting({ name, options }: ShadowEntry, initial: Plain): Pla
   // This is read at every start, because the system gives the place of an undeclared number to another.
   const stored = storedName === false || typeof initial === "string" ? NaN : readStored(storedName);
   if (storage.getText(keyOf(name), item) >= 0 || Number.isNaN(stored)) return decode(initial);
+  if (!isSmallestForm()) isFound = false;
   return typeof initial === "boolean" ? stored !== 0 : stored;
 }
 
-export class SavedValue {
-  private readonly writer: Writer;
+/** Returns what is saved under this name, if it has the type of `fallback`, or else `fallback`. */
+export function loadValue(name: string, fallback: Plain): Plain {
+  storage.getText(keyOf(name), item);
+  return decode(fallback);
+}
+
+/** Returns whether the value that was loaded last came from an entry of this file. */
+export function wasFound(): boolean {
+  return isFound;
+}
+
+export class SavedValue implements Source {
+  private readonly writer: FlashWriter;
 
   /** `value` is what the next start gives if nothing is saved until then. */
   constructor(
     name: string,
     private value: Plain,
   ) {
-    this.writer = new Writer(name, this);
+    this.writer = new FlashWriter(name, this);
   }
 
   save(value: Plain): void {
@@ -50,13 +61,14 @@ export class SavedValue {
     this.writer.write();
   }
 
-  encode(): sdk.Text {
-    return encode(this.value);
+  store(name: string): number {
+    return storeText(name, encode(this.value));
   }
 }
 
 /** Returns a field of a saved group, if it has the type of `fallback`, or else `fallback`. */
 export function loadField(name: string, field: string, fallback: Plain): Plain {
+  const wasFoundAlone = isFound;
   storage.getText(keyOf(name), group);
   if (group.at(0) !== GROUP) return fallback;
   for (let at = 1; at < group.length; ) {
@@ -65,19 +77,20 @@ export function loadField(name: string, field: string, fallback: Plain): Plain {
     at = takeItem(at);
     if (isWanted) return decode(fallback);
   }
+  if (!isSmallestForm()) isFound = wasFoundAlone;
   return fallback;
 }
 
 /** All fields are in one entry, so a power cut leaves either all old values or all new ones. */
-export class SavedGroup {
-  private readonly writer: Writer;
+export class SavedGroup implements Source {
+  private readonly writer: FlashWriter;
 
   constructor(
     name: string,
     private readonly fields: readonly string[],
     private values: readonly Plain[],
   ) {
-    this.writer = new Writer(name, this);
+    this.writer = new FlashWriter(name, this);
     let bytesMax = 1;
     for (let at = 0; at < fields.length; at += 1)
       bytesMax += 2 + encode(fields[at]).length + (typeof values[at] === "string" ? item.bytes.length : 9);
@@ -91,13 +104,22 @@ export class SavedGroup {
     this.writer.write();
   }
 
-  encode(): sdk.Text {
+  /** Returns whether the values are in flash. If they are not, the earlier ones stand. */
+  saveNow(values: readonly Plain[]): boolean {
+    const before = this.values;
+    this.values = values;
+    this.writer.write();
+    if (this.writer.hasFailed) this.values = before;
+    return !this.writer.hasFailed;
+  }
+
+  store(name: string): number {
     group.clear().text("g");
     for (let at = 0; at < this.fields.length; at += 1) {
       appendItem(this.fields[at]);
       appendItem(this.values[at]);
     }
-    return group;
+    return storeText(name, group);
   }
 }
 
@@ -106,32 +128,12 @@ export function areSame(values: readonly Plain[], others: readonly Plain[]): boo
   return true;
 }
 
-/** If the flash refuses a value, the writer reports the error once, and tries again every minute. */
-class Writer {
-  private readonly older: Writer | undefined = newest;
-  private hasFailed = false;
-
-  constructor(
-    private readonly name: string,
-    private readonly source: SavedValue | SavedGroup,
-  ) {
-    newest = this;
-  }
-
-  write(): void {
-    const status = storage.setText(keyOf(this.name), this.source.encode());
-    if (status < 0 && !this.hasFailed) sdk.reportError(-status, this.name);
-    this.hasFailed = status < 0;
-    if (status < 0 && !isRetrySet) isRetrySet = sdk.after(RETRY_MS, () => Writer.retryAll()) > 0;
-  }
-
-  private static retryAll(): void {
-    isRetrySet = false;
-    for (let one = newest; one !== undefined; one = one.older) if (one.hasFailed) one.write();
-  }
+function storeText(name: string, value: sdk.Text): number {
+  const status = storage.setText(keyOf(name), value);
+  return isSmallestForm() || status < 0 ? status : value.length;
 }
 
-function keyOf(name: string): sdk.Text {
+export function keyOf(name: string): sdk.Text {
   return key.clear().text("setting:").text(name);
 }
 
@@ -147,6 +149,9 @@ function encode(value: Plain): sdk.Text {
 /** Returns the value in `item`, or `fallback` if an update has changed the type. */
 function decode(fallback: Plain): Plain {
   const type = item.at(0);
+  if (!isSmallestForm())
+    isFound =
+      type === (typeof fallback === "boolean" ? BOOLEAN : typeof fallback === "string" ? STRING : NUMBER);
   if (typeof fallback === "boolean") return type === BOOLEAN ? item.at(1) === 1 : fallback;
   if (typeof fallback === "string") return type === STRING ? item.toString().slice(1) : fallback;
   return type === NUMBER && item.length === 9 ? floatFromBits(wordAt(5), wordAt(1), 8) : fallback;

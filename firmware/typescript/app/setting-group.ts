@@ -1,6 +1,7 @@
 /** Groups of settings. */
-import { noteChange } from "./changes.ts";
-import { areSame, loadField, loadSetting, SavedGroup } from "./saved-value.ts";
+import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
+import { noteChange, notifyAll } from "./changes.ts";
+import { areSame, loadField, loadSetting, SavedGroup, wasFound } from "./saved-value.ts";
 import {
   checkInitial,
   claimName,
@@ -8,6 +9,7 @@ import {
   followDesired,
   type Options,
   type Plain,
+  passes,
   reportRefusal,
   ShadowEntry,
 } from "./shadow-entry.ts";
@@ -44,7 +46,7 @@ export type GroupValue<Fields> = {
 export function settingGroup<const Fields extends Record<string, Field>>(
   name: string,
   fields: Fields,
-  options?: { readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean },
+  options?: { readonly check?: (value: NoInfer<GroupValue<Fields>>) => boolean | string },
 ): State<GroupValue<Fields>, { readonly [Name in keyof Fields]?: WrittenField<Fields[Name]> }>;
 /** @setup */
 export function settingGroup(
@@ -81,17 +83,23 @@ class SettingGroup implements Follower {
       this.written.push(field.initial);
       // A field that the saved group lacks may have been a setting of its own.
       const saved = loadField(name, key, loadSetting(entry, field.initial));
-      loaded.push(checkedOrReported(entry, saved) === undefined ? field.initial : saved);
+      const isValid = checkedOrReported(entry, saved, false) !== undefined;
+      if (!isSmallestForm() && isValid) setFactBit(lastSlot(), wasFound());
+      loaded.push(isValid ? saved : field.initial);
     }
-    this.value = this.checked(this.written);
+    this.value = this.checked(this.written, false);
     checkInitial(this.value);
-    this.take(loaded);
+    if (!this.take(loaded, false) && !isSmallestForm())
+      for (let at = 0; at < loaded.length; at += 1) setFactBit(lastSlot() - at, false);
     this.hasChanged = false;
     this.saved = new SavedGroup(name, this.keys, this.written);
   }
 
   set(changes: Readonly<Record<string, Plain | undefined>>): boolean {
-    const isTaken = this.take(this.keys.map((key, at) => changes[key] ?? this.written[at]));
+    const isTaken = this.take(
+      this.keys.map((key, at) => changes[key] ?? this.written[at]),
+      false,
+    );
     this.save();
     this.notify();
     return isTaken;
@@ -102,7 +110,13 @@ class SettingGroup implements Follower {
   }
 
   takeDesired(): void {
-    if (!this.take(this.entries.map((entry) => entry.read()))) this.report();
+    const desired = this.entries.map((entry) => entry.read());
+    if (!this.take(desired, !isSmallestForm())) {
+      if (!isSmallestForm())
+        for (let at = 0; at < desired.length; at += 1)
+          if (desired[at] !== this.written[at]) this.entries[at].refuse(desired[at], this.written[at]);
+      this.report();
+    }
     this.save();
   }
 
@@ -110,12 +124,12 @@ class SettingGroup implements Follower {
     if (!this.hasChanged) return;
     this.hasChanged = false;
     noteChange();
-    for (const listener of this.listeners) listener(this.value);
+    notifyAll(this.listeners, this.value);
   }
 
-  private take(written: Plain[]): boolean {
+  private take(written: Plain[], isQuiet: boolean): boolean {
     if (areSame(written, this.written)) return true;
-    const value = this.checked(written);
+    const value = this.checked(written, isQuiet);
     if (value === undefined) return false;
     this.written = written;
     this.value = value;
@@ -124,17 +138,17 @@ class SettingGroup implements Follower {
     return true;
   }
 
-  /** Returns the value for the app. If a field or the group refuses it, this reports which one did. */
-  private checked(written: readonly Plain[]): unknown {
+  /** Returns the value for the app. If a field or the group refuses it, this reports which one did, unless `isQuiet`. */
+  private checked(written: readonly Plain[], isQuiet: boolean): unknown {
     const { keys, entries, check } = this;
     const value: Record<string, unknown> = {};
     for (let at = 0; at < keys.length; at += 1) {
-      const field = checkedOrReported(entries[at], written[at]);
+      const field = checkedOrReported(entries[at], written[at], isQuiet);
       if (field === undefined) return undefined;
       value[keys[at]] = field;
     }
-    if (check === undefined || check(value as never)) return value;
-    reportRefusal(this.name);
+    if (passes(value, check)) return value;
+    if (!isQuiet) reportRefusal(this.name);
     return undefined;
   }
 
@@ -145,13 +159,13 @@ class SettingGroup implements Follower {
   /** Like a single setting, a timed field is saved with the value at its timer's end. */
   private save(): void {
     const finals = this.entries.map((entry, at) => entry.readFinal(this.written[at]));
-    if (areSame(finals, this.written) || this.checked(finals) !== undefined) this.saved.save(finals);
+    if (areSame(finals, this.written) || this.checked(finals, false) !== undefined) this.saved.save(finals);
   }
 }
 
-function checkedOrReported(entry: ShadowEntry, written: Plain): unknown {
+function checkedOrReported(entry: ShadowEntry, written: Plain, isQuiet: boolean): unknown {
   const value = entry.checked(written);
-  if (value === undefined) reportRefusal(entry.name);
+  if (value === undefined && !isQuiet) reportRefusal(entry.name);
   return value;
 }
 

@@ -1,6 +1,8 @@
 /** An entry of the shadow with its checks. Settings, states and groups of settings are made of these. */
 import * as sdk from "tardigrade/firmware";
-import { setShadowWatcher } from "../library/primitives";
+import { isSmallestForm, setShadowWatcher } from "../library/primitives";
+import { refuseValue } from "./app-data.ts";
+import type { FieldOptions } from "./fields.ts";
 
 export type Plain = boolean | number | string;
 
@@ -14,7 +16,8 @@ export interface Options {
   readonly unit?: string;
   readonly choices?: readonly string[];
   readonly parse?: (text: string) => unknown;
-  readonly check?: (value: never) => boolean;
+  readonly check?: (value: never) => boolean | string;
+  readonly fields?: Readonly<Record<string, FieldOptions>>;
   readonly wasStoredAs?: string | false;
 }
 
@@ -29,6 +32,8 @@ const TEXT_BYTES_MAX = 48;
 const encoded = new sdk.Text(52);
 const names: string[] = [];
 const followers: Follower[] = [];
+/** What the app's `check` or `parse` has said against the value that it refused last. */
+let reason = "";
 
 export class ShadowEntry {
   private readonly entry: Entry;
@@ -81,12 +86,30 @@ export class ShadowEntry {
       const parse = options?.parse;
       if (parse !== undefined) value = parsed(written, parse);
     }
-    const check = options?.check;
-    return value === undefined || check === undefined || check(value as never) ? value : undefined;
+    return value === undefined || passes(value, options?.check) ? value : undefined;
+  }
+
+  /** Only the app can explain such a rule. The gateway itself explains a range and choices. */
+  hasOwnRule(): boolean {
+    return this.options?.check !== undefined || this.options?.parse !== undefined;
+  }
+
+  /** Answers a desired value that was refused. */
+  refuse(refused: Plain, kept: Plain): void {
+    refuseValue(this.name, reason || "The app does not accept this value.", refused, kept);
   }
 }
 
+export function passes(value: unknown, check: Options["check"]): boolean {
+  if (check === undefined) return true;
+  const verdict = check(value as never);
+  if (!isSmallestForm() && typeof verdict === "string") reason = verdict;
+  return typeof verdict !== "string" && verdict;
+}
+
+/** The build has run an app's usual form before it makes the smallest one, which therefore needs no such checks. */
 export function claimName(name: string): void {
+  if (isSmallestForm()) return;
   for (const other of names)
     if (other === name) throw new RangeError("Another setting or state has this name. Rename one.");
   names.push(name);
@@ -98,7 +121,7 @@ export function followDesired(follower: Follower): void {
 }
 
 export function checkInitial(value: unknown): void {
-  if (value === undefined)
+  if (!isSmallestForm() && value === undefined)
     throw new RangeError("The initial value must pass its own checks, and a string can have 48 bytes.");
 }
 
@@ -136,13 +159,17 @@ function listOf(choices: readonly string[]): string {
 function parsed(text: string, parse: (text: string) => unknown): unknown {
   try {
     return parse(text);
-  } catch {
+  } catch (error) {
+    if (!isSmallestForm() && error instanceof Error) reason = error.message;
     return undefined;
   }
 }
 
 /** Takes all values of a message before it calls a listener, so that none sees only a part of them. */
 function takeDesired(): void {
-  for (const one of followers) one.takeDesired();
+  for (const one of followers) {
+    if (!isSmallestForm()) reason = "";
+    one.takeDesired();
+  }
   for (const one of followers) one.notify();
 }

@@ -1,6 +1,8 @@
 /** Settings and states. */
-import { noteChange } from "./changes.ts";
-import { loadSetting, SavedValue } from "./saved-value.ts";
+import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
+import { noteChange, notifyAll } from "./changes.ts";
+import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
+import { loadSetting, SavedValue, wasFound } from "./saved-value.ts";
 import {
   checkInitial,
   type Follower,
@@ -10,6 +12,7 @@ import {
   reportRefusal,
   ShadowEntry,
 } from "./shadow-entry.ts";
+import { TableSetting } from "./table-setting.ts";
 
 /** A value that the gateway shows. `Written` is a string if the value is parsed from one. */
 export interface State<Value, Written = Value> {
@@ -24,8 +27,8 @@ export interface State<Value, Written = Value> {
 export interface ValueOptions<Value> {
   /** The name that people see. */
   readonly label?: string;
-  /** Returns false to refuse a value. */
-  readonly check?: (value: Value) => boolean;
+  /** To refuse a value, return the reason, which the person who asked for it gets to read, or false. */
+  readonly check?: (value: Value) => boolean | string;
 }
 export interface StoredOptions {
   /**
@@ -53,8 +56,12 @@ export interface ChoiceOptions<Choice> extends ValueOptions<NoInfer<Choice>> {
   readonly choices: readonly Choice[];
 }
 export interface ParseOptions<Value> extends ValueOptions<NoInfer<Value>> {
-  /** Turns the string that users write into the app's value. To refuse it, throw or return undefined. */
+  /** Turns the string that users write into the app's value. To refuse it, throw an Error with the reason. */
   readonly parse: (text: string) => Value | undefined;
+}
+export interface TableOptions<Columns, Value> extends ValueOptions<NoInfer<Value>> {
+  /** The columns of the list or the record. People edit it as a table, whose JSON can have 1,024 bytes. */
+  readonly fields: Columns;
 }
 export interface StateOptions {
   /** Lets users set the state, such as to switch a load. */
@@ -65,7 +72,7 @@ export interface StateOptions {
 
 /**
  * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
- * states. Four of them can be strings, of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
+ * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
  * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
  */
 export function setting<const Choice extends string>(
@@ -78,11 +85,23 @@ export function setting<Value>(
   initial: string,
   options: ParseOptions<Value>,
 ): State<Value, string>;
+export function setting<const Columns extends Record<string, Column>>(
+  name: string,
+  initial: readonly NoInfer<WrittenRow<Columns>>[],
+  options: TableOptions<Columns, readonly ArgumentValues<Columns>[]>,
+): State<readonly ArgumentValues<Columns>[], readonly WrittenRow<Columns>[]>;
+export function setting<const Columns extends Record<string, Column>>(
+  name: string,
+  initial: NoInfer<WrittenRow<Columns>>,
+  options: TableOptions<Columns, ArgumentValues<Columns>>,
+): State<ArgumentValues<Columns>, WrittenRow<Columns>>;
 export function setting(name: string, initial: string, options?: ValueOptions<string>): State<string>;
 export function setting(name: string, initial: boolean, options?: BooleanOptions): State<boolean>;
 export function setting(name: string, initial: number, options?: NumberOptions): State<number>;
 /** @setup */
-export function setting(name: string, initial: Plain, options?: Options): State<unknown, Plain> {
+export function setting(name: string, initial: Plain | object, options?: Options): State<unknown, never> {
+  if (typeof initial === "object")
+    return new TableSetting(name, initial, options?.fields ?? {}, options?.label, options?.check);
   return declare(name, initial, options, true).keepInFlash();
 }
 
@@ -144,7 +163,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
   ) {}
 
   set(written: Plain): boolean {
-    const isTaken = this.take(written);
+    const isTaken = this.take(written, false);
     this.save();
     this.notify();
     return isTaken;
@@ -157,14 +176,20 @@ class CheckedState implements State<unknown, Plain>, Follower {
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */
   keepInFlash(): CheckedState {
-    this.take(loadSetting(this.entry, this.written));
+    if (this.take(loadSetting(this.entry, this.written), false) && !isSmallestForm())
+      setFactBit(lastSlot(), wasFound());
     this.hasChanged = false;
     this.saved = new SavedValue(this.entry.name, this.written);
     return this;
   }
 
   takeDesired(): void {
-    if (!this.take(this.entry.read())) this.entry.report(this.written);
+    const desired = this.entry.read();
+    const hasReason = !isSmallestForm() && this.entry.hasOwnRule();
+    if (!this.take(desired, hasReason)) {
+      if (hasReason) this.entry.refuse(desired, this.written);
+      this.entry.report(this.written);
+    }
     this.save();
   }
 
@@ -173,14 +198,14 @@ class CheckedState implements State<unknown, Plain>, Follower {
     this.hasChanged = false;
     noteChange();
     const { listeners } = this;
-    if (listeners !== undefined) for (const listener of listeners) listener(this.value);
+    if (listeners !== undefined) notifyAll(listeners, this.value);
   }
 
-  private take(written: Plain): boolean {
+  private take(written: Plain, isQuiet: boolean): boolean {
     if (written === this.written) return true;
     const value = this.entry.checked(written);
     if (value === undefined) {
-      reportRefusal(this.entry.name);
+      if (!isQuiet) reportRefusal(this.entry.name);
       return false;
     }
     this.written = written;

@@ -183,6 +183,26 @@ export declare function sendWithinByDefault(defaultMs: u32): void;
 export declare function readStored(name: string): f64;
 /** @sdk shadow */
 export declare function setShadowWatcher(callback: () => void): void;
+/** @sdk shadow */
+export declare function lastSlot(): i32;
+/** @sdk state */
+export declare function readLevel(slot: i32, isFinal: boolean): f64;
+/** @sdk state-description */
+export declare function reportLevel(slot: i32, level: f64, isOwn: boolean): i32;
+/** @sdk updates */
+export declare function countRun(change: i32): void;
+/** @sdk app-data */
+export declare function sendAppData(bytes: object, length: u32): i32;
+/** @sdk app-data */
+export declare function setAppDataListener(callback: () => void): void;
+/** @sdk app-data */
+export declare function appDataBytes(): i32;
+/** @sdk app-data */
+export declare function readAppData(into: object): i32;
+/** @sdk app-data */
+export declare function setFactWord(word: u32, value: u32): void;
+/** @sdk app-data */
+export declare function setFactBit(bit: u32, isSet: boolean): void;
 export declare function reportMissedCalls(count: u32): void;
 /** @collects */
 export declare function collectIfAllocated(): void;

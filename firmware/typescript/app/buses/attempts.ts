@@ -3,6 +3,9 @@ import * as sdk from "tardigrade/firmware";
 import { isSmallestForm } from "../../library/primitives";
 import { turnsOf } from "./turns.ts";
 
+/** An attempt that takes longer may be waiting for one that it has begun itself, so the others stop waiting. */
+const PATIENCE_MS = 15_000;
+
 /** Ends the steps of a part's `attempt()`. Throw it if a checksum or an identity is wrong. */
 export class PartError extends Error {
   override name = "PartError";
@@ -41,13 +44,17 @@ export class Attempts {
     }
     if (this.isBusy) return this.report(sdk.PART_BUSY, this.detail);
     this.isBusy = true;
+    const timer = isSmallestForm() ? 0 : setInterval(() => turnsOf(this).dismiss(), PATIENCE_MS);
     try {
       return this.succeed(await steps());
     } catch (error) {
       return this.fail(error);
     } finally {
       this.isBusy = false;
-      if (!isSmallestForm()) turnsOf(this).pass();
+      if (!isSmallestForm()) {
+        clearInterval(timer);
+        turnsOf(this).pass();
+      }
     }
   }
   runNow<Result>(steps: () => Result): Result | undefined {

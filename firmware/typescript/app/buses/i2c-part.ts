@@ -17,8 +17,8 @@ export class I2cPart {
 
   /**
    * Runs the steps of one measurement, and returns their result. A PartError gives undefined, and is reported
-   * unless the last attempt had the same. Attempts take turns, so do not wait for one inside another. A ninth open
-   * one fails as PART_BUSY.
+   * unless the last attempt had the same. Attempts take turns. A ninth open one fails as PART_BUSY, and so do
+   * those that wait for one which has run for 15 s, such as an attempt inside another.
    */
   attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
     return this.attempts.run(steps);

@@ -26,6 +26,10 @@ export class Turns {
     this.isTaken = true;
     return undefined;
   }
+  /** Lets all who wait go on without a turn, like a ninth request. */
+  dismiss(): void {
+    for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) next();
+  }
   pass(): void {
     const next = this.waiting.shift();
     if (next === undefined) this.isTaken = false;

@@ -3,6 +3,7 @@ import * as sdk from "tardigrade/firmware";
 import { Ds3231 as Ds3231Driver } from "tardigrade/firmware/drivers/ds3231";
 
 const ADDRESS = 0x68;
+const HOUR_MS = 3_600_000;
 
 /** A clock with a battery on I2C, which keeps UTC. A failure is reported, and gives undefined or false. */
 export class Ds3231 {
@@ -22,6 +23,20 @@ export class Ds3231 {
   /** Sets the clock to a time in the years 2000 to 2099, and cancels its alarm. */
   write(ms: number): boolean {
     return this.succeeded(this.driver.write(ms));
+  }
+  /** Gives the board this clock's time now, and corrects this clock every hour from the gateway's. @setup */
+  keepTime(): void {
+    const ms = this.read();
+    if (ms !== undefined) sdk.setClock(ms);
+    const correct = (): void => {
+      // Without a gateway, the board's clock is the worse of the two, and follows this one.
+      const own = this.read();
+      if (own !== undefined) sdk.setClock(own);
+      const boardMs = sdk.wallMs();
+      if (boardMs > 0 && !(Math.abs(boardMs - (own ?? NaN)) < 2000)) this.write(boardMs);
+      setTimeout(correct, boardMs > 0 ? HOUR_MS : 60_000);
+    };
+    setTimeout(correct, 60_000);
   }
   /** Releases the pin SQW, and pulls it low after a time from 2 seconds to 27 days. */
   wakeAfter(seconds: number): boolean {

@@ -50,10 +50,10 @@ test("the handler does not run with a missing or wrong argument", async () => {
   expect(gateway.records[0]).toMatchObject({ name: "ARGUMENT", text: expect.stringContaining("ml") });
 });
 
-test("a CommandError fails only its command", async () => {
+test("a CommandError fails only its command, and tells the caller why", async () => {
   const { clock, gateway } = await app.start();
-  await expect(gateway.command("dose", { ml: 50 })).rejects.toThrow("reported a failure");
-  await expect(gateway.command("move", { to: 9 })).rejects.toThrow("reported a failure");
+  await expect(gateway.command("dose", { ml: 50 })).rejects.toThrow("refused dose: The bottle is empty.");
+  await expect(gateway.command("move", { to: 9 })).rejects.toThrow("It is jammed.");
   await clock.advance("1s");
   expect(gateway.logs()).toEqual(["The bottle is empty.", "It is jammed."]);
 });

@@ -82,7 +82,9 @@ test("a refused value is neither used nor saved", async () => {
   await gateway.setDesired({ limit: 13, plan: "[1," });
   await gateway.setDesired({ plan: "[]" });
   expect(gateway.shadow().reported).toMatchObject({ limit: 20, plan: "[1]" });
-  expect(new Set(gateway.errors())).toEqual(new Set(["ARGUMENT"]));
+  // The refusal ends the request, so nothing is left that could raise an alert.
+  expect(gateway.shadow()).toMatchObject({ refused: { limit: { value: 13 }, plan: { value: "[]" } } });
+  expect([gateway.errors(), gateway.shadow().delta]).toEqual([[], {}]);
   expect(await valuesAfterPowerCut(run)).toBe("off,20,false,hall,1,false,0");
 });
 

@@ -1,0 +1,124 @@
+/** Schedules and daily amounts. */
+import * as sdk from "tardigrade/firmware";
+import { type Metric, metric } from "./metrics.ts";
+import { loadField, SavedGroup } from "./saved-value.ts";
+import { claimName } from "./shadow-entry.ts";
+import { type LocalClock, siteTime } from "./site-time.ts";
+
+const LOOK_MS = 60_000;
+
+/** How much of something was given out today, such as feed or a chemical. */
+export interface DailyAmount {
+  readonly today: number;
+  /** What the maximum still allows today. */
+  readonly left: number;
+  /** All that was ever taken. */
+  readonly total: number;
+  /** The time since the last amount was taken. While the clock is unknown, it counts from the start. */
+  readonly sinceLastMs: number;
+  /**
+   * Books an amount in flash, and returns true. Give it out only after that, so that a power cut causes too little and
+   * never too much. It returns false if the amount exceeds `left`, or cannot be saved, which is reported.
+   */
+  take(amount: number): boolean;
+}
+
+export interface DailyAmountOptions {
+  /** Returns the most that may be taken in a day. */
+  readonly max: () => number;
+  /** The name of a second metric, which has the total. */
+  readonly totalAs?: string;
+  /** The default is `siteTime()`. */
+  readonly time?: LocalClock;
+}
+
+/**
+ * Declares an amount that begins at 0 at each local midnight, survives power cuts, and is sent as a metric. While the
+ * clock is unknown, no new day begins. It needs the capabilities `telemetry` and `storage`.
+ * @example const feed = dailyAmount("fedToday", "g", { max: () => feedMax.value });
+ * @setup
+ */
+export function dailyAmount(name: string, unit: string, options: DailyAmountOptions): DailyAmount {
+  claimName(name);
+  const amount = new Amount(name, unit, options);
+  setTimeout(() => amount.record(), 1);
+  setInterval(() => amount.record(), LOOK_MS);
+  return amount;
+}
+
+class Amount implements DailyAmount {
+  total: number;
+  private taken: number;
+  /** The day of `taken`. It is 0 until the clock was first known. */
+  private day: number;
+  private lastWallMs: number;
+  private lastUptimeMs: number | undefined = undefined;
+  private readonly time: LocalClock;
+  private readonly saved: SavedGroup;
+  private readonly series: Metric;
+  private readonly totals: Metric | undefined;
+
+  constructor(
+    private readonly name: string,
+    unit: string,
+    private readonly options: DailyAmountOptions,
+  ) {
+    const { totalAs } = options;
+    this.time = options.time ?? siteTime();
+    this.series = metric(name, unit, { sendOnChange: 0 });
+    this.totals = totalAs === undefined ? undefined : metric(totalAs, unit, { sendOnChange: 0 });
+    this.day = loadField(name, "day", 0) as number;
+    this.taken = loadField(name, "taken", 0) as number;
+    this.total = loadField(name, "total", 0) as number;
+    this.lastWallMs = loadField(name, "last", 0) as number;
+    this.saved = new SavedGroup(name, ["day", "taken", "total", "last"], this.values());
+  }
+
+  get today(): number {
+    const day = this.time.day ?? this.day;
+    // A clock that was set back does not begin a day, and one that was far ahead does not stop the next.
+    if (day > this.day || day < this.day - 1) {
+      if (day > this.day && this.day > 0) this.taken = 0;
+      this.day = day;
+      this.saved.save(this.values());
+    }
+    return this.taken;
+  }
+
+  get left(): number {
+    return Math.max(this.options.max() - this.today, 0) || 0;
+  }
+
+  get sinceLastMs(): number {
+    const uptimeMs = sdk.now() / 1000;
+    if (this.lastUptimeMs !== undefined) return uptimeMs - this.lastUptimeMs;
+    if (this.total === 0) return Infinity;
+    return Math.max(uptimeMs, this.lastWallMs > 0 ? sdk.wallMs() - this.lastWallMs : 0);
+  }
+
+  take(amount: number): boolean {
+    if (!(amount >= 0 && amount < Infinity)) {
+      sdk.reportError(sdk.ARGUMENT, this.name, 0, sdk.WARNING);
+      return false;
+    }
+    // The margin lets three times 0.1 fit into 0.3.
+    if (amount * 0.999_999_999 > this.left) return false;
+    const booked = [this.day, this.taken + amount, this.total + amount, sdk.wallMs()];
+    if (!this.saved.saveNow(booked)) return false;
+    this.taken += amount;
+    this.total += amount;
+    this.lastWallMs = sdk.wallMs();
+    this.lastUptimeMs = sdk.now() / 1000;
+    this.record();
+    return true;
+  }
+
+  record(): void {
+    this.series.record(this.today);
+    this.totals?.record(this.total);
+  }
+
+  private values(): number[] {
+    return [this.day, this.taken, this.total, this.lastWallMs];
+  }
+}
