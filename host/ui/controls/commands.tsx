@@ -1,11 +1,14 @@
 /** Sends a command to a device, with a field for each argument that its app declares. */
 
 import { useRef, useState } from "preact/hooks";
+import type { FormField } from "../../../protocols/app-data.ts";
+import { filledRow } from "../../model/app-data/forms.ts";
 import type { CommandView } from "../../model/service/commands.ts";
 import type { DeclaredArgument, DeviceSummary } from "../../model/service/devices.ts";
+import { messageOf } from "../action.ts";
 import { nowMs } from "../clock.ts";
 import { Icon } from "../components/icons.tsx";
-import { agoText, numberText, parseArguments, wordsOf } from "../format.ts";
+import { agoText, numberText, parseArguments, unitText, wordsOf } from "../format.ts";
 import { Form } from "../forms/form.tsx";
 import type { Schema, Values } from "../forms/values.ts";
 import { useRefusal } from "../refusal.ts";
@@ -30,6 +33,25 @@ function schemaOf(takes: readonly DeclaredArgument[]): Schema {
     : { properties: Object.fromEntries(takes.map((one) => [one.name, fieldOf(one)])) };
 }
 
+/** The form of a command that declares more than its ranges. */
+function schemaOfForm(fields: readonly FormField[]): Schema {
+  const fieldOf = ({ name, label = wordsOf(name), unit, type, choices, min, max }: FormField): Schema => ({
+    title: unit ? `${label} (${unitText(unit)})` : label,
+    type,
+    ...(choices && { enum: choices }),
+    ...(min !== undefined &&
+      max !== undefined && {
+        minimum: min,
+        maximum: max,
+        description: `From ${numberText(min)} to ${numberText(max)}`,
+      }),
+  });
+  return {
+    properties: Object.fromEntries(fields.map((field) => [field.name, fieldOf(field)])),
+    required: fields.flatMap((field) => (field.isOptional ? [] : field.name)),
+  };
+}
+
 /** A button only opens its command's form, so that a stray tap runs nothing. */
 export function Commands({
   device,
@@ -44,6 +66,7 @@ export function Commands({
   const refusal = useRefusal();
   const [name, setName] = useState<string>();
   const [status, setStatus] = useState("");
+  const [failure, setFailure] = useState("");
   const [waitedFor, setWaitedFor] = useState<string>();
   /** A command whose end this page has not heard. Running the same again continues it. */
   const open = useRef<Job | undefined>(undefined);
@@ -52,8 +75,10 @@ export function Commands({
     .get(device.id)
     ?.filter(({ state, percent }) => state === "sent" && percent !== undefined);
   const takes = (device.arguments ?? []).filter(({ command }) => command === name);
+  const fields = device.forms?.find((form) => form.kind === "command" && form.name === name)?.fields;
   const run = async (values: Values): Promise<void> => {
-    const parsed = takes.length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
+    const parsed =
+      (fields ?? takes).length > 0 ? { args: values } : parseArguments(String(values.pairs ?? ""));
     if ("wrong" in parsed) return setStatus(`"${parsed.wrong}" is not name=value, for example seconds=5.`);
     const job = jobFor({ name, args: parsed.args }, open.current);
     open.current = job;
@@ -69,7 +94,11 @@ export function Commands({
       );
     } catch (error) {
       if (!isStillOpen(error)) open.current = undefined;
-      setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
+      const isRefused = error instanceof ApiError && error.code === "COMMAND_REJECTED";
+      const text =
+        error instanceof ApiError && !isRefused ? `${error.code}: ${error.message}` : messageOf(error);
+      setStatus(text);
+      setFailure(text);
     }
     setWaitedFor(undefined);
   };
@@ -96,8 +125,9 @@ export function Commands({
           <Form
             key={name}
             label={`Run ${name}`}
-            schema={schemaOf(takes)}
-            main={() => takes.map((one) => one.name)}
+            schema={fields ? schemaOfForm(fields) : schemaOf(takes)}
+            initial={filledRow(fields ?? [], {})}
+            main={() => (fields ?? takes).map((one) => one.name)}
             actions={{ [isRunning ? "Run a second time" : "Run"]: run }}
             onCancel={() => setName(undefined)}
             isDisabled={refusal !== undefined}
@@ -106,7 +136,7 @@ export function Commands({
           {refusal !== undefined && <p class="refusal">{refusal}</p>}
         </div>
       )}
-      <p role="status" class="status">
+      <p role="status" class={status !== "" && status === failure ? "status said bad" : "status"}>
         {status}
       </p>
       {running?.map((command) => (
@@ -129,7 +159,7 @@ export function PastCommands({ id }: { readonly id: string }) {
         {past.map((command) => (
           <li key={command.id}>
             <code>{command.name}</code> <Outcome {...command} />
-            {command.code === undefined ? "" : ` ${command.code}`}
+            {command.code === undefined ? "" : ` ${command.reason ?? command.code}`}
             {command.result === undefined ? "" : ` ${command.result}`}{" "}
             <small>{agoText(nowMs() - command.sentMs)}</small>
           </li>

@@ -16,6 +16,7 @@ import { ApiError, ask } from "../store.ts";
 import { isControl, stateOf, stateText, titleOfValue } from "../values.ts";
 import type { Range } from "./range.ts";
 import { useShadow } from "./shadow.tsx";
+import { TableControl } from "./table-control.tsx";
 import { ValueInput } from "./value-input.tsx";
 import { useOutput, Why } from "./why.tsx";
 
@@ -65,7 +66,14 @@ interface ControlProps {
   readonly range: Range;
 }
 
-export function Control({ device, shadow, name, label, range }: ControlProps) {
+export function Control(props: ControlProps) {
+  const { device, shadow, name, label } = props;
+  const form = device.forms?.find((one) => one.kind !== "command" && one.name === name);
+  if (form === undefined) return <ValueControl {...props} />;
+  return <TableControl device={device} shadow={shadow} form={form} label={label} />;
+}
+
+function ValueControl({ device, shadow, name, label, range }: ControlProps) {
   const isDisabled = useRefusal() !== undefined || shadow.readOnly?.includes(name) === true;
   const [change, setChange] = useState<Change>();
   const reported = shadow.reported[name];
@@ -99,7 +107,8 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
     asked !== undefined &&
     !change?.isUnderWay &&
     !isAdapterBoot(device.boot) &&
-    shadow.reportedVersion >= shadow.version;
+    shadow.reportedVersion >= shadow.version &&
+    !(output?.status === "pending" && output.problem !== undefined);
   const isUndone =
     change !== undefined &&
     !change.isUnderWay &&
@@ -107,8 +116,10 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
     !isAdapterBoot(device.boot) &&
     output?.decision.source === "device";
   const wanted = isKept ? undefined : asked;
-  const [mood, status] =
-    (isKept || isUndone) && change?.error === undefined
+  const refused = change?.isUnderWay ? undefined : shadow.refused?.[name];
+  const [mood, status] = refused
+    ? ["bad", `Refused: ${refused.reason}`]
+    : (isKept || isUndone) && change?.error === undefined
       ? ["bad", "Not applied: the app keeps its own value"]
       : statusOf(change, wanted, reported);
   return (
@@ -126,6 +137,11 @@ export function Control({ device, shadow, name, label, range }: ControlProps) {
       <small role="status" class={`said ${mood}`}>
         {status}
       </small>
+      {refused?.value === true && (
+        <button type="button" disabled={isDisabled} onClick={() => set(false)}>
+          Switch off
+        </button>
+      )}
       {output && (
         <Why
           device={device}
