@@ -70,13 +70,12 @@ export async function addCellar(simulation: Simulation) {
       if (valve.isOn && chiller.isPumping) probe.celsius -= (probe.celsius - chiller.celsius) / 200;
     });
     const set = (desired: object) => site.request("shadow/set", { device, desired });
-    /** A comma separates the steps of the fermentation from those of the conditioning. */
     async function brew(name: string, profile: string, hydrometer?: Color) {
       Object.assign(beer, { gravity: 1.05, finalGravity: 1.01 });
       board.parts.probe.celsius = Number.parseFloat(profile);
       if (hydrometer) await hydrometers[hydrometer].put(device, beer);
-      const [profileFerment, profileCondition = ""] = profile.split(", ");
-      await set({ profileFerment, profileCondition, og: beer.gravity });
+      await set({ profile: stepsOf(profile), og: beer.gravity });
+      await simulation.pass("1s");
       await site.request("command", { device, name: "start", args: { name } });
     }
     await simulation.pass("20s");
@@ -85,6 +84,14 @@ export async function addCellar(simulation: Simulation) {
 
   const addAir = () => site.addBoard<{ sensor: Scd4x; fan: Relay; horn: Relay }>("air", here("air/app.ts"));
   return { site, chiller, hydrometers, addTank, addAir };
+}
+
+/** Reads the shorthand of these scripts: "18=5?1.014" holds 18 °C for five days or until that gravity, and "2/3" ramps. */
+export function stepsOf(profile: string) {
+  return profile.split(/,? /).map((word) => {
+    const [celsius, days, goal] = word.split(/[=/?]/).map(Number);
+    return { celsius, days, isRamp: word.includes("/"), ...(goal && { goal }) };
+  });
 }
 
 function addChiller(site: Site) {

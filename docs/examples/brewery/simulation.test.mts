@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { createSimulation, displayText } from "tardigrade/testing";
-import { addCellar, addHydrometer } from "./simulation.mts";
+import { addCellar, addHydrometer, stepsOf } from "./simulation.mts";
 
 async function start(t: TestContext) {
   const simulation = createSimulation();
@@ -100,18 +100,15 @@ test("the knob overrides the profile until somebody presses it", async (t) => {
 });
 
 test("a brewer starts a batch, edits its profile and sees its progress", async (t) => {
-  const { simulation, tank, states, latest } = await start(t);
+  const { simulation, site, tank, states, latest } = await start(t);
   await tank.brew("Ale", "18=0.01 19=5");
   await assert.rejects(tank.brew("A second batch", "18=0.01 19=5"));
-  for (const wrong of ["", "18", "18=", "18/2", "40=1", "18=1?", "18=1?14"]) {
-    await tank.set({ profileFerment: wrong });
-    await simulation.pass("3m");
-    assert.equal(states().profileFerment, "18=0.01 19=5");
-  }
-  await tank.set({
-    profileFerment: "18=0.01 17=3?1.030 19.5/1 19.5=2?1.014 21/1 21=2",
-    profileCondition: "15/0.5 15=1 10/0.5 10=1 5/0.5 5=1 0.5/0.5 0.5=7",
-  });
+  await assert.rejects(tank.set({ profile: [{ celsius: 40, days: 1 }] }), /celsius must be a number from 0 to 35/);
+  await tank.set({ profile: [{ celsius: 18, days: 2, isRamp: true }] });
+  await simulation.pass("20m");
+  assert.match(site.gateway.shadow("fv-1").refused?.profile?.reason ?? "", /no ramp/);
+  const ferment = "18=0.01 17=3?1.030 19.5/1 19.5=2?1.014 21/1 21=2";
+  await tank.set({ profile: stepsOf(`${ferment} 15/0.5 15=1 10/0.5 10=1 5/0.5 5=1 0.5/0.5 0.5=7`) });
   await simulation.pass("1m");
   assert.partialDeepStrictEqual(states(), { batch: "Ale", day: 1, step: 2, daysLeft: 21 });
   assert.equal(latest("target"), 17);

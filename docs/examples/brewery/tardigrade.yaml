@@ -153,8 +153,7 @@ dashboards:
               - { kind: value, name: abv }
               - { kind: command, name: start }
               - { kind: control, name: mode }
-              - { kind: control, name: profileFerment }
-              - { kind: control, name: profileCondition }
+              - { kind: control, name: profile }
               - { kind: control, name: og }
       - title: Hydrometers
         cards: [{ tag: hydrometer }]

@@ -15,12 +15,11 @@ import {
   round,
   Ssd1306,
   setting,
-  settingGroup,
   state,
   stored,
   twoPointControl,
 } from "tardigrade/app";
-import { DAY_MINUTES, parseSteps, targetAt } from "./profile";
+import { checkSteps, DAY_MINUTES, FIRST_STEPS, minutesOf, STEP, targetAt } from "./profile";
 
 const MINUTE_MS = 60_000;
 /** This is more than the minutes of the longest step. */
@@ -34,14 +33,7 @@ const button = new Button(12);
 
 const mode = setting("mode", "empty", { choices: ["empty", "profile", "manual"], label: "Mode" });
 const batch = setting("batch", "", { label: "Batch" });
-const profile = settingGroup(
-  "profile",
-  {
-    ferment: { initial: "18=5?1.014 21/1 21=2", parse: parseSteps, label: "Fermentation" },
-    condition: { initial: "2/2 2=4", parse: parseSteps, label: "Conditioning" },
-  },
-  { check: ({ ferment }) => ferment.at(0)?.isRamp === false },
-);
+const profile = setting("profile", FIRST_STEPS, { fields: STEP, check: checkSteps, label: "Profile" });
 const setPoint = setting("setPoint", 18, { min: 0, max: 35, step: 0.5, unit: "Cel", label: "Manual target" });
 const step = state("step", 0, { label: "Step" });
 const day = state("day", 0, { label: "Day" });
@@ -57,12 +49,11 @@ const ageMinutes = stored("age", 0);
 const stepIndex = () => Math.floor(place.value / STEP_SPAN);
 const stepMinutes = () => place.value % STEP_SPAN;
 const beginNextStep = () => place.set((stepIndex() + 1) * STEP_SPAN);
-const steps = () => [...profile.value.ferment, ...profile.value.condition];
 
 function showProgress() {
   const isEmpty = mode.value === "empty";
-  const all = steps();
-  const minutesLeft = all.slice(stepIndex()).reduce((sum, { minutes }) => sum + minutes, -stepMinutes());
+  const all = profile.value;
+  const minutesLeft = all.slice(stepIndex()).reduce((sum, one) => sum + minutesOf(one), -stepMinutes());
   step.set(isEmpty ? 0 : Math.min(stepIndex() + 1, all.length));
   day.set(isEmpty ? 0 : Math.floor(ageMinutes.value / DAY_MINUTES) + 1);
   daysLeft.set(isEmpty ? 0 : Math.ceil(Math.max(minutesLeft, 0) / DAY_MINUTES));
@@ -72,11 +63,11 @@ function showProgress() {
 }
 
 async function passMinute() {
-  const present = steps().at(stepIndex());
+  const present = profile.value.at(stepIndex());
   if (mode.value !== "empty") ageMinutes.add(1);
   if (mode.value === "profile" && present !== undefined) {
     place.add(1);
-    if (stepMinutes() >= present.minutes) beginNextStep();
+    if (stepMinutes() >= minutesOf(present)) beginNextStep();
   }
   showProgress();
   temperature.record((await probe.measure())?.celsius);

@@ -1,32 +1,27 @@
-/** A profile is a list of steps, such as "18=5?1.014 21/1 21=2". README.md explains how to write one. */
-export interface Step {
-  readonly celsius: number;
-  readonly minutes: number;
-  readonly isRamp: boolean;
-  /** The gravity at which the step ends early, or 0. */
-  readonly goal: number;
-}
+/** A profile is a list of steps, which the brewer edits as a table. */
+import type { ArgumentValues } from "tardigrade/app";
 
+export const STEP = {
+  celsius: { type: "number", min: 0, max: 35, unit: "Cel", label: "Target" },
+  days: { type: "number", min: 0.001, max: 60, label: "Days" },
+  isRamp: { type: "boolean", default: false, label: "Ramp" },
+  goal: { type: "number", min: 0.99, max: 1.15, isOptional: true, label: "End at gravity" },
+} as const;
+export type Step = ArgumentValues<typeof STEP>;
+
+export const FIRST_STEPS = [
+  { celsius: 18, days: 5, goal: 1.014 },
+  { celsius: 21, days: 1, isRamp: true },
+  { celsius: 21, days: 2 },
+  { celsius: 2, days: 2, isRamp: true },
+  { celsius: 2, days: 4 },
+];
 export const DAY_MINUTES = 1440;
-const STEP_DAYS_MAX = 60;
+export const minutesOf = (step: Step) => step.days * DAY_MINUTES;
 
-/** Returns undefined if the text is not a valid list of steps. */
-export function parseSteps(text: string): Step[] | undefined {
-  const steps: Step[] = [];
-  for (const word of text.split(" ")) {
-    if (word === "") continue;
-    const isRamp = word.includes("/");
-    const goalAt = word.indexOf("?");
-    const numbers = (goalAt < 0 ? word : word.slice(0, goalAt)).split(isRamp ? "/" : "=");
-    if (numbers.length !== 2 || numbers.includes("")) return undefined;
-    const celsius = Number(numbers[0]);
-    const days = Number(numbers[1]);
-    if (!(celsius >= 0 && celsius <= 35 && days > 0 && days <= STEP_DAYS_MAX)) return undefined;
-    const goal = goalAt < 0 ? 0 : Number(word.slice(goalAt + 1));
-    if (goalAt >= 0 && !(goal >= 0.99 && goal <= 1.15)) return undefined;
-    steps.push({ celsius, minutes: days * DAY_MINUTES, isRamp, goal });
-  }
-  return steps;
+export function checkSteps(steps: readonly Step[]): true | string {
+  if (steps.length > 24) return "A profile can have 24 steps.";
+  return steps.at(0)?.isRamp === false || "A profile must begin with a step that is no ramp.";
 }
 
 /** Returns the target after some minutes of a step. After the last step, its temperature stays. */
@@ -35,5 +30,5 @@ export function targetAt(steps: readonly Step[], index: number, minutes: number)
   if (step === undefined) return steps.at(-1)?.celsius;
   if (!step.isRamp) return step.celsius;
   const from = steps.at(index - 1)?.celsius ?? step.celsius;
-  return from + (step.celsius - from) * Math.min(minutes / step.minutes, 1);
+  return from + (step.celsius - from) * Math.min(minutes / minutesOf(step), 1);
 }
