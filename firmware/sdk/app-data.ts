@@ -11,7 +11,6 @@ const DATA_SLOT: u32 = 0xffff_fffe;
 const FACTS_SLOT: u32 = 0xffff_fffd;
 
 let listener: (() => void) | null = null;
-let receivedBytes: i32 = 0;
 
 export function sendAppData(bytes: usize, length: u32): i32 {
   return tardi.shadow_report_text(DATA_SLOT, bytes, length);
@@ -21,20 +20,15 @@ export function setAppDataListener(callback: () => void): void {
   listener = callback;
 }
 
-/** Calls the listener if the system has called the app for a message of so many bytes. Returns whether it did. */
-export function callAppData(length: i32): bool {
+/** Calls the listener if the system has called the app for such a message. Returns whether it did. */
+export function callAppData(isAppData: i32): bool {
   const callback = listener;
-  if (callback === null || length == 0) return false;
-  receivedBytes = length;
+  if (callback === null || isAppData == 0) return false;
   callback();
   return true;
 }
 
-export function appDataBytes(): i32 {
-  return receivedBytes;
-}
-
-/** Copies the received bytes into an array that has room for them. */
+/** Copies the received bytes into an array of 1,026 bytes, and returns their count. */
 export function readAppData(into: usize): i32 {
   return tardi.shadow_text(DATA_SLOT, into);
 }

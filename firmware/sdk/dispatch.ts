@@ -11,7 +11,7 @@ export function on_timer(id: u32): void {
 export function on_command(_ptr: usize, _length: i32): i32 {
   return callCommand();
 }
-/** Notifies the app that desired values have changed. It reads them through `shadow_value`. A length says that the message `appData` has come instead. */
-export function on_shadow(_ptr: usize, length: i32): void {
-  if (!callAppData(length)) callShadow();
+/** Notifies the app that desired values have changed. It reads them through `shadow_value`. A 1 says that the message `appData` has come instead. */
+export function on_shadow(_ptr: usize, isAppData: i32): void {
+  if (!callAppData(isAppData)) callShadow();
 }

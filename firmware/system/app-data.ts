@@ -24,13 +24,10 @@ export function appDataSend(app: usize, length: u32): i32 {
   return status < 0 ? status : linkSend(built(), buildEnd());
 }
 
-/** Returns how many bytes the parsed message has for the app. */
-export function appDataLength(): i32 {
-  return parseLength(parseFind(BYTES_KEY));
-}
-
-/** Copies those bytes. The app must ask before it sends anything, because that overwrites the parsed message. */
+/** Copies the parsed message's bytes, and returns their count. The app must ask before it sends anything. */
 export function appDataRead(app: usize): i32 {
   const field = parseFind(BYTES_KEY);
-  return field < 0 ? -ARGUMENT : hal_app_write(app, parsePointer(field), parseLength(field));
+  const isThere = field >= 0 && parseLength(field) <= <u32>APP_DATA_BYTES_MAX;
+  const status = !isThere ? -ARGUMENT : hal_app_write(app, parsePointer(field), parseLength(field));
+  return status < 0 ? status : parseLength(field);
 }

@@ -187,7 +187,7 @@ export function shadow_value(slot: u32): f64 {
 }
 export function shadow_report(slot: u32, value: f64): i32 {
   if (!allowed(CAPABILITY_SHADOW)) return -CAPABILITY_DENIED;
-  return shadowReport(slot & ~FOLLOWS, value, slot & FOLLOWS ? NEVER : decidedAt());
+  return shadowReport(<u8>slot, value, decidedAt(slot >= FOLLOWS));
 }
 export function shadow_text(slot: u32, ptr: usize): i32 {
   return slot == DATA_SLOT ? appDataRead(ptr) : shadowText(slot, ptr);
@@ -195,11 +195,11 @@ export function shadow_text(slot: u32, ptr: usize): i32 {
 export function shadow_report_text(slot: u32, ptr: usize, length: u32): i32 {
   if (slot == DATA_SLOT) return appDataSend(ptr, length);
   if (slot == FACTS_SLOT) return shadowFactsAt(ptr);
-  return shadowReportText(slot, ptr, length, decidedAt());
+  return shadowReportText(slot, ptr, length, decidedAt(false));
 }
 /** Returns the time of the app's own change. A default and an answer to the gateway have none. */
-function decidedAt(): u64 {
-  return inSetup || inShadow ? NEVER : now;
+function decidedAt(follows: bool): u64 {
+  return inSetup || inShadow || follows ? NEVER : now;
 }
 
 /** The toolchain adds up the writes a day, and the SDK keeps to them. */

@@ -28,7 +28,6 @@ import {
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
 import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
-import { appDataLength } from "./app-data";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
 import {
@@ -53,7 +52,15 @@ import {
   backlogSend,
 } from "./flash/backlog";
 import { backlogHasMessages } from "./flash/status";
-import { hal_app_shadow, hal_app_timer, hal_link_kind, hal_now_us, hal_panic, hal_record_read } from "./hal";
+import {
+  hal_app_shadow,
+  hal_app_timer,
+  hal_has_app_data,
+  hal_link_kind,
+  hal_now_us,
+  hal_panic,
+  hal_record_read,
+} from "./hal";
 import {
   linkBuffer,
   linkCapacity,
@@ -316,12 +323,12 @@ function dispatch(ptr: usize, length: i32): void {
   else if (kind == <i32>KIND_SHADOW && first == 0) {
     status = clockHear();
     // A stopped app is not asked. It reports version 0, so it gets the values after its start.
-    if (appStopped() == 0 && shadowApply()) callShadow(0);
+    if (appStopped() == 0 && shadowApply()) callShadow(false);
   } else if (kind == <i32>KIND_COMMAND) {
     status = clockHear();
     runCommand();
-  } else if (kind == <i32>KIND_APP_DATA) {
-    if (appStopped() == 0) callShadow(appDataLength());
+  } else if (kind == <i32>KIND_APP_DATA && hal_has_app_data() != 0) {
+    if (appStopped() == 0) callShadow(true);
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind == <i32>KIND_BACKLOG && hasBacklog()) backlogAcknowledged();
@@ -343,10 +350,10 @@ function refuse(code: i32): void {
   errorSeldom(<u32>code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
 }
 
-/** With `dataBytes` above 0, the call is for a message `appData`, and no value has changed. */
-function callShadow(dataBytes: i32): void {
+/** With `isAppData`, the call is for a message `appData`, and no value has changed. */
+function callShadow(isAppData: bool): void {
   appEnter(hal_now_us(), IN_SHADOW);
-  afterCallback(hal_app_shadow(0, dataBytes));
+  afterCallback(hal_app_shadow(0, i32(isAppData)));
 }
 function runCommand(): void {
   if (commandIsAnswered()) return;
@@ -366,7 +373,7 @@ export function poll(): u64 {
   crashLogHealthy(now);
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
-  if (shadowDeadline() <= now && shadowExpire(now)) callShadow(0);
+  if (shadowDeadline() <= now && shadowExpire(now)) callShadow(false);
   for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
   pinsTrip(now);
   let deadline = min(

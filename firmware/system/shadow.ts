@@ -35,7 +35,7 @@ import {
   VALUE_TEXT,
 } from "./build";
 import { clockStamp } from "./clock";
-import { hal_app_read, hal_app_write, hal_now_us } from "./hal";
+import { hal_app_read, hal_app_write, hal_has_app_data, hal_now_us } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
@@ -328,8 +328,10 @@ function buildReport(hasChanges: bool): i32 {
     else buildValue(1, load<u8>(at, TYPE), load<f64>(at));
   }
   if (descriptions != 0) buildAppBytes(4, descriptions >> 9, descriptions & 511);
-  if (hasChanges) buildChanges();
-  if (hasChanges && facts != 0) buildFacts();
+  if (hasChanges) {
+    buildChanges();
+    if (hal_has_app_data() != 0 && facts != 0) buildFacts();
+  }
   clockStamp();
   return buildEnd();
 }

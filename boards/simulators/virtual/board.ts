@@ -419,6 +419,7 @@ export class VirtualBoard {
       hal_link_kind: () => (options.link.kind === "stream" ? 1 : 0),
       hal_link_room: () => options.link.room?.() ?? STREAM_ROOM,
       hal_link_send: (ptr: number, length: number) => this.#send(ptr, length),
+      hal_has_app_data: () => 1,
       hal_topic_route: () => (options.link.sendTopic === undefined ? ROUTE_GATEWAY : ROUTE_BROKER),
       hal_topic_send: (action: number, ptr: number, topicLength: number, payloadLength: number) =>
         options.link.sendTopic?.(

@@ -63,6 +63,8 @@ export const WITHOUT_UPDATES = ["hal_slot_bytes"];
 export const WITHOUT_BUS_DRIVERS = ["hal_i2c_driver", "hal_spi_driver"];
 /** Where this import is 0, the compiler drops the app's own topics. */
 export const WITHOUT_TOPICS = ["hal_topic_route"];
+/** Where this import is 0, the compiler drops the message `appData`. */
+export const WITHOUT_APP_DATA = ["hal_has_app_data"];
 /** Only a component has an MQTT client. The gateway relays the topics of all other boards. */
 export const WITHOUT_MQTT = ["hal_topic_send"];
 /** Only a component can enrol without taking updates. */

@@ -217,6 +217,9 @@ uint32_t hal_uart_read(uint32_t to, uint32_t capacity) {
 uint32_t hal_uart_flush(void) {
   return port_uart_flush();
 }
+uint32_t hal_has_app_data(void) {
+  return 1;
+}
 uint32_t hal_may_sleep(void) {
   return 1;
 }

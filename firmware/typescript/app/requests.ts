@@ -1,5 +1,6 @@
 /** Answers the messages `appData` that a gateway sends. It keeps asking until the app's report shows what it expects. */
-import { appDataBytes, readAppData, setAppDataListener } from "../library/primitives";
+import { readAppData, setAppDataListener } from "../library/primitives";
+import { PACKET_BYTES_MAX } from "./app-data.ts";
 
 interface Handler {
   readonly type: number;
@@ -16,8 +17,8 @@ export function onRequest(type: number, index: number, take: (contents: Uint8Arr
 }
 
 function receive(): void {
-  const bytes = new Uint8Array(appDataBytes());
-  if (readAppData(bytes) < 0) return;
+  const bytes = new Uint8Array(PACKET_BYTES_MAX);
+  const length = readAppData(bytes);
   for (const { type, index, take } of handlers)
-    if (bytes[0] === type && bytes[1] === index) take(bytes.slice(2));
+    if (length >= 2 && bytes[0] === type && bytes[1] === index) take(bytes.slice(2, length));
 }

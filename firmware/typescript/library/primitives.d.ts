@@ -196,8 +196,6 @@ export declare function sendAppData(bytes: object, length: u32): i32;
 /** @sdk app-data */
 export declare function setAppDataListener(callback: () => void): void;
 /** @sdk app-data */
-export declare function appDataBytes(): i32;
-/** @sdk app-data */
 export declare function readAppData(into: object): i32;
 /** @sdk app-data */
 export declare function setFactWord(word: u32, value: u32): void;
