@@ -133,7 +133,7 @@ test("the pages lead with the leak, rank the freezers, and give them a rule and 
   await press("Show");
   await sees(/south, Ice cream: Air in °C.*upper limit -15 °C.*In all\s+-20\s+-4\s.*1 h 3\d min/s, "report");
   const others = {
-    alerts: ["/#/alerts", /acknowledged.*Silences/s],
+    alerts: ["/#/alerts", /acknowledged.*What is quiet/s],
     charts: [
       "/#/charts?s=north/f-chest.temperature&s=south/f-chest.temperature&from=24h",
       /\(north\).*\(south\)/s,

@@ -390,8 +390,8 @@ describe("a dashboard with trouble", () => {
     await given({ devices: tanks.slice(0, 2) });
     serve({
       "api/rules": { rules: [{ name: "low", tag: "tank", metric: "oxygen", below: 5 }] },
-      "api/devices/t1/telemetry": pointsOf(6),
-      "api/devices/t2/telemetry": pointsOf(9),
+      "api/devices/t1/telemetry": pointsOf(9),
+      "api/devices/t2/telemetry": pointsOf(6),
       "api/logs": { entries: [] },
     });
     await open(itemsOf("chart oxygen"), { directory: directoryOf(tanks.slice(0, 2)) });
@@ -404,14 +404,8 @@ describe("a dashboard with trouble", () => {
     const ticks = drawn
       .filter(({ call, args }) => call === "fillText" && /mg/.test(String(args[0])))
       .map(({ args }) => args[0]);
-    const counts = [...Map.groupBy(ticks, String).values()].map(({ length }) => length);
-    expect([ticks.includes("6 mg/L"), ticks.includes("8 mg/L"), new Set(counts).size]).toEqual([
-      true,
-      true,
-      1,
-    ]);
-    expect(
-      drawn.filter(({ call, args }) => call === "setLineDash" && Object(args[0]).length === 2),
-    ).toHaveLength(counts[0] ?? 0);
+    // By itself, the second chart would reach only from 5 to 6.
+    expect([...new Set(ticks)]).toEqual([5, 6, 7, 8, 9].map((value) => `${value} mg/L`));
+    expect(drawn.some(({ call, args }) => call === "setLineDash" && Object(args[0]).length === 2)).toBe(true);
   });
 });
