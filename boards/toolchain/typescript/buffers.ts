@@ -4,12 +4,12 @@
  * as it does with strings (`areEqualReferences` in firmware/runtime/values.ts).
  */
 import type { Body } from "./body.ts";
-import { libraryClass } from "./classes.ts";
 import type { Inferred } from "./inferred.ts";
 
 /** Returns the bit of the shape of ArrayBuffers, if a value of this type can be one. */
 export function bufferShapeIn({ world }: Body, { shapes }: Inferred): bigint {
-  return world.shapes.where(shapes, ({ declaration }) => declaration === libraryClass(world, "ArrayBuffer"));
+  const buffer = world.program.libraryExport("ArrayBufferObject");
+  return world.shapes.where(shapes, ({ declaration }) => declaration === buffer);
 }
 
 /** Prepares the runtime to compare values of this type. Returns whether they can be buffers. */
