@@ -80,11 +80,13 @@ export async function compileTypeScript(options: TypeScriptOptions): Promise<Com
   const { entry, root } = options;
   const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
   const check = (code: Unoptimized): Promise<void> => options.check(inOwnFiles(code, generated));
+  // An app without a heap is optimized quickly anyway, and keeping its branches can make it 3 % larger.
+  const isLarge = translation.heapBytes > 0 && !options.isSmallest;
   const whole: CompileOptions = {
     ...options,
     check,
-    optimizesOnce: !options.isSmallest,
-    keepsBranches: !options.isSmallest,
+    optimizesOnce: isLarge,
+    keepsBranches: isLarge,
     virtual: new Map([[entry, translation.text]]),
     addedFlags: [
       ["--memoryBase", `${(options.isSmallest ? UNUSED.to : ZERO_BYTES) + gapBytes()}`],
