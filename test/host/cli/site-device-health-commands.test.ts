@@ -205,10 +205,17 @@ test("shadow says of each key whether the device has followed", async () => {
     w – 0 in step x 1 – not confirmed yet y 2 – differs z 3 – overruled by night
     conflict x: 1 at attic is in effect, not removed. Set the value again to resolve the conflict.`,
   );
-  expect(gateway.asked().at(-1)).toEqual([
-    "shadow/set",
-    { device: "a", desired: { x: 1, v: null }, enforce: true },
+  expect(gateway.asked().slice(-2)).toEqual([
+    ["shadow/set", { device: "a", desired: { x: 1, v: null }, enforce: true }],
+    ["shadow/get", { device: "a" }],
   ]);
+  const tables = { plan: { reported: [{ at: "08:00" }] } };
+  gateway.answers["shadow/get"] = {
+    ...empty,
+    tables,
+    refused: { x: { value: 1, reason: "It is too low." } },
+  };
+  await says("shadow set a x=1", 'plan=[{"at":"08:00"}] refused x=1: It is too low. exit 1');
 });
 
 test("output says who has decided, and overrides for whole seconds", async () => {
