@@ -41,6 +41,7 @@ const VALID: Fields = {
   note: "a",
   oldDevice: "old",
   rows: [],
+  importId: "a",
   "history/delete fromMs": 0,
   "history/delete toMs": 1,
   state: "door",
