@@ -103,7 +103,10 @@ test("a brewer starts a batch, edits its profile and sees its progress", async (
   const { simulation, site, tank, states, latest } = await start(t);
   await tank.brew("Ale", "18=0.01 19=5");
   await assert.rejects(tank.brew("A second batch", "18=0.01 19=5"));
-  await assert.rejects(tank.set({ profile: [{ celsius: 40, days: 1 }] }), /celsius must be a number from 0 to 35/);
+  await assert.rejects(
+    tank.set({ profile: [{ celsius: 40, days: 1 }] }),
+    /celsius must be a number from 0 to 35/,
+  );
   await tank.set({ profile: [{ celsius: 18, days: 2, isRamp: true }] });
   await simulation.pass("20m");
   assert.match(site.gateway.shadow("fv-1").refused?.profile?.reason ?? "", /no ramp/);

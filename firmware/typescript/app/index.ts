@@ -58,7 +58,7 @@ export {
   twoPointControl,
 } from "./control.ts";
 export { type DailyAmount, type DailyAmountOptions, dailyAmount } from "./daily-amount.ts";
-export { type Argument, type ArgumentValues, type Column, type WrittenRow } from "./fields.ts";
+export type { Argument, ArgumentValues, Column, WrittenRow } from "./fields.ts";
 export { average, calibrate, dropOutliers, dropOutside, type Filter, median, round } from "./filters.ts";
 export { LocalTime } from "./local-time.ts";
 export { type EventOptions, event, type Metric, type MetricOptions, metric } from "./metrics.ts";

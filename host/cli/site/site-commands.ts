@@ -1,12 +1,11 @@
 /** Commands that ask a running gateway: devices, monitor, command, shadow. */
-
-import { setTimeout as sleep } from "node:timers/promises";
 import { requestError } from "../../../protocols/error.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { argumentValue } from "../../../protocols/typed-value.ts";
 import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts";
 import { followProgress } from "../../client/command-progress.ts";
+import { setAndHearRefusal } from "../../client/set-desired.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { DeviceSummary } from "../../model/service/devices.ts";
 import type { ShadowView } from "../../model/service/shadows.ts";
@@ -144,9 +143,6 @@ export async function shadowGetCommand(device: string, options: SiteOptions): Pr
   printShadow(await withBridge(options, (bridge) => bridge.request("shadow/get", { device })), options);
 }
 
-/** An app that is online has usually refused a value by then, if it is going to. */
-const VERDICT_MS = 500;
-
 export async function shadowSetCommand(
   device: string,
   pairs: readonly string[],
@@ -155,17 +151,10 @@ export async function shadowSetCommand(
   checkDeviceId(device);
   const desired = parsePairs(pairs, true);
   const keys = Object.keys(desired);
-  const shadow = await withBridge(options, async (bridge) => {
-    const stored = await bridge.request("shadow/set", {
-      device,
-      desired,
-      ...(options.enforce && { enforce: true }),
-    });
-    if (options.json || !keys.some((key) => key in stored.delta)) return stored;
-    await sleep(VERDICT_MS);
-    const later = await bridge.request("shadow/get", { device }).catch(() => stored);
-    return keys.some((key) => later.refused?.[key]) ? later : stored;
-  });
+  const request = { device, desired, ...(options.enforce && { enforce: true as const }) };
+  const shadow = await withBridge(options, (bridge) =>
+    options.json ? bridge.request("shadow/set", request) : setAndHearRefusal(bridge, request),
+  );
   printShadow(shadow, options, keys);
   if (keys.some((key) => shadow.refused?.[key])) process.exitCode = 1;
 }

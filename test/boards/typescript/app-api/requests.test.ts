@@ -218,7 +218,7 @@ test(
 
 test("a list of 1,024 bytes survives a power cut, and one byte more is refused", SLOW, async () => {
   const { board, gateway } = await start();
-  const rows = Array.from({ length: 16 }, (_, at) => ({ n: 20 + at, note: "é".repeat(22) + "x" }));
+  const rows = Array.from({ length: 16 }, (_, at) => ({ n: 20 + at, note: `${"é".repeat(22)}x` }));
   const longer = (count: number) => rows.with(0, { n: 100, note: "x".repeat(count) });
   const count = 45 + 1024 - new TextEncoder().encode(JSON.stringify(longer(45))).length;
   await expect(gateway.setDesired({ steps: longer(count + 1) })).rejects.toThrow(
