@@ -7,7 +7,7 @@ import type { Dispatcher } from "../gateway/feature-api/dispatcher.ts";
 import type { ListedOperation } from "../model/operations/operation.ts";
 import { fields } from "../model/operations/schema-parts.ts";
 import { ReportInput } from "../model/schemas/reports.ts";
-import type { ReportLog } from "../model/schemas/saved-reports.ts";
+import type { ReportLog } from "../model/service/report-log.ts";
 import { allSeries, type ReportPage, type ReportQuery } from "../model/service/reports.ts";
 import { reportCsv } from "../observe/report-csv.ts";
 import { callerSignalOf } from "./caller-signal.ts";

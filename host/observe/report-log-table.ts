@@ -1,7 +1,7 @@
 /** The log of a report as three tables. A new column goes last, because programs count them. */
 import { unitText } from "../../protocols/unit-text.ts";
 import { zoneOffsetMs } from "../core/time-zone.ts";
-import type { LogEntry, ReportLog } from "../model/schemas/saved-reports.ts";
+import type { LogEntry, ReportLog } from "../model/service/report-log.ts";
 import type { Cell, Table } from "./workbook.ts";
 
 export function logTables({ entries, timeZone }: ReportLog): Table[] {

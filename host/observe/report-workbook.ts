@@ -1,5 +1,5 @@
 /** A report as a workbook, with the columns of its CSV. */
-import type { ReportLog } from "../model/schemas/saved-reports.ts";
+import type { ReportLog } from "../model/service/report-log.ts";
 import {
   allSeries,
   type ReportPage,

@@ -2,7 +2,8 @@
 
 import { requestError } from "../../../protocols/error.ts";
 import { unitText } from "../../../protocols/unit-text.ts";
-import type { ReportLog, SavedReport, SavedReports } from "../../model/schemas/saved-reports.ts";
+import type { SavedReport, SavedReports } from "../../model/schemas/saved-reports.ts";
+import type { ReportLog } from "../../model/service/report-log.ts";
 import { allSeries, type ReportQuery, type ReportSeries } from "../../model/service/reports.ts";
 import { reportCsv } from "../../observe/report-csv.ts";
 import { caveatsOf, logTables } from "../../observe/report-log-table.ts";

@@ -3,7 +3,6 @@
 import type { ErrorCode, Severity } from "../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../cluster/coordination/coordination.ts";
 import type { WEEKDAYS } from "../../core/time-zone.ts";
-import type { ReportLog } from "../schemas/saved-reports.ts";
 import type {
   AlertLabels,
   AlertMatch,
@@ -14,6 +13,7 @@ import type {
   Rule,
 } from "../service/alerts.ts";
 import type { Automation, AutomationSettings } from "../service/automations.ts";
+import type { ReportLog } from "../service/report-log.ts";
 import type { ReportQuery, ReportSeries } from "../service/reports.ts";
 import type { KINDS } from "./kinds.ts";
 

@@ -2,6 +2,7 @@
 import { type Static, Type } from "typebox";
 import { Count, fields, oneOf, Severity, TimeMs } from "../operations/schema-parts.ts";
 import { RELATIVE_PERIODS, type RelativePeriod } from "../service/consumption.ts";
+import type { ReportLog } from "../service/report-log.ts";
 import type { ReportQuery } from "../service/reports.ts";
 import { ReportInput, text } from "./reports.ts";
 
@@ -93,7 +94,7 @@ const LogEntry = Type.Object({
   severity: Type.Optional(Severity),
   by: Type.Optional(Type.String({ description: "Who has written the note, or acknowledged the alert" })),
 });
-export const ReportLog = Type.Object({
+export const LogOutput = Type.Object({
   timeZone: Type.String(),
   entries: Type.Array(LogEntry, { description: "Oldest first" }),
   lacksAlertsUntilMs: Type.Optional(TimeMs("Alerts that ended before this time may be missing")),
@@ -106,12 +107,6 @@ export type ReportPlan = Static<typeof ReportPlan>;
 export type ReportEdit = Static<typeof ReportEdit>;
 export type SavedReport = Static<typeof SavedReport>;
 export type SavedReports = Static<typeof SavedReports>;
-type Entry = Static<typeof LogEntry>;
-/** A field that is undefined is left out of the JSON. */
-export type LogEntry = {
-  readonly [Key in keyof Entry]: Entry[Key] | (undefined extends Entry[Key] ? undefined : never);
-};
-export type ReportLog = Omit<Static<typeof ReportLog>, "entries"> & { readonly entries: readonly LogEntry[] };
 
 export interface SavedReportService {
   list(): Promise<SavedReports>;

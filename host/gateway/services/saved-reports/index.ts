@@ -4,9 +4,9 @@ import { operationsOn } from "../../../model/operations/operation.ts";
 import { fields, NoFields, Nothing } from "../../../model/operations/schema-parts.ts";
 import {
   LogInput,
+  LogOutput,
   ReportEdit,
   ReportId,
-  ReportLog,
   ReportPlan,
   SAVED_REPORTS_MAX,
   SavedReport,
@@ -37,7 +37,7 @@ export const savedReports = declareFeature({
       summary: "Returns the readings by hand, the notes and the alerts of a report's devices and time",
       role: "viewer",
       input: LogInput,
-      output: ReportLog,
+      output: LogOutput,
       mqtt: { verb: "report/log" },
       http: { method: "GET", path: "/api/report/log", id: "getReportLog" },
       handle: (query, { service }) => service.log(query),

@@ -1,7 +1,8 @@
 /** Collects the readings by hand, the notes and the alerts of a report's devices and time. */
 import { nameOfZone } from "../../../core/time-zone.ts";
 import type { Note, NoteService } from "../../../model/schemas/notes.ts";
-import { LOG_ENTRIES_MAX, type LogEntry, type ReportLog } from "../../../model/schemas/saved-reports.ts";
+import { LOG_ENTRIES_MAX } from "../../../model/schemas/saved-reports.ts";
+import type { LogEntry, ReportLog } from "../../../model/service/report-log.ts";
 import type { ReportQuery } from "../../../model/service/reports.ts";
 import { isGroup, tagOf } from "../../../model/tags.ts";
 import { summaryOf } from "../../data/state/summary.ts";

@@ -4,13 +4,13 @@ import { jsonWithin, type Store } from "../../../cluster/records/store.ts";
 import type { Receiver } from "../../../model/alerts/settings.ts";
 import {
   type ReportEdit,
-  type ReportLog,
   type ReportPlan,
   SAVED_REPORTS_MAX,
   type SavedReport,
   type SavedReportService,
   type SavedReports,
 } from "../../../model/schemas/saved-reports.ts";
+import type { ReportLog } from "../../../model/service/report-log.ts";
 import { type ReportQuery, wholeReport } from "../../../model/service/reports.ts";
 import type { WatchParts } from "../../alerts/watches/watch.ts";
 import type { Serving } from "../../feature-api/declaration.ts";

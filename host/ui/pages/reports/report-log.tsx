@@ -1,5 +1,5 @@
 /** The readings by hand, the notes and the alerts of a report's devices and time. */
-import type { LogEntry, ReportLog } from "../../../model/schemas/saved-reports.ts";
+import type { LogEntry, ReportLog } from "../../../model/service/report-log.ts";
 import { Failure } from "../../components/fields.tsx";
 import { valueText } from "../../format.ts";
 import { useAnswer } from "../../forms/parts.tsx";
