@@ -6,6 +6,7 @@ import { PATTERN_WORDS } from "../../io/yaml/schema-parts.ts";
 
 /** Problems named in one answer. */
 const PROBLEMS_MAX = 5;
+const A_VALUE = "a boolean, a number or a short string";
 
 /** `part` names what was checked, such as "body". Each problem begins with it. */
 export function problemsOf(schema: TSchema, value: unknown, part: string): string {
@@ -25,7 +26,7 @@ export function problemsOf(schema: TSchema, value: unknown, part: string): strin
     if (problems.size === PROBLEMS_MAX) break;
   }
   // The library stops after eight errors, which may all be branches of one union.
-  return [...problems].join("; ") || `${part}${errors[0]?.instancePath ?? ""}: has the wrong type`;
+  return [...problems].join("; ") || `${part}${errors[0]?.instancePath ?? ""}: must be ${A_VALUE}`;
 }
 
 type Problem = ReturnType<typeof Value.Errors>[number];
@@ -52,7 +53,7 @@ function sentence(problem: Problem, part: string): string {
       return `${where}: ${words ? `must be ${words}` : "has a character or a length that is not allowed"}`;
     }
     case "anyOf":
-      return `${where}: must be ${isSwitch(problem) ? "true, false or null" : "a boolean, a number or a short string"}`;
+      return `${where}: must be ${isSwitch(problem) ? "true, false or null" : A_VALUE}`;
     default:
       return `${where}: ${problem.message}`;
   }

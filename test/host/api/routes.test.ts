@@ -201,7 +201,7 @@ describe("shadow", () => {
   test("refuses what no device could take", async () => {
     await using rig = await apiRig();
     const problem = (body: unknown, headers = {}) => failing(rig, path, { method: "PATCH", body, headers });
-    expect(await problem({ desired: { a: { b: 1 } } })).toBe(
+    expect(await problem({ desired: { a: { b: { c: 1 } } } })).toBe(
       "400 REQUEST_INVALID: body/desired/a: must be a boolean, a number or a short string",
     );
     expect(await problem({ desired: { a: "x".repeat(49) } })).toContain("body/desired/a: must be a boolean");

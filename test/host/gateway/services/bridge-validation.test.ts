@@ -180,7 +180,7 @@ test("a transaction that would remove a setting is told how to do that", async (
 test.each([
   ["command", { device, tag: "all", name: "water" }, /^Give either "device"/],
   ["shadow/set", { tag: "all", desired: {}, ifVersion: 1 }, /^"ifVersion" works only with "device"/],
-  ["shadow/set", { device, desired: { a: {} } }, /^request\/desired\/a: must be [^;]*\. The fields/],
+  ["shadow/set", { device, desired: { a: [1] } }, /^request\/desired\/a: must be [^;]*\. The fields/],
 ])("%s with %j names the real problem", (verb, request, message) => {
   expect(() => checkedRequest(OPERATIONS, verb, request)).toThrow(message);
 });

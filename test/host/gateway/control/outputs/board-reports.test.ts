@@ -104,3 +104,11 @@ test.each([
   await pass(3 * MINUTE);
   expect([shadow().desired, shadow().refused, alerts()]).toEqual([desired, shown, raised]);
 });
+
+test.each([[{ b: 1 }], [[{ b: 1 }]], [[]]])("%j is refused for a setting that is no table", async (out) => {
+  const { world, sent } = await start("text");
+  await expect(world.settle(world.gateway.setDesired("tank", { out }))).rejects.toMatchObject({
+    code: "SHADOW_INVALID",
+  });
+  expect([sent, world.gateway.shadow("tank").desired]).toEqual([[], { out: "text" }]);
+});
