@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { note } from "../terminal/output.ts";
 
 /** These commands create the folder on purpose, or run on a simulated one. */
-const UNCONCERNED = ["init", "restore", "simulate"];
+const UNCONCERNED = ["init", "restore", "simulate", "what-if"];
 
 export async function remarkOnData(_program: Command, command: Command): Promise<void> {
   const { config, data } = command.opts<{ config?: string; data?: string }>();
