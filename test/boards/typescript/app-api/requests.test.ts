@@ -52,7 +52,7 @@ async function start(seed = 1) {
   };
 }
 
-test.each(seedsByTier({ short: 3, hunt: 12 }))(
+test.each(seedsByTier({ short: 1, hunt: 12 }))(
   "calls in random order lose nothing, seed %i",
   SLOW,
   async (seed) => {

@@ -72,7 +72,7 @@ describe("periods", () => {
   });
 
   test.each([
-    [{ from: "2025-02-30" }, "is not a day, month or year"],
+    [{ from: "2025-02-30" }, "is not a day, week, month or year"],
     [{ to: "1.3.2025" }, "write it like 2026-03-01"],
     [{ from: "2025-03", to: "2025-02" }, "is after the end"],
     [{ from: "2027" }, "in the future"],

@@ -4,7 +4,7 @@ import { labelOfValue } from "../../../../host/model/wording/labels.ts";
 import { GatewayWorld } from "../../../support/gateway/gateway-world.ts";
 import { openedPlain, plainSources } from "../../../support/gateway/plain-world.ts";
 
-test("a name that ends in a hash keeps its label, which follows the entity when it is renamed", async () => {
+test("a long name stays when its entity is renamed, and the label follows", async () => {
   const { world, say } = await openedPlain();
   for (const name of ["Domestic hot water tank upper limit", "Warmwasser – höchstens"]) {
     await say("homeassistant/sensor/box/a/config", {
@@ -16,7 +16,7 @@ test("a name that ends in a hash keeps its label, which follows the entity when 
     await say("box", "50");
     expect(world.gateway.device("ha-boiler-room")).toMatchObject({
       label: "Boiler room",
-      metrics: [{ name: expect.stringMatching(/^domestic-.*-[0-9a-f]{6}$/), label: name }],
+      metrics: [{ name: "domestic-hot-water-tank-upper-limit", label: name }],
     });
   }
 });

@@ -49,22 +49,25 @@ test.each(byTier({ short: [1], hunt: [1, 3] }))(
   },
 );
 
-test.each([1, 3])("undelivered notices outlast a power cut of each of %i nodes", async (nodes) => {
-  const { site, unlock, notices } = await rig([{ notify: "{{ user }}" }], nodes);
-  await unlock(1);
-  const { notify } = site;
-  site.notify = () => {
-    throw new Error("It is down.");
-  };
-  await unlock(2, 3, 4);
-  for (const node of site.nodes) {
-    site.cutPower(30, node);
-    await site.pass(60);
-  }
-  site.notify = notify;
-  await site.pass(70);
-  expect(notices()).toEqual([1, 2, 3, 4].map((user) => `phone firing ${user}`));
-});
+test.each(byTier({ short: [1], hunt: [1, 3] }))(
+  "undelivered notices outlast a power cut of each of %i nodes",
+  async (nodes) => {
+    const { site, unlock, notices } = await rig([{ notify: "{{ user }}" }], nodes);
+    await unlock(1);
+    const { notify } = site;
+    site.notify = () => {
+      throw new Error("It is down.");
+    };
+    await unlock(2, 3, 4);
+    for (const node of site.nodes) {
+      site.cutPower(30, node);
+      await site.pass(60);
+    }
+    site.notify = notify;
+    await site.pass(70);
+    expect(notices()).toEqual([1, 2, 3, 4].map((user) => `phone firing ${user}`));
+  },
+);
 
 test("a clock that is set back loses no notice", async () => {
   const { site, unlock, notices } = await rig([{ notify: "a" }, { waitSeconds: 5 }, { notify: "b" }]);
