@@ -4,6 +4,7 @@
  */
 
 import { useLayoutEffect, useReducer } from "preact/hooks";
+import type { ErrorContext } from "../../protocols/error.ts";
 import type { Session } from "../api/schemas.ts";
 import type { FleetSite } from "../fleet/types.ts";
 import type { Devices } from "../model/schemas/devices.ts";
@@ -29,9 +30,11 @@ type ReadingsEvent = Extract<GatewayEvent, { type: "readings" }>;
 
 export class ApiError extends Error {
   readonly code: string;
-  constructor(code: string, message: string) {
+  readonly context: ErrorContext;
+  constructor(code: string, message: string, context: ErrorContext = {}) {
     super(message);
     this.code = code;
+    this.context = context;
   }
 }
 
@@ -64,7 +67,7 @@ export async function ask<T>(
   syncClock(response.headers);
   if (response.ok && options.isFile) return (await response.blob()) as T;
   const answer = onLine === undefined ? response.json() : byLines(response, onLine);
-  const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };
+  const json = (await answer.catch(() => ({}))) as T & { error?: ApiError };
   signal?.throwIfAborted();
   if (response.ok) return json;
   // The refusal of a request from before a log-in must not end that log-in.
@@ -72,6 +75,7 @@ export async function ask<T>(
   throw new ApiError(
     json.error?.code ?? "INTERNAL",
     json.error?.message ?? `The gateway answered ${response.status}.`,
+    json.error?.context,
   );
 }
 

@@ -34,9 +34,7 @@ export async function runToEnd(device: string, { key, body }: Job): Promise<Comm
     try {
       return await send();
     } catch (error) {
-      if (!(error instanceof ApiError) || error.code !== "COMMAND_TIMEOUT") throw error;
-      const query = new URLSearchParams({ idempotencyKey: key });
-      if ((await ask<CommandView[]>(`${path}?${query}`).catch(() => [])).length === 0) throw error;
+      if (!(error instanceof ApiError && error.context.isRunning === true)) throw error;
     }
   }
 }

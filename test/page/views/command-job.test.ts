@@ -27,8 +27,9 @@ test("a command that outlasts its request is followed to its end, under one key"
   await click("Feed");
   await click("Run");
   const second = hold(ROUTE);
-  serve({ [PATH]: [RUNNING] });
-  await first(TIMEOUT);
+  // The command has ended by the time that the page hears of the timeout.
+  serve({ [PATH]: [] });
+  await first(refusal("COMMAND_TIMEOUT", "It had done 96 %.", 504, { isRunning: true }));
   has("feed: waiting for the device");
   await second({ sentMs: 0, endedMs: 20_000 });
   has("feed was acknowledged after 20000 ms.");

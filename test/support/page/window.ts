@@ -267,8 +267,8 @@ export function serve(answers: Readonly<Record<string, unknown>>): void {
   Object.assign(server.answers, answers);
 }
 
-export function refusal(code: string, message: string, status = 400): Answer {
-  return new Answer({ status, json: { error: { code, message } } });
+export function refusal(code: string, message: string, status = 400, context = {}): Answer {
+  return new Answer({ status, json: { error: { code, message, context } } });
 }
 
 export const unreachable = (): Promise<never> => Promise.reject(new TypeError("Failed to fetch"));

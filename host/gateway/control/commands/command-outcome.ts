@@ -1,5 +1,5 @@
 /** How a command ended, as its caller is told. */
-import { TardigradeError } from "../../../../protocols/error.ts";
+import { type ErrorContext, TardigradeError } from "../../../../protocols/error.ts";
 import type { Command, CommandResult } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { CommandView } from "../../../model/service/commands.ts";
@@ -75,7 +75,7 @@ export function problem(
   code: ErrorCode,
   device: string,
   message: string,
-  context: Readonly<Record<string, string | number>> = {},
+  context: ErrorContext = {},
 ): TardigradeError {
   return new TardigradeError(code, message, { context: { component: "commands", device, ...context } });
 }

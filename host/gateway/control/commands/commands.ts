@@ -341,7 +341,7 @@ export class Commands {
       const { device, command, percent, sent } = outstanding;
       const message = timeoutText({ ...outstanding, wasSent: sent !== undefined }, timeoutMs);
       if (percent !== undefined && hasCaller && sentToOf(this.#host, device) !== undefined) {
-        outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id }));
+        outstanding.reject(problem("COMMAND_TIMEOUT", device, message, { id: command.id, isRunning: true }));
         return this.#endWaitIn(outstanding, TIMEOUT_MS_MAX, false);
       }
       this.#drop(outstanding);

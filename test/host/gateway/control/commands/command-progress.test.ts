@@ -30,14 +30,17 @@ test("a caller follows its own command, and can wait for it again after a timeou
   const bridge = asBridge(async (_verb, input) => gateway.runningCommands("blind", input.idempotencyKey));
   const stop = followProgress(bridge, { device: "blind", ...CLOSE }, (percent) => seen.push(percent), clock);
   const other = gateway.command("blind", { name: "tilt" });
-  const first = gateway.command("blind", CLOSE).catch((error: Error) => error.message);
+  const first = gateway.command("blind", CLOSE).catch((error: Error) => error);
   await clock.advance(100);
   const [otherId = 0, id = 0] = gateway.runningCommands("blind").map((command) => command.id);
   await say({ kind: "commandProgress", id: otherId, percent: 7 });
   await say({ kind: "commandProgress", id, percent: 30 });
   await say({ kind: "commandResult", id: otherId, code: 0 });
   expect(await other).toMatchObject({ state: "acked", percent: 100 });
-  expect(await world.settle(first)).toMatch(/30 % of close.*with the key evening/);
+  expect(await world.settle(first)).toMatchObject({
+    message: expect.stringMatching(/30 % of close.*with the key evening/),
+    context: { isRunning: true },
+  });
   await clock.advance(60_000);
   expect(gateway.runningCommands("blind")).toMatchObject([{ id, percent: 30 }]);
   expect(gateway.errors()).toEqual([]);
