@@ -14,16 +14,23 @@ export function health({
   queries,
 }: GatewayHost): Answering<"deviceHealth" | "healthHistory"> {
   const lists = new SavedLists<HealthChange>(store, "health/");
+  /** The gist of each list's newest change, so that a look that finds nothing new reads no list. */
+  const gists = new Map<string, string>();
   const note = (name: string, state: HealthChange["state"], checks: readonly HealthCheck[]): void => {
     const reasons = checks.filter(({ ok }) => !ok).map((check) => `${check.name}: ${check.detail}`);
     const change = { timeMs: clock.wallMs(), state, reasons };
+    if (gists.get(name) === gistOf(change)) return;
+    gists.set(name, gistOf(change));
     const before = lists.get(name);
     if (before[0] === undefined || gistOf(before[0]) !== gistOf(change))
       lists.set(name, [change, ...before].slice(0, CHANGES_MAX));
   };
   const lookAtDevice = (id: string): void => {
     const device = queries.device(id);
-    if (device === undefined) return lists.set(`device/${id}`, []);
+    if (device === undefined) {
+      gists.delete(`device/${id}`);
+      return lists.set(`device/${id}`, []);
+    }
     const { state, checks } = deviceHealthOf(device);
     if (state !== "unknown" && device.servedBy === undefined) note(`device/${id}`, state, checks);
   };

@@ -12,6 +12,8 @@ import { outlookOf, type Question } from "./outlook.ts";
 const DAY_MS = 86_400_000;
 /** Samples of the disk; when they are too many every second goes, so they reach ever further back. */
 const SAMPLES_MAX = 800;
+/** Each sample writes the whole list again. */
+const SAMPLE_PAUSE_MS_MIN = 60_000;
 const SAMPLED_MS_MAX = 180 * DAY_MS;
 const BATTERIES_SHOWN = 3;
 const BATTERY_EMPTY = 5;
@@ -35,11 +37,16 @@ export class Forecasts {
     this.#disk = lists.get("disk");
   }
 
-  sampleDisk(value: number | undefined): void {
+  /** Measures only when a sample is due, which is ever more seldom. */
+  sampleDisk(measure: () => number | undefined): void {
     const timeMs = this.#host.clock.wallMs();
-    const kept = this.#disk.filter((one) => one.timeMs < timeMs && timeMs - one.timeMs < SAMPLED_MS_MAX);
-    const [firstMs, lastMs] = [kept[0]?.timeMs ?? timeMs, kept.at(-1)?.timeMs ?? 0];
-    if (value === undefined || timeMs - lastMs < (timeMs - firstMs) / SAMPLES_MAX) return;
+    const isKept = (one: Timed): boolean => one.timeMs < timeMs && timeMs - one.timeMs < SAMPLED_MS_MAX;
+    const firstMs = this.#disk.find(isKept)?.timeMs ?? timeMs;
+    const lastMs = this.#disk.findLast(isKept)?.timeMs ?? 0;
+    const pauseMs = Math.max(SAMPLE_PAUSE_MS_MIN, (timeMs - firstMs) / SAMPLES_MAX);
+    const value = timeMs - lastMs < pauseMs ? undefined : measure();
+    if (value === undefined) return;
+    const kept = this.#disk.filter(isKept);
     this.#disk = [...kept.filter((_, at) => kept.length < SAMPLES_MAX || at % 2 === 0), { timeMs, value }];
     this.#lists.set("disk", this.#disk);
   }

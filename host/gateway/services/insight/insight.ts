@@ -75,7 +75,7 @@ export const insight: Feature<keyof InsightService, { readonly insight?: Insight
           changes.add(id, "health", state === "failed" ? "failed" : `became ${state}`);
         states.set(id, state);
       }
-      forecasts.sampleDisk(host.queries.health().resources?.diskFreeBytes);
+      forecasts.sampleDisk(() => host.queries.health().resources?.diskFreeBytes);
       tuning.tick();
       ownTuning.tick();
       void save();
