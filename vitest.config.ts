@@ -46,8 +46,8 @@ export default defineConfig({
       ...(NODE_V8_COVERAGE === undefined ? [] : ["test/support/flush-coverage.ts"]),
     ],
     reporters: ["default", "./test/support/run-summary.ts"],
-    // Many files wait for processes and clocks more than they compute.
-    maxWorkers: availableParallelism() + 2,
+    // Many files wait for processes and clocks, but each further worker must warm up the compilers for itself.
+    maxWorkers: availableParallelism() + 1,
     sequence: { sequencer: LongFirst },
     testTimeout: TIMEOUT_MS,
     hookTimeout: TIMEOUT_MS,

@@ -151,7 +151,9 @@ test(
       });
     const before = contents();
 
-    const words = "tasmota-ice-maker bridge bus broker";
+    const failures = ["device:tasmota-ice-maker", "bridge:zigbee2mqtt"];
+    if (IS_HUNT) failures.push("bus:127.0.0.1:5021", "broker");
+    const words = failures.join(" ");
     const modelled = await whatIf(words);
     const played = await whatIf(`${words} --no-simulation`);
     const essenceOf = ({ rows }: Report) =>
@@ -161,12 +163,9 @@ test(
         told: told.map(({ code, severity }) => [code, severity]),
       }));
     expect(essenceOf(played)).toEqual(essenceOf(modelled));
-    expect(played.rows.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual([
-      "device:tasmota-ice-maker attended",
-      "bridge:zigbee2mqtt attended",
-      "bus:127.0.0.1:5021 attended",
-      "broker attended",
-    ]);
+    expect(played.rows.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual(
+      failures.map((id) => `${id} attended`),
+    );
     expect(played.rows[1]?.outputs.join()).toContain("power of tasmota-ice-maker goes off");
     expect(played.limits[0]).toContain("Stand-ins");
 

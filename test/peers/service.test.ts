@@ -204,7 +204,7 @@ test("a backup amid readings has all that was acknowledged before it, and opens 
   const backup = tardi("backup", "live.tgz").finally(() => {
     isDone = true;
   });
-  while (!isDone) await measure();
+  await until("the backup is written", () => measure().then(() => isDone), { limitMs: 240_000 });
   expect(await backup).toMatchObject({ code: 0 });
   await pump.close();
   gateway.kill();

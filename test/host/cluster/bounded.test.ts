@@ -1,9 +1,8 @@
-// @module-tag slow
+// @module-tag hunt
 // @module-tag own-process
 /**
  * A cluster in one process that takes commands without end: its log, its memory and its disks stay as they
- * are, and a node that is added under load catches up by a snapshot and the log. The hunt runs two
- * million commands.
+ * are, and a node that is added under load catches up by a snapshot and the log.
  */
 import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
@@ -12,13 +11,9 @@ import { expect, test } from "vitest";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
-import { byTier } from "../../support/tier.ts";
 
-/**
- * A fifth of them fills what each node keeps of changes for watchers (16,384): from there on nothing may
- * grow.
- */
-const COMMANDS = byTier({ short: 60_000, hunt: 2_000_000 });
+/** A fifth of them must fill what each node keeps of changes for watchers (16,384). From then on, nothing may grow. */
+const COMMANDS = 2_000_000;
 const KEYS = 500;
 const VALUE_BYTES = 64;
 const ENTRIES = 4096;

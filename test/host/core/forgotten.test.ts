@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag own-process
 /** Objects over the core that are made in each request and never closed. */
 import { setImmediate as turn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";

@@ -15,7 +15,7 @@ import { seededRandom } from "../../../../../host/simulation/machine/random.ts";
 import { crc32 } from "../../../../../protocols/crc.ts";
 import { openTestCore } from "../../../../support/core.ts";
 import { GatewayWorld } from "../../../../support/gateway/gateway-world.ts";
-import { seedsByTier } from "../../../../support/tier.ts";
+import { IS_HUNT, seedsByTier } from "../../../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
 const PATH = "stamps/bound";
@@ -86,22 +86,25 @@ describe.each([
     expect(ms(stamps.next()) - world.clock.wallMs()).toBeLessThanOrEqual(2 * COUNT_MS);
   });
 
-  test("go on in millions while the wall clock stands an hour behind, renewed as they are used", async () => {
-    const world = new World(8, isCore);
-    (await world.open()).next();
-    world.disk.powerCut();
-    world.clock.setWallMs(world.clock.wallMs() - HOUR_MS);
-    const stamps = await world.open();
-    const operations = world.disk.operations;
-    await world.clock.advance(30 * 60_000);
-    expect(world.disk.operations).toBe(operations);
-    // A little more than half of the room, then as much again.
-    for (let half = 0; half < 2; half += 1) {
-      for (let count = 0; count < (COUNT_MS / 2 + 1) * 65_536; count += 1) stamps.next();
-      await world.clock.advance(6000);
-    }
-    expect(world.disk.operations).toBeGreaterThan(operations);
-  });
+  test.runIf(isCore || IS_HUNT)(
+    "go on in millions while the wall clock stands an hour behind, renewed as they are used",
+    async () => {
+      const world = new World(8, isCore);
+      (await world.open()).next();
+      world.disk.powerCut();
+      world.clock.setWallMs(world.clock.wallMs() - HOUR_MS);
+      const stamps = await world.open();
+      const operations = world.disk.operations;
+      await world.clock.advance(30 * 60_000);
+      expect(world.disk.operations).toBe(operations);
+      // A little more than half of the room, then as much again.
+      for (let half = 0; half < 2; half += 1) {
+        for (let count = 0; count < (COUNT_MS / 2 + 1) * 65_536; count += 1) stamps.next();
+        await world.clock.advance(6000);
+      }
+      expect(world.disk.operations).toBeGreaterThan(operations);
+    },
+  );
 
   test("are renewed between the checks where they are given fast, and a device makes them dear", async () => {
     const world = new World(9, isCore);
