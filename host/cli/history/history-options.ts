@@ -44,6 +44,11 @@ export function addHistory(program: Command): void {
     .option("--missing <text>", "cell that means no value, such as ERR; can be repeated", collect)
     .option("--header <headings>", "headings for a file without them, such as time,temperature")
     .option("--part <number>", "import only this table of a file that repeats its header, counted from 1")
+    .addOption(
+      new Option("--duplicates <which>", "value that counts where a series has several for one time").choices(
+        ["first", "last", "largest"],
+      ),
+    )
     .option("--sheet <name>", "name or number of a workbook's sheet (default: the one with a table)")
     .option("--encoding <name>", "encoding of the file (default: UTF-8, UTF-16 or windows-1252)")
     .action(async (file, options) =>

@@ -27,6 +27,8 @@ export interface ImportOptions {
   readonly sheet?: string;
   /** Each repetition of the header begins a new part. The first has the number 1. */
   readonly part?: string;
+  /** Which value counts where a series has several for one time. */
+  readonly duplicates?: "first" | "last" | "largest";
   readonly dateOrder?: DateOrder;
   readonly decimal?: DecimalMark;
   readonly encoding?: string;

@@ -70,7 +70,7 @@ export async function readSeries(bytes: Bytes, options: ImportOptions): Promise<
     "Series left out because they have no numbers": listText(wordy.map(({ label }) => label)),
     "Cells left out because they have no value": sum(({ values }) => values[0]?.missing ?? 0),
     "Cells left out because a number such as -999 stands for no value": sum(dropNoValues),
-    "Readings left out because the file has them twice": sum((one) => dropRepeats(one, layout)),
+    "Readings left out because the file has them twice": sum((one) => dropRepeats(one, layout, options)),
   };
   const keys = [...(layout.device ? [layout.device] : []), ...layout.keys].map(({ heading }) => heading);
   return {
@@ -113,6 +113,7 @@ function dropNoValues({ values: [values, ...others] }: NamedSeries): number {
 function dropRepeats(
   { label, group: { times, order, lengths }, values }: NamedSeries,
   layout: Layout,
+  { duplicates }: ImportOptions,
 ): number {
   const numbers = values[0]?.numbers ?? times;
   let dropped = 0;
@@ -140,9 +141,12 @@ function dropRepeats(
       most = Math.max(most, rows.length);
       repeated += rows.length;
     }
-    if (areNeighbours || rows.length < 2) continue;
-    if (isSame) for (const at of rows.slice(1)) drop(at);
-    else throw twoValues(label, times[from] ?? 0, suspectOf(layout, rows.length));
+    if ((areNeighbours && !duplicates) || rows.length < 2) continue;
+    if (!isSame && !duplicates) throw twoValues(label, times[from] ?? 0, suspectOf(layout, rows.length));
+    rows.sort((a, b) => (order?.[a] ?? a) - (order?.[b] ?? b));
+    if (duplicates === "last") rows.reverse();
+    if (duplicates === "largest") rows.sort((a, b) => (numbers[b] ?? 0) - (numbers[a] ?? 0));
+    for (const at of rows.slice(1)) drop(at);
   }
   const suspect = 2 * repeated >= times.length ? suspectOf(layout, most) : undefined;
   if (suspect !== undefined) throw suspect;
@@ -159,11 +163,11 @@ function suspectOf({ suspects, fields }: Layout, rows: number): Error | undefine
 }
 
 function twoValues(label: string, timeMs: number, suspect: Error | undefined): Error {
-  return (
-    suspect ??
-    requestError(
-      `"${label}" has different values for ${new Date(timeMs).toISOString()} in different parts of the file. If a column tells them apart, name it with --series. If each part has its own header, choose one with --part 1. If the logger follows summer time, name its zone with --time-zone.`,
-    )
+  const remedy =
+    suspect?.message ??
+    "If a column tells them apart, name it with --series. If each part has its own header, choose one with --part 1. If the logger follows summer time, name its zone with --time-zone.";
+  return requestError(
+    `"${label}" has different values for ${new Date(timeMs).toISOString()} in different parts of the file. ${remedy} If the file joins exports that overlap, say which value counts with --duplicates first, last or largest.`,
   );
 }
 

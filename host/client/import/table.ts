@@ -8,6 +8,7 @@ import { requestError } from "../../../protocols/error.ts";
 import { knownUnitOf } from "../../model/units.ts";
 import { HEADINGS } from "./headings.ts";
 import { unfolded } from "./matrix.ts";
+import { isNem12, nem12Table } from "./nem12.ts";
 import { partsOf } from "./numbers.ts";
 import { type ImportOptions, isSameName, listText } from "./options.ts";
 import type { Row, Source, Table } from "./rows.ts";
@@ -41,6 +42,7 @@ export async function findTable(sources: readonly Source[], options: ImportOptio
     const head: Row[] = [];
     for await (const page of source.pages(true))
       if (head.push(...page.slice(0, HEAD_ROWS - head.length)) >= HEAD_ROWS) break;
+    if (isNem12(head)) return findTable([nem12Table(source)], options);
     all.push(...bestTableIn(source, head, options));
   }
   const [best] = all.toSorted((a, b) => b.score - a.score);

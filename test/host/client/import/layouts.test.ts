@@ -35,6 +35,9 @@ const FLUX = `#group,false,false,true,true,false,false,true,true
 const hours = Array.from({ length: 24 }, (_, at) => at + 1);
 const ROOMS = "time,spot,t\n2026-03-13 10:00,attic,1\n2026-03-13 10:01,cellar,2\n2026-03-13 10:07,attic,3";
 const NUMBERED = "time,n,t\n2026-03-13 10:00,1,1.5\n2026-03-13 10:00,2,2.5";
+const OVERLAP = "time,t\n2026-03-13 10:00,2\n2026-03-13 10:01,5\n2026-03-13 10:00,3\n2026-03-13 10:00,1";
+const nem12 = (register: string, unit: string): string =>
+  `200,4100000001,E1B1,1,${register},,77,${unit},30,\n300,20260314,${Array.from({ length: 48 }, (_, at) => at / 2)},A,,,`;
 const TWO_TIMES = "sent,received,t\n2026-03-13 10:00,2026-03-13 10:04,1";
 
 test.each<[string, string, string, Options?]>([
@@ -232,6 +235,14 @@ test.each<[string, string, string, Options?]>([
     "t 11:00=2",
     { missing: ["ERR"] },
   ],
+  ["exports that overlap", OVERLAP, "t 10:00=2 10:01=5", { duplicates: "first" }],
+  ["a later correction", OVERLAP, "t 10:00=1 10:01=5", { duplicates: "last" }],
+  ["periods that an export has cut short", OVERLAP, "t 10:00=3 10:01=5", { duplicates: "largest" }],
+  [
+    "NEM12",
+    `100,NEM12,202603140100,A,B\n${nem12("E1", "KWH")}\n400,1,48,A,,\n${nem12("B1", "Wh")}\n900`,
+    "E1 [kW.h] for 30 min 14:00=0 14:30=0.5 15:00=1; B1 [W.h] for 30 min 14:00=0 14:30=0.5 15:00=1",
+  ],
   ["no header", "2026-03-13 10:00,1,2", "a 10:00=1; b 10:00=2", { header: "time,a,b" }],
   ["aligned columns", "date       time   t\n2026-03-13 10:00  1.5", "t 10:00=1.5"],
   [
@@ -245,6 +256,8 @@ test.each<[string, string, string, Options?]>([
 test.each<[string, string, Options?]>([
   [ROOMS, "If it does, add --series spot. If not, add --ignore spot."],
   [NUMBERED, "--series n"],
+  [OVERLAP, "--duplicates first, last or largest"],
+  [nem12("E1", "KWH").replace(",30,", ",15,"), "Line 2 of this NEM12 file is no whole day"],
   ["Fecha;Hora;kWh\n13/03/2026;1;0,1\n13/03/2026;2;0,2", 'The column "Hora" seems to have the hour'],
   [TWO_TIMES, "Choose one: --time sent, or --time received."],
   [
