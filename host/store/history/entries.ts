@@ -96,19 +96,41 @@ export function entryFrom(reader: StateReader, series: string, fromMs: number): 
   return undefined;
 }
 
-/** Returns those of the sorted entries whose time, minute or hour the series has nothing for. */
+/** The times of some readings in a range, each with the number of readings that it stands for. */
+export type TimesIn = (range: Span) => readonly (readonly [timeMs: number, count: number])[];
+
+/**
+ * Returns those of the sorted entries whose time, minute or hour the series has nothing for. The first half of an
+ * hour may expire into a summary before an import sends the second. So a summary that counts nothing but the
+ * import's `own` readings takes up only their times.
+ */
 export function lackedEntries(
   reader: StateReader,
   series: string,
   entries: readonly Entry[],
-  keptMs = 0,
+  { keptMs = 0, own }: { readonly keptMs?: number; readonly own?: TimesIn | undefined } = {},
 ): Entry[] {
   return [...Map.groupBy(entries, ([timeMs]) => startOf(timeMs, DAY_MS)).values()].flatMap((day) => {
     const touched = new Set<number>();
     const filled = new Set<number>();
-    for (const [timeMs, , summary] of readEntries(reader, series, wholeHours(spanOf(day)), keptMs)) {
-      filled.add(unitKeyOf(timeMs, summary?.unitMs));
+    const take = (timeMs: number, unitMs?: number): void => {
+      filled.add(unitKeyOf(timeMs, unitMs));
       touched.add(unitKeyOf(timeMs, MINUTE_MS)).add(unitKeyOf(timeMs, HOUR_MS));
+    };
+    const hours = wholeHours(spanOf(day));
+    let ownByHour: Map<number, ReturnType<TimesIn>> | undefined;
+    for (const [timeMs, , summary] of readEntries(reader, series, hours, keptMs)) {
+      if (summary === undefined) {
+        take(timeMs);
+        continue;
+      }
+      ownByHour ??= Map.groupBy(own?.(hours) ?? [], ([ms]) => startOf(ms, HOUR_MS));
+      const { unitMs, count } = summary;
+      const within = (ownByHour.get(startOf(timeMs, HOUR_MS)) ?? []).filter(
+        ([ms]) => startOf(ms, unitMs) === startOf(timeMs, unitMs),
+      );
+      if (within.reduce((sum, [, some]) => sum + some, 0) < count) take(timeMs, unitMs);
+      else for (const [ms] of within) take(ms);
     }
     return day.filter(
       ([timeMs, , summary]) =>

@@ -7,7 +7,7 @@
  */
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import { encodeChunk, headerOf, type RawEntry, rawEntries } from "./chunk.ts";
-import { type Entry, spanOf } from "./entries.ts";
+import { type Entry, spanOf, type TimesIn } from "./entries.ts";
 import { isIn, overlaps } from "./replaced.ts";
 import { entriesUnder } from "./series.ts";
 import { DAY_MS, digitsOf, type Span } from "./streams.ts";
@@ -76,6 +76,12 @@ export function importedIn(
       entries.map(({ at, value }): [number, number] => [startMs + at, value]),
     )
     .filter(([timeMs]) => isIn(range, timeMs));
+}
+
+/** Returns what finds the readings that an import has added so far, if it is the series' last. */
+export function addedBy(reader: StateReader, series: string, importId?: string): TimesIn | undefined {
+  if (importId === undefined || lastImportOf(reader, series)?.importId !== importId) return undefined;
+  return (range) => importedIn(reader, series, range);
 }
 
 export function lastImportOf(reader: StateReader, series: string): SeriesImport | undefined {

@@ -10,7 +10,7 @@ import {
 } from "../../../store/history/entries.ts";
 import { eraseRange } from "../../../store/history/erase.ts";
 import { keySeriesOf } from "../../../store/history/key-readings.ts";
-import { forgetImported, noteImported } from "../../../store/history/last-import.ts";
+import { addedBy, forgetImported, noteImported } from "../../../store/history/last-import.ts";
 import type { RecentReadings } from "../../../store/history/recent.ts";
 import {
   isIn,
@@ -50,7 +50,7 @@ export function applyHistoryEdit(
     if (edit.replaces) erase(editing, metric, [{ fromMs, toMs, version }]);
     const replaced = replacedOf(transaction, series);
     const valid = edit.entries.filter(([timeMs]) => !isSuperseded(replaced, timeMs, version));
-    const added = lackedEntries(transaction, series, valid);
+    const added = lackedEntries(transaction, series, valid, { own: addedBy(transaction, series, importId) });
     const offMs = correctionOf(transaction, clock);
     const timed = offMs === 0 ? added : added.map(([timeMs, value]): Entry => [timeMs - offMs, value]);
     writeEntries(

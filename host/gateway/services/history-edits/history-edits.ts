@@ -29,7 +29,7 @@ import {
   spanOf,
   startOf,
 } from "../../../store/history/entries.ts";
-import { importedIn, lastImportOf, newestImport } from "../../../store/history/last-import.ts";
+import { addedBy, importedIn, lastImportOf, newestImport } from "../../../store/history/last-import.ts";
 import { DAY_MS, HOUR_MS, type Span, STREAM_OF, seriesKey } from "../../../store/history/streams.ts";
 import type { HistoryEdit } from "../../data/ingest/history-edit.ts";
 import type { DeviceRow } from "../../data/state/device-row.ts";
@@ -257,7 +257,8 @@ class Job {
     this.outcome.expired += readingsIn(given) - readingsIn(kept);
     yield;
     for (const some of Map.groupBy(kept, ([timeMs]) => startOf(timeMs, RECORD_DAYS * DAY_MS)).values()) {
-      const entries = lackedEntries(state, this.series, some, this.#keptMs);
+      const own = addedBy(state, this.series, about.importId);
+      const entries = lackedEntries(state, this.series, some, { keptMs: this.#keptMs, own });
       this.outcome.skipped += readingsIn(some) - readingsIn(entries);
       this.count(entries);
       yield;

@@ -186,3 +186,18 @@ test("an undo survives a power cut, reaches every node, and leaves the device's 
   for (const node of site.nodes) expect(stored("s-a", "v", "raw", node)).toEqual(sent);
   await expect(site.request("history/undo", { ...A, importId: "j" })).rejects.toThrow("not the last import");
 });
+
+test("an import completes an hour whose first half has expired into a summary meanwhile", async () => {
+  const { site, send, stored, nowMs } = await openLoggers();
+  await send("a", [[nowMs - 1000, 1]]);
+  const rows = evenly(nowMs - (nowMs % HOUR_MS) - 300 * DAY_MS, 60_000, 60);
+  const add = (importId: string, count: number) =>
+    site.request("history/import", { ...A, importId, rows: rows.slice(0, count) });
+  await add("i", 30);
+  await site.pass(700);
+  expect(stored("s-a")).toHaveLength(1);
+  expect(await add("another", 60)).toMatchObject({ readings: 0, skipped: 60 });
+  expect(await add("i", 60)).toMatchObject({ readings: 30, skipped: 30 });
+  expect(await add("i", 60)).toMatchObject({ readings: 0, skipped: 60 });
+  expect(stored("s-a", "v", "hour")[0]?.[1]).toBe((59 * 60) / 2);
+});
