@@ -23,7 +23,9 @@ const RULES: readonly Rule[] = [
   { name: "fire", metric: "temperature", risesPerMinute: 10 },
   { name: "blind", metric: "temperature", staleSeconds: 600 },
   ...Array.from({ length: 97 }, (_, at) => {
-    const { name: metric, mean, swing } = METRICS[at % METRICS.length] ?? METRICS[0];
+    const { name, mean, swing } = METRICS[at % METRICS.length] ?? METRICS[0];
+    // The family of Zigbee2MQTT renames this one.
+    const metric = name === "linkquality" ? "link-quality" : name;
     const margin = swing * (1.1 + at / 100);
     return { name: `limit ${at}`, metric, above: mean + margin, below: mean - margin, forSeconds: 20 * at };
   }),

@@ -1,5 +1,8 @@
 /**
  * A rule with a misspelt name or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
+ *
+ * A rule that matches nothing would have every device searched at every look. So between two whole searches, only
+ * the devices are searched that have got another name, model, state, tag or place.
  */
 
 import type { Value } from "../../../../protocols/messages.generated.ts";
@@ -24,23 +27,47 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
   let idle = new Map<string, number>();
   /** A device that each rule applied to at the last look. While it still does, no other is visited. */
   let examples = new Map<string, DeviceRow>();
+  /** When a search of all devices last found nothing for a rule. */
+  const searchedMs = new WeakMap<Rule, number>();
+  const heard = new Set<DeviceRow>();
+  const outlines = new WeakMap<DeviceRow, readonly unknown[]>();
+
+  const hear: Watch["applied"] = (applied) => {
+    if (idle.size > 0) for (const { row } of applied) heard.add(row);
+  };
+  const hasChanged = (row: DeviceRow): boolean => {
+    const { values, model, reported, tags, place, isOutOfService, isRemoved } = row;
+    const outline = [Object.keys(values).length, model, reported, tags, place, isOutOfService, isRemoved];
+    const before = outlines.get(row);
+    outlines.set(row, outline);
+    return outline.some((part, at) => part !== before?.[at]);
+  };
 
   return {
+    applied: hear,
+    copied: hear,
     look: () => {
       // Without copies no box knows all devices.
       if (!alerting.leads || (ownership.isShared && copies === undefined)) return;
       const [before, known, nowMs] = [idle, examples, clock.monotonicMs()];
       [idle, examples] = [new Map(), new Map()];
+      const changed = [...heard].filter(hasChanged);
+      heard.clear();
+      const find = finder();
       for (const rule of settings().rules) {
         if (rule.when !== undefined) continue;
         const [id, last] = [`idle ${rule.name}`, projection.rows.get(known.get(rule.name)?.id ?? "")];
         const isGuarded = (row: DeviceRow): boolean =>
           isMeant(rule, row) &&
-          (canMatch(rule, row, host.meanings) ||
+          (canMatch(rule, row, host.meanings, find) ||
             (row.isOutOfService === true && hasSelector(rule)) ||
             sources.computed?.isResting(row.id, rule.metric ?? "", clock.wallMs()) === true);
-        const example =
-          last !== undefined && isGuarded(last) ? last : [...projection.rows.values()].find(isGuarded);
+        const search = (): DeviceRow | undefined => {
+          const isRecent = before.has(id) && nowMs - (searchedMs.get(rule) ?? -IDLE_MS) < IDLE_MS;
+          if (!isRecent) searchedMs.set(rule, nowMs);
+          return (isRecent ? changed : projection.rows).values().find(isGuarded);
+        };
+        const example = last !== undefined && isGuarded(last) ? last : search();
         if (example !== undefined) {
           examples.set(rule.name, example);
           continue;
@@ -52,7 +79,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
         findings.ofSite(id, {
           code: "RULE_IDLE",
           summary: `The alert rule ${rule.name} matches no ${rule.metric ? "readings" : `${subjectOf(rule)}s`}`,
-          cause: whyIdle(rule, rows),
+          cause: whyIdle(rule, rows, find),
           follows: findings.keysConcerning(rule.name),
         });
       }
@@ -64,14 +91,15 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
 
 /** Returns why a rule without `when` can match nothing on these devices, if that is so. */
 export function idleReasonOf(rule: Rule, rows: readonly DeviceRow[], meanings: Meanings): string | undefined {
-  return rows.some((row) => canMatch(rule, row, meanings)) ? undefined : whyIdle(rule, rows);
+  const find = finder();
+  return rows.some((row) => canMatch(rule, row, meanings, find)) ? undefined : whyIdle(rule, rows, find);
 }
 
 function isMeant(rule: Rule, { id: device, tags = [], place = "", isRemoved }: DeviceRow): boolean {
   return !isRemoved && matches(rule, { device, tags, place });
 }
 
-function canMatch(rule: Rule, row: DeviceRow, meanings: Meanings): boolean {
+function canMatch(rule: Rule, row: DeviceRow, meanings: Meanings, find: Find): boolean {
   if (rule.event !== undefined)
     // A board does not declare its events, so it may send any.
     return row.model === undefined || find(row, "event", rule.event) !== undefined;
@@ -92,7 +120,7 @@ function canCompare(rule: Rule, value: Value, words: Worded): boolean {
   return typeof value === "string" || typeof wanted === "number" || truthOfWord(wanted, words) !== undefined;
 }
 
-function whyIdle(rule: Rule, rows: readonly DeviceRow[]): string {
+function whyIdle(rule: Rule, rows: readonly DeviceRow[], find: Find): string {
   const subject = subjectOf(rule);
   const wanted = rule[subject] ?? "";
   const all = (kind: Subject): readonly string[] => [...new Set(rows.flatMap((row) => namesOf(row, kind)))];
@@ -116,10 +144,25 @@ function subjectOf(rule: Rule): Subject {
   return SUBJECTS.find((subject) => rule[subject] !== undefined) ?? "metric";
 }
 
-function find(row: DeviceRow, subject: Subject, wanted: string | undefined): string | undefined {
-  return wanted === undefined
-    ? undefined
-    : namesOf(row, subject).find((name) => keyOfName(name) === keyOfName(wanted));
+/** Returns a device's own spelling of a name, if it has that name. */
+type Find = (row: DeviceRow, subject: Subject, wanted: string | undefined) => string | undefined;
+
+/** The result remembers the names of each device that it has visited, so it must not outlive a look. */
+function finder(): Find {
+  const known = { metric: new Map(), state: new Map(), event: new Map() } satisfies Record<Subject, unknown>;
+  return (row, subject, wanted) => {
+    if (wanted === undefined) return undefined;
+    const ofRows: Map<DeviceRow, Map<string, string>> = known[subject];
+    const names =
+      ofRows.get(row) ??
+      new Map(
+        namesOf(row, subject)
+          .toReversed()
+          .map((name) => [keyOfName(name), name]),
+      );
+    ofRows.set(row, names);
+    return names.get(keyOfName(wanted));
+  };
 }
 
 function namesOf({ values, reported, model }: DeviceRow, subject: Subject): readonly string[] {

@@ -24,6 +24,8 @@ export class NoteBook {
   readonly #parts: Parts;
   readonly #records: SmallRecords;
   readonly #shared: Store | undefined;
+  /** It rises whenever this node's copies may have changed. */
+  revision = 0;
   #compared: { readonly mark: string | undefined; readonly untilMs: number } | undefined;
 
   constructor(parts: Parts, shared: Store | undefined) {
@@ -42,14 +44,16 @@ export class NoteBook {
   /** Resolves with false unless the entry's version follows the stored one. Call compare() first. */
   async write(path: string, entry: Entry<unknown>): Promise<boolean> {
     const isWritten = await this.#records.writeNext(`${NAME}/${path}`, JSON.stringify(entry));
+    this.revision += 1;
     if (isWritten) await this.#markChange();
     return isWritten;
   }
 
   /** Makes the folder and the store agree on a group, or on everything. Rejects without a majority. */
   async compare(group?: string): Promise<void> {
-    if (await this.#records.compare(group === undefined ? `${NAME}/` : `${NAME}/${group}/`))
-      await this.#markChange();
+    const hasLacked = await this.#records.compare(group === undefined ? `${NAME}/` : `${NAME}/${group}/`);
+    if (this.#shared !== undefined) this.revision += 1;
+    if (hasLacked) await this.#markChange();
   }
 
   async followStore(): Promise<void> {

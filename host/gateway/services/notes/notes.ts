@@ -59,6 +59,8 @@ class Notes implements NoteService {
   readonly #host: GatewayHost;
   readonly #book: NoteBook;
   readonly #ownTimes: OwnTimes;
+  /** The periods among all notes, as of this revision of the book. */
+  #known: { readonly revision: number; readonly periods: readonly Note[] } | undefined;
 
   constructor(host: GatewayHost, book: NoteBook) {
     this.#host = host;
@@ -149,7 +151,10 @@ class Notes implements NoteService {
 
   /** The gateway remembers only its last ended alerts, so those within a period are copied. */
   async keepAlerts(): Promise<void> {
-    const periods = (await this.all()).filter(({ isPeriod }) => isPeriod);
+    const { revision } = this.#book;
+    if (this.#known?.revision !== revision)
+      this.#known = { revision, periods: (await this.all()).filter(({ isPeriod }) => isPeriod) };
+    const { periods } = this.#known;
     if (periods.length === 0) return;
     const ended = this.#host.queries.alerts().filter(({ clearedMs }) => clearedMs !== undefined);
     for (const period of periods) {

@@ -224,6 +224,17 @@ test("a rule that guards nothing says so, until it is corrected", async () => {
   expect(open()).toEqual([]);
 });
 
+test("a rule that guards nothing is well at the next look after a device has got its tag", async () => {
+  const { world, pass, open } = await withBoards({
+    rules: [{ name: "frost", tag: "outside", metric: "temperature", below: -50 }],
+  });
+  await pass(11 * MINUTE);
+  expect(open()).toMatchObject([{ code: "RULE_IDLE" }]);
+  await world.settle(world.gateway.note("pot", { tags: ["outside"] }));
+  await pass(11_000);
+  expect(open()).toEqual([]);
+});
+
 test("a notification that its receiver refuses holds up the others for minutes, not a day", async () => {
   const { pot, pump, pass, phone } = await withBoards();
   const { send } = phone;
