@@ -57,8 +57,8 @@ declare module "tardigrade/app" {
   /**
    * Converts readings along the line through two points, like `calibrate()`, and declares the command `calibrate-NAME`.
    * That takes the next reading as the measured value of one point. The first point moves the line, and the other one,
-   * within 30 minutes, sets its slope. The setting NAME, of up to 14 bytes, keeps both in flash. It needs the capabilities
-   * `shadow`, `storage` and `commands`.
+   * within 30 minutes, sets its slope. The setting NAME, of up to 14 bytes, keeps both in flash. It needs the
+   * capabilities `shadow`, `storage` and `commands`.
    * @example metric("ph", "[pH]", { filters: [median(5), calibration("phProbe", [[1.5, 7], [2.03, 4]])] });
    */
   export function calibration(name: string, points: readonly [readonly [measured: number, actual: number], readonly [measured: number, actual: number]], options?: CalibrationOptions): Filter;
@@ -105,7 +105,10 @@ declare module "tardigrade/app" {
    */
   export type CommandHandler<Values> = (values: Values, progress: (percent: number) => void) => void | number | boolean | Promise<void | number | boolean>;
 
-  /** Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions restart the app. */
+  /**
+   * Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions
+   * restart the app.
+   */
   export class CommandError extends Error {
     name: string;
   }
@@ -156,8 +159,8 @@ declare module "tardigrade/app" {
   }
 
   /**
-   * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a limit. It
-   * starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
+   * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a
+   * limit. It starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
    * of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives `safeLevel`.
    */
   export function pidControl(input: Metric, load: {
@@ -582,7 +585,8 @@ declare module "tardigrade/app" {
 
   /**
    * Declares a value that users can set, and that the board keeps in flash. An app can have 16 settings and
-   * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and `storage`.
+   * states. Four of them can be lists, records, or strings of up to 48 bytes. It needs the capabilities `shadow` and
+   * `storage`.
    * @example const mode = setting("mode", "off", { choices: ["off", "heat"] });
    */
   export function setting<const Choice extends string>(name: string, initial: NoInfer<Choice>, options: ChoiceOptions<Choice>): State<Choice>;

@@ -26,8 +26,8 @@ export interface CalibrationOptions {
 /**
  * Converts readings along the line through two points, like `calibrate()`, and declares the command `calibrate-NAME`.
  * That takes the next reading as the measured value of one point. The first point moves the line, and the other one,
- * within 30 minutes, sets its slope. The setting NAME, of up to 14 bytes, keeps both in flash. It needs the capabilities
- * `shadow`, `storage` and `commands`.
+ * within 30 minutes, sets its slope. The setting NAME, of up to 14 bytes, keeps both in flash. It needs the
+ * capabilities `shadow`, `storage` and `commands`.
  * @example metric("ph", "[pH]", { filters: [median(5), calibration("phProbe", [[1.5, 7], [2.03, 4]])] });
  * @setup
  */

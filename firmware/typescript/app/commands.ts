@@ -14,7 +14,10 @@ export type CommandHandler<Values> = (
   // biome-ignore lint/suspicious/noConfusingVoidType: a handler need not return anything.
 ) => void | number | boolean | Promise<void | number | boolean>;
 
-/** Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions restart the app. */
+/**
+ * Throw this in a handler to fail its command. The caller gets the message, which is also logged. Other exceptions
+ * restart the app.
+ */
 export class CommandError extends Error {
   override name = "CommandError";
 }

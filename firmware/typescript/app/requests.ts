@@ -1,4 +1,4 @@
-/** Answers the messages `appData` that a gateway sends. It keeps asking until the app's report shows what it expects. */
+/** Answers the messages `appData` of a gateway, which keeps asking until the app's report shows what it expects. */
 import { readAppData, setAppDataListener } from "../library/primitives";
 import { PACKET_BYTES_MAX } from "./app-data.ts";
 

@@ -1,6 +1,7 @@
 /**
  * Schedules and daily amounts. A schedule counts local minutes since 1970, and keeps in flash up to which of them it
- * has dealt with its times. It saves that before it acts, so neither a power cut nor a clock that goes back repeats one.
+ * has dealt with its times. It saves that before it acts, so neither a power cut nor a clock that goes back
+ * repeats one.
  */
 import * as sdk from "tardigrade/firmware";
 import { CommandError } from "./commands.ts";

@@ -1,4 +1,4 @@
-/** Local time. The gateway sends the offsets of the site's time zone for the next ten years, and the board keeps them. */
+/** Local time. The gateway sends the offsets of the site's time zone for ten years, and the board keeps them. */
 import * as sdk from "tardigrade/firmware";
 import { setFactWord } from "../library/primitives";
 import { digestOf, ZONE } from "./app-data.ts";

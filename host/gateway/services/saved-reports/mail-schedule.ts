@@ -78,7 +78,7 @@ export class MailSchedule {
     for (const plan of plans) {
       if (plan.mail === undefined || this.#inChargeSinceMs === undefined) continue;
       const failed = this.#failures.get(plan.id);
-      // An edit may have mended the cause, so it ends the pause.
+      // An edit may have fixed the cause, so it ends the pause.
       const state = JSON.stringify([plan, addressesOf(plan)]);
       if (failed?.plan === state && clock.monotonicMs() - failed.atMs < RETRY_MS) continue;
       try {
