@@ -23,6 +23,7 @@ export {
   SENSOR_RANGE,
   STORAGE_FULL,
   STORAGE_WEAR,
+  WARMING_UP,
 } from "../assembly/errors/codes.generated";
 export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";
 export { AnomalyMonitor, FALLEN, RISEN, Seasonal, SPIKE } from "./sdk/anomaly";
@@ -78,7 +79,7 @@ export {
   shadowNumber,
   shadowText,
 } from "./sdk/shadow";
-export { Sleep } from "./sdk/sleep";
+export { lastPowerDownMs, poweredBeforeBootMs, Sleep } from "./sdk/sleep";
 export { Spi } from "./sdk/spi";
 export { StateBool, StateNumber, StateText, stateBool, stateNumber, stateText } from "./sdk/state";
 export { Histogram, Quantile, Summary } from "./sdk/statistics";

@@ -527,7 +527,17 @@ export const ERRORS = {
   IMAGE_REPAIRED: update(256, "The loader repaired damaged firmware. If this recurs, replace the board."),
   COMMAND_INTERRUPTED: device(257, "warning", "escalate", "The app stopped before it finished the command."),
 
-  NETWORK_DOWN: network(260, "The board has no network. Check its cable, or its Wi-Fi name and password."),
+  WARMING_UP: device(
+    258,
+    "info",
+    "ignore",
+    "A sensor is warming up, so its driver gives no values yet. If the board powers down before that ends, keep it " +
+      "awake for longer. If the sensor has power meanwhile, give its driver the option keepsPower.",
+  ),
+  NETWORK_DOWN: network(
+    260,
+    "The board has no network. Check its cable, or its Wi-Fi name and password. An ESP32 adds its Wi-Fi driver's reason code.",
+  ),
   NETWORK_NO_ADDRESS: network(
     261,
     "The board has a network but no IP address. Check that a DHCP server serves that network.",
@@ -591,6 +601,10 @@ export const ERRORS = {
   RADIO_RESTARTED: network(
     276,
     "No broker answered until the board restarted its radio. If this repeats, check the board's power supply.",
+  ),
+  RADIO_POWER_LOWERED: network(
+    277,
+    "The board joined its network only with less transmit power, and keeps that. Its antenna or its power supply may be poor.",
   ),
 
   SESSION_UNKNOWN: gateway(

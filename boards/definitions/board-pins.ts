@@ -8,6 +8,23 @@ export interface PwmLimits {
   readonly firstHz: number;
 }
 
+export interface AdcRange {
+  /** The ADC measures from `lowVolts` up to just below `highVolts`. */
+  readonly lowVolts: number;
+  readonly highVolts: number;
+  /** A typical chip gives its highest raw reading at this voltage. */
+  readonly fullScaleVolts: number;
+}
+export const PICO_ADC: AdcRange = { lowVolts: 0, highVolts: 3.3, fullScaleVolts: 3.3 };
+
+/** A strapping pin: the chip reads its level at a reset, and decides how to boot. */
+export interface BootPin {
+  readonly pin: number;
+  readonly needs: "low" | "high";
+  /** Says what happens at the other level. */
+  readonly otherwise: string;
+}
+
 export interface BoardPins {
   /** Pins are numbered from 0. */
   readonly pins: number;
@@ -23,6 +40,11 @@ export interface BoardPins {
   readonly wakePins?: readonly number[];
   /** I2C and SPI work only on the pins of one of a Pico's controllers. */
   readonly hasFixedBusPins?: boolean;
+  readonly bootPins?: readonly BootPin[];
+  /** How many received bytes the app's UART holds. The default is 256. */
+  readonly uartBufferBytes?: number;
+  /** The default is a Pico's. */
+  readonly adcRange?: AdcRange;
   readonly adcChannels: number;
   /** The pin of ADC channel 0, on a board whose channels are at pins. */
   readonly firstAdcPin?: number;

@@ -2,7 +2,7 @@
  * What each target can do. The build's checks, the virtual board and docs/reference/targets.md all come from
  * these tables.
  */
-import type { BoardPins, PwmLimits } from "./board-pins.ts";
+import type { BoardPins, BootPin, PwmLimits } from "./board-pins.ts";
 
 export interface Feature {
   /** What an app's author has written. */
@@ -110,9 +110,35 @@ const range = (first: number, last: number): number[] =>
 const ledController = (channels: number): PwmLimits => ({ channels, timers: 4, firstHz: 2000 });
 const KB = 1024;
 
+/* The strapping pins follow esptool's "Boot Mode Selection", and the chapter on booting in each data sheet. */
+const bootMode = (pin: number): BootPin => ({
+  pin,
+  needs: "high",
+  otherwise: "the chip waits in its boot loader, and the app does not start",
+});
+const flashVoltage = (pin: number): BootPin => ({
+  pin,
+  needs: "low",
+  otherwise: "the flash gets 1.8 V, and most modules do not boot",
+});
+const downloadMode = (pin: number, needs: BootPin["needs"]): BootPin => ({
+  pin,
+  needs,
+  otherwise: "the board cannot be flashed by cable",
+});
+
 const RADIO = { hasPeripherals: true, lacks: ["secondUart"], enrols: true } as const;
-/** The reserved pins are those of the flash, of both consoles, and numbers that the chip skips. */
-const ESP32 = { ...RADIO, sdk: "esp-idf", hasUnknownPinout: true, dataBytes: 0x7_0000 } as const;
+/**
+ * The reserved pins are those of the flash, of both consoles, and numbers that the chip skips. An ADC's range is the
+ * one that its data sheet gives for an attenuation of 12 dB. The UART has the port's buffer, and a FIFO behind it.
+ */
+const ESP32 = {
+  ...RADIO,
+  sdk: "esp-idf",
+  hasUnknownPinout: true,
+  dataBytes: 0x7_0000,
+  uartBufferBytes: 1024 + 128,
+} as const;
 /** The reserved pins are those of the radio. */
 const PICO_W = {
   ...RADIO,
@@ -138,6 +164,12 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     wakePins: range(0, 5),
     pwm: ledController(6),
     spareRamBytes: 96 * KB,
+    bootPins: [
+      { pin: 2, needs: "high", otherwise: "the chip may not boot" },
+      downloadMode(8, "high"),
+      bootMode(9),
+    ],
+    adcRange: { lowVolts: 0, highVolts: 2.5, fullScaleVolts: 2.8 },
     adcChannels: 5,
     firstAdcPin: 0,
   },
@@ -153,6 +185,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     wakePins: range(0, 7),
     pwm: ledController(6),
     spareRamBytes: 192 * KB,
+    bootPins: [downloadMode(8, "high"), bootMode(9)],
+    adcRange: { lowVolts: 0, highVolts: 3.3, fullScaleVolts: 4.03 },
     adcChannels: 7,
     firstAdcPin: 0,
   },
@@ -167,6 +201,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     wakePins: [...range(0, 18), 21],
     pwm: ledController(8),
     spareRamBytes: 192 * KB,
+    bootPins: [bootMode(0), flashVoltage(45), downloadMode(46, "low")],
+    adcRange: { lowVolts: 0, highVolts: 2.9, fullScaleVolts: 3.1 },
     adcChannels: 10,
     firstAdcPin: 1,
   },
@@ -183,6 +219,8 @@ export const WIFI_BOARDS: readonly WifiBoard[] = [
     wakePins: [0, 2, 4, ...range(12, 15), ...range(25, 27)],
     pwm: ledController(8),
     spareRamBytes: 56 * KB,
+    bootPins: [bootMode(0), downloadMode(2, "low"), flashVoltage(12)],
+    adcRange: { lowVolts: 0.15, highVolts: 2.45, fullScaleVolts: 3.1 },
     adcChannels: 8,
   },
   {

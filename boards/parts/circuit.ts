@@ -5,6 +5,7 @@
  *   board's pin ── Wire ──┬── Lead ── bus (I2C target, 1-Wire device, UART) ── part
  *                         └── Lead ── …
  */
+import { PICO_ADC } from "../definitions/board-pins.ts";
 import { Timeline } from "./timeline.ts";
 import { type BoardSide, Lead, Wire } from "./wire.ts";
 
@@ -13,6 +14,8 @@ export interface AnalogOutput {
   readonly channel: number;
   /** Returns the voltage as a share of the full scale, from 0 to 1. */
   share(isUnplugged: boolean): number;
+  /** Makes `share()` a share of this voltage, whatever the ADC's full scale is. */
+  readonly supplyVolts?: number;
 }
 
 export interface Part {
@@ -49,9 +52,11 @@ export class Circuit {
     return this.#wires[pin];
   }
   /** Returns the share of the full scale at an ADC channel, or undefined if no part is on it. */
-  analogAt(channel: number): number | undefined {
+  analogAt(channel: number, fullScaleVolts = PICO_ADC.fullScaleVolts): number | undefined {
     const part = this.#parts.find(({ analog }) => analog?.channel === channel);
-    return part?.analog?.share(this.#unplugged.has(part));
+    if (part?.analog === undefined) return undefined;
+    const { supplyVolts = fullScaleVolts } = part.analog;
+    return part.analog.share(this.#unplugged.has(part)) * (supplyVolts / fullScaleVolts);
   }
   connect(lead: Lead): void {
     lead.join(this.wire(lead.pin));

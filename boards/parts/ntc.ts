@@ -1,4 +1,4 @@
-/** An NTC thermistor that follows its B constant, in a divider across the full scale of the ADC. */
+/** An NTC thermistor that follows its B constant, in a divider across 3.3 V. */
 import { checkOptions } from "../../protocols/options.ts";
 import type { AnalogOutput, Part } from "./circuit.ts";
 
@@ -35,6 +35,6 @@ export class Ntc implements Part {
       const across = isUnplugged || this.fault === "open" ? 1 : ohms / (ohms + seriesOhms);
       return wiredTo === "supply" ? 1 - across : across;
     };
-    this.analog = { channel, share };
+    this.analog = { channel, share, supplyVolts: 3.3 };
   }
 }

@@ -171,7 +171,7 @@ void hal_mqtt_status(uint32_t code) {
   /* The record waits in the outbox, and later shows the gateway why the board was offline. */
   if (next != recorded && !is_joining) {
     recorded = next;
-    if (code != 0) system_link_failed(code);
+    if (code != 0) system_link_failed(code, 0);
   }
   if (next == status) return;
   status = next;
@@ -183,7 +183,7 @@ void hal_mqtt_status(uint32_t code) {
 
 void hal_mqtt_warning(uint32_t code) {
   if (settings->on_warning) settings->on_warning(-(int)code);
-  system_link_failed(code);
+  system_link_failed(code, 0);
 }
 
 /** Without a channel, the answer is the frame's header with the state 0. The sender repeats a lost frame. */

@@ -24,6 +24,9 @@ int32_t port_pin_read(uint32_t pin) {
 int32_t port_adc_read(uint32_t channel) {
   return OPTIONAL(adc_read, channel);
 }
+int32_t port_adc_microvolts(uint32_t channel) {
+  return OPTIONAL(adc_microvolts, channel);
+}
 int32_t port_pwm_frequency(uint32_t pin, uint32_t hz) {
   return OPTIONAL(pwm_frequency, pin, hz);
 }
@@ -167,6 +170,11 @@ int32_t port_uart_write(const uint8_t* bytes, uint32_t length) {
 }
 int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
   return is_uart_open ? OPTIONAL(uart_read, bytes, capacity) : TARDI_PIN_INVALID;
+}
+uint32_t hal_uart_discard(void) {
+  if (!is_uart_open || !component_port.uart_discard) return LEFT_TO_SYSTEM;
+  component_port.uart_discard();
+  return DONE_BY_DRIVER;
 }
 int32_t port_uart_flush(void) {
   return is_uart_open ? OPTIONAL(uart_flush, ) : TARDI_PIN_INVALID;

@@ -4,11 +4,13 @@
  *   awake --the system's link rests--> leaving --link closed--> asleep --the app wakes--> awake
  *                                                                  '--powerDown()--> restart
  */
+#include <stddef.h>
 #include <string.h>
 
 #include "base.h"
 #include "component.h"
 #include "crc32.h"
+#include "hal.h"
 #include "peripherals.h"
 #include "system.h"
 
@@ -22,18 +24,48 @@
 static enum { AWAKE, LEAVING, ASLEEP } state;
 static bool wants_sleep, wants_power_down, has_tried_power_down;
 static uint32_t rising_pins, falling_pins;
-static uint64_t woke_us, restart_us;
+static uint64_t woke_us, restart_us, powered_down_us;
+/** The note of the power-down that this boot has ended. It is all zeros after any other boot. */
+static tardi_power_note_t last_note;
+
+/* How long the parts have had power */
+
+static uint32_t capped_ms(uint64_t ms) {
+  return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+}
+static uint32_t check_of(const tardi_power_note_t* note) {
+  return crc32_update(KEPT_MARK, note, offsetof(tardi_power_note_t, check));
+}
+static void write_note(tardi_power_note_t* note) {
+  uint64_t now_us = port_now_us();
+  note->powered_ms = capped_ms(last_note.powered_ms + now_us / 1000);
+  note->power_down_ms = capped_ms((now_us - powered_down_us) / 1000);
+  note->check = check_of(note);
+}
+/** `later_ms` have passed since the note was written. It holds for one boot. */
+static void take_note(tardi_power_note_t* note, uint64_t later_ms) {
+  if (note->check == check_of(note)) {
+    last_note.powered_ms = capped_ms(note->powered_ms + later_ms);
+    last_note.power_down_ms = capped_ms(note->power_down_ms + later_ms);
+  }
+  note->check = ~check_of(note);
+}
+uint32_t hal_power_ms(uint32_t which) {
+  return which == 0 ? last_note.powered_ms : last_note.power_down_ms;
+}
 
 /* What the board keeps while its RAM is off, or belongs to another firmware */
 
+/** It leaves the note out, which a firmware of version 0.5.0 does not have. */
 static uint32_t crc_of(const tardi_kept_t* kept) {
-  return crc32_update(KEPT_MARK, &kept->wall_ms, sizeof *kept - sizeof kept->check);
+  return crc32_update(KEPT_MARK, &kept->wall_ms, offsetof(tardi_kept_t, power) - sizeof kept->check);
 }
 
 void component_keep(void) {
   const tardi_power_t* power = component_port.power;
-  if (!power || !power->kept) return;
-  tardi_kept_t* kept = power->kept;
+  tardi_kept_t* kept = power ? power->kept : 0;
+  if (wants_power_down) write_note(kept ? &kept->power : &tardi_memory.power);
+  if (!kept) return;
   memcpy(kept->bytes, system_arena + system_retained_compact(), sizeof kept->bytes);
   kept->wall_ms = (uint64_t)system_clock_ms();
   kept->clock_us = power->clock_us();
@@ -43,11 +75,13 @@ void component_keep(void) {
 bool component_restore(void) {
   const tardi_power_t* power = component_port.power;
   tardi_kept_t* kept = power ? power->kept : 0;
+  take_note(&tardi_memory.power, 0);
   if (!kept) return false;
   if (kept->check != crc_of(kept)) {
     kept->wall_ms = 0;
     return false;
   }
+  if (power->clock_us() >= kept->clock_us) take_note(&kept->power, (power->clock_us() - kept->clock_us) / 1000);
   /* After a later reset, the system's own memory is newer than this copy. */
   kept->check = NEVER;
   uint8_t* retained = system_arena + SYSTEM_RETAINED_BASE;
@@ -74,6 +108,7 @@ uint32_t hal_wake_sources(void) {
 }
 void hal_power_down(uint32_t rising, uint32_t falling, uint32_t ms) {
   wants_power_down = true;
+  powered_down_us = port_now_us();
   rising_pins = rising;
   falling_pins = falling;
   restart_us = ms == 0 ? NEVER : port_now_us() + ms * 1000ull;

@@ -27,6 +27,7 @@ extern "C" {
 #define TARDI_UNKNOWN_NAME (-207)    /* COMMAND_UNKNOWN */
 #define TARDI_PIN_INVALID (-209)     /* PIN_INVALID */
 #define TARDI_FLASH_FAILED (-213)    /* JOURNAL_FAILED */
+#define TARDI_SENSOR_RANGE (-214)    /* SENSOR_RANGE */
 #define TARDI_APP_STOPPED (-216)     /* APP_ISOLATED: the app failed too often */
 #define TARDI_NOT_SUPPORTED (-221)   /* NOT_SUPPORTED */
 #define TARDI_PART_MISSING (-222)    /* PART_MISSING: no I2C target acknowledged */
@@ -39,6 +40,11 @@ extern "C" {
 typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
 
 /* Memory */
+
+/** What a board notes for the boot after a power-down, so that its sensors need not warm up again. */
+typedef struct {
+  uint32_t powered_ms, power_down_ms, check;
+} tardi_power_note_t;
 
 /**
  * The system's memory, which holds the messages that are not yet acknowledged. The ports for ESP-IDF, Zephyr
@@ -54,6 +60,7 @@ typedef struct {
   uint32_t notes[6];
   /** The pins that are in use, as a bit set, and a checksum. */
   uint32_t pins[5];
+  tardi_power_note_t power;
 } tardi_memory_t;
 extern tardi_memory_t tardi_memory;
 
@@ -212,6 +219,7 @@ typedef struct {
 typedef struct {
   uint64_t check, wall_ms, clock_us;
   uint8_t bytes[TARDI_KEPT_BYTES];
+  tardi_power_note_t power __attribute__((aligned(8)));
 } tardi_kept_t;
 
 /** A port that has this lets the app's powerDown() restart the board. Each member may be NULL. */
@@ -321,11 +329,14 @@ typedef struct {
   /** The pins of a bus are inputs with pull-ups before its first transfer. */
   int (*i2c_transfer)(const tardi_i2c_t* transfer);
   int (*spi_transfer)(const tardi_spi_t* transfer);
-  /** Opens the app's one UART, with a buffer of 256 bytes each way. Call tardi_uart_received() for input. */
+  /** Opens the app's one UART, with buffers of 256 bytes or more. Call tardi_uart_received() for input. */
   int (*uart_open)(uint32_t tx, uint32_t rx, uint32_t baud, tardi_uart_format_t format);
   /** Queues all the bytes, or none of them and returns TARDI_BUSY. */
   int (*uart_write)(const uint8_t* bytes, uint32_t length);
-  /** Returns the count, or TARDI_INPUT_LOST once after a byte was lost or garbled. */
+  /**
+   * Returns the count, or TARDI_INPUT_LOST once after a byte was lost or garbled. It then discards the bytes that
+   * it holds, unless `capacity` is 0.
+   */
   int32_t (*uart_read)(uint8_t* bytes, uint32_t capacity);
   /** Waits until the last stop bit has been sent. */
   int (*uart_flush)(void);
@@ -367,6 +378,11 @@ typedef struct {
   void (*i2c_release)(void);
   /** It is not copied. Set it to NULL if the board must take new settings only over its cable. */
   const tardi_settings_channel_t* settings_channel;
+
+  /** Returns the voltage by the chip's calibration, or TARDI_SENSOR_RANGE if it is outside the ADC's range. */
+  int32_t (*adc_microvolts)(uint32_t channel);
+  /** Drops all that the UART has received, and forgets a loss. Without it, Tardigrade reads up to 8 KB instead. */
+  void (*uart_discard)(void);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

@@ -1,5 +1,5 @@
 /** Pins and ADC channels. They have the board's own numbers. */
-import { ARGUMENT } from "../../assembly/errors/codes.generated";
+import { ARGUMENT, NOT_SUPPORTED } from "../../assembly/errors/codes.generated";
 import { announce, USES_ADC_CHANNEL, USES_PIN } from "./announce";
 import * as tardi from "./tardi";
 
@@ -9,6 +9,8 @@ const PULLED_UP: u32 = 4;
 const MODE_OUTPUT: u32 = 2;
 const MODE_OUTPUT_HIGH: u32 = 6;
 const MODE_PWM: u32 = 3;
+/** Added to an ADC channel. A base of version 0.5.0 or older refuses that. */
+const IN_MICROVOLTS: u32 = 128;
 
 /**
  * The level at which an output's load is off. The output starts at this level, and the base drives it to this
@@ -151,6 +153,14 @@ export class Analog {
   /** Returns the reading, from 0 to 65535 (full scale), or a negative error code. */
   read(): i32 {
     return tardi.adc_read(this.channel);
+  }
+  /**
+   * Returns the voltage by the chip's calibration. It returns -SENSOR_RANGE outside the ADC's range, and
+   * -NOT_SUPPORTED if the board's firmware knows no voltages.
+   */
+  microvolts(): i32 {
+    const value = tardi.adc_read(this.channel + IN_MICROVOLTS);
+    return value == -ARGUMENT ? -NOT_SUPPORTED : value;
   }
   /** Returns the reading scaled so that 0 gives `low` and 65535 gives `high`, or NaN on an error. */
   scaled(low: f64, high: f64): f64 {

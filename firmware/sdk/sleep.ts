@@ -90,3 +90,20 @@ class WakePin implements EdgeListener {
     if (level == this.level) this.sleep.end(this.pin);
   }
 }
+
+/** These indexes of stored numbers select other calls. A base of version 0.5.0 or older answers 0 for them. */
+const POWERED_SLOT: u32 = 0xffff_fffc;
+const POWER_DOWN_SLOT: u32 = 0xffff_fffd;
+const DESPITE_OUTPUTS: u32 = 2;
+
+/**
+ * Returns for how long a part has had power before this boot, if the boot has ended a power-down of a board with
+ * Wi-Fi, and otherwise 0. An output may have switched the part off, so an app that has one needs `keepsPower`.
+ */
+export function poweredBeforeBootMs(keepsPower: bool): f64 {
+  return tardi.stored_read(POWERED_SLOT | (keepsPower ? DESPITE_OUTPUTS : 0), 0);
+}
+/** Works like `poweredBeforeBootMs()`, but counts only the power-down itself. */
+export function lastPowerDownMs(keepsPower: bool): f64 {
+  return tardi.stored_read(POWER_DOWN_SLOT | (keepsPower ? DESPITE_OUTPUTS : 0), 0);
+}

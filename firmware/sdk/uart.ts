@@ -17,6 +17,10 @@ const LINE_FEED: u8 = 10;
 const CARRIAGE_RETURN: u8 = 13;
 /** A chip tells of bytes by fours, or three characters after the last. */
 const SILENCE_BITS: u32 = 8 * 11;
+/** A read to this address empties the port's buffer. A base that cannot do that at once drops one piece. */
+const NOWHERE: usize = 0xffff_ffff;
+const PIECE_BYTES: u32 = 256;
+const PIECES_MAX = 32;
 
 /** Only an app with a second UART has this function, so that other apps need no extended base. */
 let selectPort: ((rx: u32) => i32) | null = null;
@@ -25,7 +29,7 @@ let secondRx: u32 = 0;
 /**
  * A serial port with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud. For another one,
  * see `secondUart()`.
- * It needs the capability `uart`. Each direction has a buffer of 256 bytes. `status` is 0, -ARGUMENT,
+ * It needs the capability `uart`. Each direction has a buffer of 256 bytes or more. `status` is 0, -ARGUMENT,
  * -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class Uart {
@@ -66,9 +70,15 @@ export class Uart {
     usePort(this.rx);
     return tardi.uart_read(changetype<usize>(into) + offset, into.length - offset);
   }
+  /** Discards all that was received and not yet read. */
+  discard(): void {
+    usePort(this.rx);
+    for (let left = PIECES_MAX; left > 0 && this.status == 0; left -= 1)
+      if (tardi.uart_read(NOWHERE, PIECE_BYTES) == 0) return;
+  }
   /**
-   * Returns whether bytes were lost or garbled. On a Pico or a virtual board, the next `read` then returns
-   * the intact bytes instead of discarding them. Use it for protocols that have a checksum.
+   * Returns whether bytes were lost or garbled. The next `read` then returns the intact bytes instead of
+   * discarding them. Use it for protocols that have a checksum.
    */
   skipGarbled(): bool {
     usePort(this.rx);

@@ -33,6 +33,7 @@ import {
   hal_pwm_frequency,
   hal_spi_driver,
   hal_strip_write,
+  hal_uart_discard,
   hal_uart_flush,
   hal_uart_open,
   hal_uart_read,
@@ -52,6 +53,8 @@ const PWM_HZ_MAX: u32 = 1_000_000;
 const BAUD_MIN: u32 = 1200;
 const BAUD_MAX: u32 = 460_800;
 const UART_FORMAT_MAX: u32 = 3;
+/** An app discards bytes by reading them to this address, which also works on bases of older versions. */
+const NOWHERE: usize = 0xffff_ffff;
 
 export function pin_claim(pin: u32, capability: u32): i32 {
   if ((capability & BUSES) == 0 || (capability & (capability - 1)) != 0) return -ARGUMENT;
@@ -124,6 +127,7 @@ export function uart_write(ptr: usize, length: u32): i32 {
   return status < 0 ? status : hal_uart_write(buildSpare(), length);
 }
 export function uart_read(ptr: usize, capacity: u32): i32 {
+  if (ptr == NOWHERE && hal_uart_discard() != 0) return 0;
   const length = hal_uart_read(buildSpare(), min(capacity, <u32>TRANSFER_BYTES_MAX));
   const status = length > 0 ? hal_app_write(ptr, buildSpare(), length) : 0;
   return status < 0 ? status : length;

@@ -26,8 +26,8 @@ import { appFigureAdd, appFiguresClear } from "./app-figures";
 import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { failSafeRestart } from "./fail-safe";
-import { hal_capabilities, hal_now_us, hal_random } from "./hal";
-import { adcRead, pinMode, pinOutput, pinRead, pinWrite } from "./pins";
+import { hal_capabilities, hal_now_us, hal_power_ms, hal_random } from "./hal";
+import { adcRead, pinMode, pinOutput, pinRead, pinsHaveOutput, pinWrite } from "./pins";
 import {
   shadowClear,
   shadowDeclare,
@@ -61,6 +61,9 @@ const DATA_SLOT: u32 = 0xffff_fffe;
 const FACTS_SLOT: u32 = 0xffff_fffd;
 /** With this bit in the slot, a reported value follows from an earlier decision, and is not the app's own. */
 const FOLLOWS: u32 = 0x100;
+/** These indexes of stored_read() give the times of hal_power_ms(). firmware/sdk/sleep.ts explains them. */
+const POWER_SLOTS: u32 = 0xffff_fffc;
+const DESPITE_OUTPUTS: u32 = 2;
 
 let inSetup: bool = false;
 let inShadow: bool = false;
@@ -208,7 +211,8 @@ export function stored_declare(name: usize, length: i32, _writesADay: u32): i32 
   return status < 0 ? status : storageDeclare(name, length);
 }
 export function stored_read(index: u32, initial: f64): f64 {
-  return storageRead(index, initial);
+  const ms = index < POWER_SLOTS ? 0 : hal_power_ms(index & 1);
+  return ms != 0 && ((index & DESPITE_OUTPUTS) != 0 || !pinsHaveOutput()) ? ms : storageRead(index, initial);
 }
 export function stored_write(index: u32, value: f64): i32 {
   return storageWrite(index, value, !inSetup);

@@ -80,6 +80,8 @@ export declare function hal_pin_write(pin: u32, value: u32): i32;
 export declare function hal_pin_read(pin: u32): i32;
 /** Share of full scale, 0 to 65535, or the negative of a code. */
 export declare function hal_adc_read(channel: u32): i32;
+/** The voltage, or SENSOR_RANGE outside the ADC's range, or NOT_SUPPORTED if the board knows only shares. */
+export declare function hal_adc_microvolts(channel: u32): i32;
 
 // Peripherals, as firmware/port/common/peripherals.h describes them. NOT_SUPPORTED where a board lacks one.
 export declare function hal_peripherals_reset(): void;
@@ -108,6 +110,8 @@ export declare function hal_uart_open(tx: u32, rx: u32, baud: u32, format: u32):
 export declare function hal_uart_write(ptr: usize, length: u32): i32;
 export declare function hal_uart_read(ptr: usize, capacity: u32): i32;
 export declare function hal_uart_flush(): i32;
+/** Drops all that the UART has received, and returns 1. A board that returns 0 is read until it is empty. */
+export declare function hal_uart_discard(): u32;
 /** Returns 0 if the only app that the board can run never sleeps. The compiler then drops sleep.ts. */
 export declare function hal_may_sleep(): u32;
 export declare function hal_sleep(isAsleep: u32): void;
@@ -144,3 +148,8 @@ export declare function hal_wake_sources(): u32;
  * ends in a warm reset. A board that returns from it must not poll again.
  */
 export declare function hal_power_down(rising: u32, falling: u32, ms: u32): void;
+/**
+ * If this boot has ended a power-down, it returns the milliseconds for which 0 the board has had power before
+ * the boot, and 1 that power-down has lasted. Otherwise, or if the board cannot tell, it returns 0.
+ */
+export declare function hal_power_ms(which: u32): u32;

@@ -256,8 +256,8 @@ export function link_down(): void {
 }
 
 /** Records why the link failed, for the gateway to see once it is back. */
-export function link_failed(code: u32): void {
-  errorSeldom(code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
+export function link_failed(code: u32, detail: u32): void {
+  errorSeldom(code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, detail, hal_now_us());
 }
 
 /** The board's MQTT client has connected, or has lost its connection. */

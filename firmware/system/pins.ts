@@ -27,6 +27,7 @@ import {
   RELEASED,
 } from "./fail-safe";
 import {
+  hal_adc_microvolts,
   hal_adc_read,
   hal_line,
   hal_peripherals_reset,
@@ -177,6 +178,10 @@ export function pinIsClaimed(pin: u32, capability: u32): bool {
   const at = find(pin);
   return at != 0 && (<u32>1) << load<u8>(claimOf(at)) == capability;
 }
+export function pinsHaveOutput(): bool {
+  for (let index: u32 = 0; index < count; index += 1) if (drives(load<u8>(entry(index), 1))) return true;
+  return false;
+}
 export function pinIsInput(pin: u32): bool {
   const at = find(pin);
   return at != 0 && load<u8>(at, 1) == MODE_INPUT && load<u8>(claimOf(at)) == 0;
@@ -202,13 +207,16 @@ export function pinRead(pin: u32): i32 {
   return level;
 }
 
-/** Reads the ADC. The status leaves the value out: noise would send a status a second. */
-export function adcRead(channel: u32): i32 {
-  if (channel >= ANALOG_BASE) return -ARGUMENT;
-  const pin = ANALOG_BASE + channel;
+/**
+ * Reads the ADC, in microvolts if ANALOG_BASE is added to the channel. The status leaves the value out, because
+ * noise would send a status a second.
+ */
+export function adcRead(request: u32): i32 {
+  if (request >= 2 * ANALOG_BASE) return -ARGUMENT;
+  const pin = request | ANALOG_BASE;
   const at = find(pin);
   if (at == 0 ? count < <u32>PINS_MAX : load<u8>(at, 1) == MODE_OFF) use(pin, MODE_ANALOG, 0);
-  return hal_adc_read(channel);
+  return request < ANALOG_BASE ? hal_adc_read(request) : hal_adc_microvolts(request - ANALOG_BASE);
 }
 
 export function pinsDeadline(): u64 {

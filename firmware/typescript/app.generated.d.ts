@@ -431,7 +431,15 @@ declare module "tardigrade/app" {
   /** An ADC channel. On a Pico, channels 0 to 3 are at pins 26 to 29. It needs the capability `adc`. */
   export class Analog {
     constructor(channel: number);
-    /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
+    /**
+     * Returns the voltage by the chip's calibration. A failure is reported, and gives undefined. A voltage outside
+     * the ADC's range is the failure SENSOR_RANGE. The table of targets has each range.
+     */
+    volts(): number | undefined;
+    /**
+     * Returns the raw reading, scaled to `low` at 0 V and `high` at full scale, by default 0 and 1. It returns
+     * undefined if it fails. The full scale differs from one ESP32 to the next, so prefer `volts()` there.
+     */
     measure(low?: number, high?: number): number | undefined;
   }
 
@@ -841,14 +849,19 @@ declare module "tardigrade/app" {
     readonly hasSelfCalibration?: boolean;
     /** The default is 180,000. An MH-Z19C needs 60,000. */
     readonly preheatMs?: number;
+    /**
+     * Set this if the sensor has power while the board is powered down, so that it need not warm up again. The driver
+     * assumes that by itself only in an app without outputs, because an output may switch the sensor.
+     */
+    readonly keepsPower?: boolean;
   }
 
   /** A carbon dioxide sensor at 9,600 baud. */
   export class MhZ19 {
     constructor(uart: sdk.Uart, options?: MhZ19Options);
     /**
-     * A failure is reported, and gives undefined. The result is also undefined, without a report, for
-     * `preheatMs` after the board starts or a missing sensor returns. The sensor makes its values up meanwhile.
+     * A failure is reported, and gives undefined. The sensor makes its values up for `preheatMs` after it gets
+     * power, or after it was missing. That is reported as WARMING_UP, and gives undefined too.
      */
     measure(): Promise<{
       ppm: number;
@@ -858,6 +871,7 @@ declare module "tardigrade/app" {
      * call while the sensor preheats, is reported and gives false.
      */
     calibrateZero(): Promise<boolean>;
+    /** A single request that is lost must not cost a whole warm-up. */
   }
 
   export interface NtcOptions {
@@ -871,7 +885,9 @@ declare module "tardigrade/app" {
     readonly seriesOhms?: number;
     /** Where the thermistor's other end is. The default is "ground". */
     readonly wiredTo?: "ground" | "supply";
-    /** The ADC's full scale, divided by the divider's supply. The default is 1, as on a Pico at 3V3. */
+    /** The divider's supply. The default is 3.3. */
+    readonly supplyVolts?: number;
+    /** The ADC's full scale, divided by the divider's supply. With it, the driver ignores the chip's calibration. */
     readonly fullScaleShare?: number;
   }
 
@@ -879,8 +895,9 @@ declare module "tardigrade/app" {
   export class Ntc {
     constructor(channel: number, options?: NtcOptions);
     /**
-     * Takes 20 ms. Within 2 % of an end of the scale, the probe counts as broken or shorted. That is reported
-     * as SENSOR_RANGE, and gives undefined. The defaults therefore measure from -42 to 148 °C.
+     * Takes 20 ms. Outside the ADC's range, or within 2 % of ground or the supply, the probe counts as broken or
+     * shorted. That is reported as SENSOR_RANGE, and gives undefined. The defaults measure from -42 to 148 °C on a
+     * Pico, but only from 2 °C on an ESP32-C3. There, `seriesOhms` of 47,000 reach -24 °C.
      */
     measure(): Promise<{
       celsius: number;
@@ -894,6 +911,11 @@ declare module "tardigrade/app" {
     readonly frameBytes?: 24 | 32 | 40;
     /** How long the fan needs to make the air flow steady. The default is 30,000. */
     readonly warmUpMs?: number;
+    /**
+     * Set this if the sensor has power while the board is powered down, so that it need not warm up again. The driver
+     * assumes that by itself only in an app without outputs, because an output may switch the sensor.
+     */
+    readonly keepsPower?: boolean;
   }
 
   /** A sensor of particulate matter at 9,600 baud. A failure is reported, and gives undefined or false. */
@@ -901,7 +923,8 @@ declare module "tardigrade/app" {
     constructor(uart: sdk.Uart, options?: Pmsx003Options);
     /**
      * Takes up to 5 s, and gives PM1.0, PM2.5 and PM10 in µg/m³. The first call starts the fan, also after
-     * `sleep()` or a missing sensor. For `warmUpMs` from then, the result is undefined without a report.
+     * `sleep()` or a missing sensor. For `warmUpMs` from then, it reports WARMING_UP and gives undefined.
+     * A fan that has run through a power-down counts as started.
      */
     measure(): Promise<{
       pm1: number;
@@ -1229,7 +1252,12 @@ declare module "tardigrade/app" {
     constructor(name: string, channel: number);
     /** Works like `I2cPart.attempt()`. */
     attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined>;
-    /** Returns the voltage as a share of the full scale, from 0 to 1. */
+    /**
+     * Returns the voltage by the chip's calibration, and throws SENSOR_RANGE outside the ADC's range. If the board's
+     * firmware knows no voltages, it takes the full scale for `fullScaleVolts`, or throws without that.
+     */
+    volts(fullScaleVolts?: number): number;
+    /** Returns the raw reading as a share of the full scale, from 0 to 1. */
     read(): number;
   }
 

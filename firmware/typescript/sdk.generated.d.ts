@@ -80,6 +80,11 @@ declare module "tardigrade/firmware" {
   /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
   export const STORAGE_WEAR: i32;
   /**
+   * A sensor is warming up, so its driver gives no values yet. If the board powers down before that ends, keep
+   * it awake for longer. If the sensor has power meanwhile, give its driver the option keepsPower.
+   */
+  export const WARMING_UP: i32;
+  /**
    * Calls `callback` once, `ms` milliseconds (1 ms to 49 days) after `now()`. You can also call it from
    * callbacks. Returns an id above 0 for `cancel()`, or -POOL_FULL if 16 timers are already pending.
    */
@@ -566,6 +571,11 @@ declare module "tardigrade/firmware" {
     constructor(channel: u32);
     /** Returns the reading, from 0 to 65535 (full scale), or a negative error code. */
     read(): i32;
+    /**
+     * Returns the voltage by the chip's calibration. It returns -SENSOR_RANGE outside the ADC's range, and
+     * -NOT_SUPPORTED if the board's firmware knows no voltages.
+     */
+    microvolts(): i32;
     /** Returns the reading scaled so that 0 gives `low` and 65535 gives `high`, or NaN on an error. */
     scaled(low: f64, high: f64): f64;
   }
@@ -978,6 +988,13 @@ declare module "tardigrade/firmware" {
   export function shadowNumber(key: string, initial: f64): ShadowNumber;
   /** Declares a string setting of up to 48 bytes. At most four of an app's settings can be strings. */
   export function shadowText(key: string, initial: string): ShadowText;
+  /** Works like `poweredBeforeBootMs()`, but counts only the power-down itself. */
+  export function lastPowerDownMs(keepsPower: boolean): f64;
+  /**
+   * Returns for how long a part has had power before this boot, if the boot has ended a power-down of a board with
+   * Wi-Fi, and otherwise 0. An output may have switched the part off, so an app that has one needs `keepsPower`.
+   */
+  export function poweredBeforeBootMs(keepsPower: boolean): f64;
   /**
    * Puts the board to sleep, and needs the capability `sleep`. During sleep, `every()` timers and the link
    * pause, so the gateway cannot reach the board, and shows a board on a serial line as offline. Variables and
@@ -1305,7 +1322,7 @@ declare module "tardigrade/firmware" {
   /**
    * A serial port with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud. For another one,
    * see `secondUart()`.
-   * It needs the capability `uart`. Each direction has a buffer of 256 bytes. `status` is 0, -ARGUMENT,
+   * It needs the capability `uart`. Each direction has a buffer of 256 bytes or more. `status` is 0, -ARGUMENT,
    * -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED or -NOT_SUPPORTED.
    */
   export class Uart {
@@ -1323,9 +1340,11 @@ declare module "tardigrade/firmware" {
      * or garbled, it returns -INPUT_LOST once.
      */
     read(into: Uint8Array, offset?: i32): i32;
+    /** Discards all that was received and not yet read. */
+    discard(): void;
     /**
-     * Returns whether bytes were lost or garbled. On a Pico or a virtual board, the next `read` then returns
-     * the intact bytes instead of discarding them. Use it for protocols that have a checksum.
+     * Returns whether bytes were lost or garbled. The next `read` then returns the intact bytes instead of
+     * discarding them. Use it for protocols that have a checksum.
      */
     skipGarbled(): boolean;
     /**

@@ -1,4 +1,5 @@
 /** docs/reference/targets.md: the tables by which the build checks an app. */
+import { PICO_ADC } from "../../boards/definitions/board-pins.ts";
 import {
   FEATURES,
   type FeatureName,
@@ -34,6 +35,10 @@ export function targetsPage(): string {
       { title: "pins that end a power-down", of: ({ wakePins }) => wakePins?.join(", ") ?? "all" },
       { title: "ADC channels", of: ({ adcChannels }) => `0 to ${adcChannels - 1}` },
       {
+        title: "range of `volts()`",
+        of: ({ adcRange = PICO_ADC }) => `${adcRange.lowVolts} to ${adcRange.highVolts} V`,
+      },
+      {
         title: "PWM outputs",
         of: ({ pwm }) => (pwm ? `${pwm.channels}, at ${pwm.timers} frequencies` : "as a Pico"),
       },
@@ -41,6 +46,17 @@ export function targetsPage(): string {
       { title: "backlog", of: ({ dataBytes }) => `${(dataBytes - STORAGE_BYTES) / 1024} KB` },
     ]),
     "These are the chips' pins. A module may use more of them, for example for its PSRAM. The RAM is an estimate of what Wi-Fi and TLS leave. On a pin without pulls, the virtual board assumes that you have added the resistor.",
+    "### Strapping pins",
+    "An ESP32 reads these pins at each reset. The build warns if an output's safe level, or the pull-up resistor of a bus, gives one of them the other level.",
+    table(
+      WIFI_BOARDS.flatMap(({ name, bootPins = [] }) => bootPins.map((pin) => ({ name, ...pin }))),
+      [
+        { title: "board", of: ({ name }) => `\`${name}\`` },
+        { title: "pin", of: ({ pin }) => `${pin}` },
+        { title: "must be", of: ({ needs }) => needs },
+        { title: "otherwise", of: ({ otherwise }) => otherwise },
+      ],
+    ),
     "## Boards with Tardigrade's own firmware",
     featureTable(OWN_TARGETS),
     "[Limits](limits.md#boards) lists their pins.",

@@ -19,6 +19,7 @@ export class AppUart {
     | undefined;
   #received: number[] = [];
   #isDamaged = false;
+  #bufferBytes = 0;
 
   constructor(circuit: Circuit, onReceived: (pin: number) => void) {
     this.#circuit = circuit;
@@ -28,6 +29,7 @@ export class AppUart {
   open(
     { tx, rx, baud, format }: Readonly<Record<"tx" | "rx" | "baud" | "format", number>>,
     hasPicoPinout: boolean,
+    bufferBytes: number,
   ): number {
     if (this.#open !== undefined) return -ERRORS.POOL_FULL.number;
     if (hasPicoPinout && !(TX_PINS.includes(tx) && RX_PINS.includes(rx))) return -ERRORS.PIN_INVALID.number;
@@ -35,6 +37,7 @@ export class AppUart {
     if (!this.#transmitters.has(tx)) this.#circuit.connect(transmitter.lead);
     this.#transmitters.set(tx, transmitter);
     if (!this.#receivers.has(rx)) this.#listen(rx);
+    this.#bufferBytes = bufferBytes;
     this.#open = { transmitter, rx, format: { baud, ...FORMATS[format] } };
     return 0;
   }
@@ -42,6 +45,10 @@ export class AppUart {
   close(): void {
     this.#open?.transmitter.abort();
     this.#open = undefined;
+    this.discard();
+  }
+
+  discard(): void {
     this.#received = [];
     this.#isDamaged = false;
   }
@@ -76,7 +83,7 @@ export class AppUart {
     const format = (): UartFormat | undefined => (this.#open?.rx === pin ? this.#open.format : undefined);
     const onByte = (byte: number, isWhole: boolean): void => {
       if (format() === undefined) return;
-      if (isWhole && this.#received.length < LIMITS.TRANSFER_BYTES_MAX) this.#received.push(byte);
+      if (isWhole && this.#received.length < this.#bufferBytes) this.#received.push(byte);
       else this.#isDamaged = true;
       this.#onReceived(pin);
     };

@@ -5,7 +5,7 @@
  *
  *   link --receive--> system.wasm --hal_app_*--> app.wasm
  *        <--send-----     |  ^  <--tardi.*------
- *                       HAL: pins, ADC, journal, clock (this file); buses (peripherals.ts)
+ *                       HAL: journal, clock (this file); pins, ADC, buses (peripherals.ts)
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -335,6 +335,7 @@ export class VirtualBoard {
     this.#reason = reason;
     this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();
+    this.#peripherals.boot();
     const instance = new WebAssembly.Instance(this.#options.system, { hal: this.#hal() });
     const system = instance.exports as unknown as SystemExports;
     this.#system = system;
@@ -443,10 +444,6 @@ export class VirtualBoard {
         this.#app.call("a command", (app) => app.on_command(ptr, length)),
       hal_app_shadow: (ptr: number, length: number) =>
         this.#app.call("the callback of onShadow()", (app) => app.on_shadow(ptr, length)),
-      hal_pin_mode: (pin: number, mode: number) => this.pins.setMode(pin, mode),
-      hal_pin_write: (pin: number, value: number) => this.pins.write(pin, value),
-      hal_pin_read: (pin: number) => this.pins.read(pin),
-      hal_adc_read: (channel: number) => this.pins.readAnalog(channel, this.uptimeUs),
     };
   }
 

@@ -45,6 +45,10 @@ export class VirtualPeripherals {
   #edges: bigint[] = [];
   #lost = 0;
   #cancelWake = (): void => {};
+  #poweredDownMs = 0;
+  /** What hal_power_ms() returns in this boot, and in the next. */
+  #powerMs: readonly number[] = [];
+  #nextPowerMs: readonly number[] = [];
 
   constructor(options: PeripheralsOptions) {
     this.#options = options;
@@ -62,6 +66,11 @@ export class VirtualPeripherals {
     return this.#wakePins !== undefined;
   }
 
+  boot(): void {
+    this.#powerMs = this.#nextPowerMs;
+    this.#nextPowerMs = [];
+  }
+
   reset(): void {
     for (const uart of this.#uarts) uart.close();
     this.#uart = this.#uarts[0];
@@ -77,6 +86,11 @@ export class VirtualPeripherals {
   hal(): Record<string, (...values: never[]) => unknown> {
     const { pins, clock, systemBytes, appBytes, lacks } = this.#options;
     return {
+      hal_pin_mode: (pin: number, mode: number) => pins.setMode(pin, mode),
+      hal_pin_write: (pin: number, value: number) => pins.write(pin, value),
+      hal_pin_read: (pin: number) => pins.read(pin),
+      hal_adc_read: (channel: number) => pins.readAnalog(channel, this.#uptimeUs),
+      hal_adc_microvolts: (channel: number) => pins.readMicrovolts(channel, this.#uptimeUs),
       hal_peripherals_reset: () => this.reset(),
       hal_line: (pin: number, drive: number, holdNs: number) => this.#line(pin, DRIVES[drive], holdNs),
       hal_line_pulse: (pin: number, lowUs: number, sampleUs: number) => {
@@ -100,10 +114,18 @@ export class VirtualPeripherals {
       hal_edge_take: () => this.#edges.shift() ?? 0n,
       hal_uart_open: (tx: number, rx: number, baud: number, format: number) =>
         pins.canDrive(tx)
-          ? this.#uart.open({ tx, rx, baud, format }, pins.hasPicoPinout && this.#uart === this.#uarts[0])
+          ? this.#uart.open(
+              { tx, rx, baud, format },
+              pins.hasPicoPinout && this.#uart === this.#uarts[0],
+              pins.uartBufferBytes,
+            )
           : -ERRORS.PIN_INVALID.number,
       hal_uart_write: (ptr: number, length: number) => this.#uart.write(systemBytes(ptr, length)),
       hal_uart_read: (ptr: number, capacity: number) => this.#uart.read(systemBytes(ptr, capacity)),
+      hal_uart_discard: () => {
+        this.#uart.discard();
+        return 1;
+      },
       hal_uart_flush: () => {
         if (this.#uart.busyNs === undefined) return -ERRORS.PIN_INVALID.number;
         clock.spend(this.#uart.busyNs);
@@ -119,8 +141,10 @@ export class VirtualPeripherals {
         if (ms !== 0) this.#wakeIn(ms >>> 0);
         for (let pin = 0; pin < 32; pin += 1) pins.reveal(pin);
         this.#wakePins = [falling, rising];
+        this.#poweredDownMs = this.#uptimeUs / 1000;
         throw new PowerDown();
       },
+      hal_power_ms: (which: number) => Math.min(this.#powerMs[which] ?? 0, 2 ** 32 - 1),
       hal_may_sleep: () => 1,
       hal_sleep: (isAsleep: number) => {
         this.isAsleep = isAsleep !== 0;
@@ -128,8 +152,19 @@ export class VirtualPeripherals {
     };
   }
 
+  get #uptimeUs(): number {
+    return Math.round((this.#options.clock.now() - this.#options.bootedNs()) / US);
+  }
+
   #wakeIn(ms: number): void {
-    const { alarm, wake } = this.#options;
+    const { alarm, lacks } = this.#options;
+    const wake = (): void => {
+      const uptimeMs = this.#uptimeUs / 1000;
+      // A board without a timer for its power-down cannot tell how long that has lasted.
+      if (this.isPoweredDown && !lacks.includes("timedPowerDown"))
+        this.#nextPowerMs = [(this.#powerMs[0] ?? 0) + uptimeMs, uptimeMs - this.#poweredDownMs];
+      this.#options.wake();
+    };
     this.#cancelWake();
     this.#cancelWake =
       ms > SLEEP_MS_MAX ? alarm(SLEEP_MS_MAX, () => this.#wakeIn(ms - SLEEP_MS_MAX)) : alarm(ms, wake);

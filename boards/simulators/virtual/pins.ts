@@ -1,5 +1,6 @@
 /** Pins and ADC of a virtual board: what the app drives can be read, what it reads can be driven. */
-import { ERRORS } from "../../../protocols/table.ts";
+import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
 import type { Level } from "../../parts/wire.ts";
@@ -58,6 +59,10 @@ export class VirtualPins {
 
   get hasPicoPinout(): boolean {
     return this.#target?.hasUnknownPinout !== true;
+  }
+
+  get uartBufferBytes(): number {
+    return this.#target?.uartBufferBytes ?? LIMITS.TRANSFER_BYTES_MAX;
   }
 
   canDrive(pin: number): boolean {
@@ -135,13 +140,21 @@ export class VirtualPins {
     return pin < this.#count && this.mode(pin) !== "off" ? this.level(pin) : -ERRORS.PIN_INVALID.number;
   }
   readAnalog(channel: number, uptimeUs: number): number {
-    const { adcChannels = Number.POSITIVE_INFINITY, firstAdcPin } = this.#target ?? {};
+    const { adcChannels = Number.POSITIVE_INFINITY, firstAdcPin, adcRange } = this.#target ?? {};
     // A pin that drives something cannot be measured.
     const mode = firstAdcPin === undefined ? "off" : this.mode(firstAdcPin + channel);
     if (channel >= adcChannels || mode === "output" || mode === "pwm") return -ERRORS.PIN_INVALID.number;
-    const share = this.#circuit.analogAt(channel) ?? this.#analog(channel, uptimeUs);
+    const share =
+      this.#circuit.analogAt(channel, adcRange?.fullScaleVolts) ?? this.#analog(channel, uptimeUs);
     if (Number.isNaN(share)) return -ERRORS.PIN_INVALID.number;
     return Math.round(Math.min(1, Math.max(0, share)) * 65535);
+  }
+  readMicrovolts(channel: number, uptimeUs: number): number {
+    const { lowVolts, highVolts, fullScaleVolts } = this.#target?.adcRange ?? PICO_ADC;
+    const reading = this.readAnalog(channel, uptimeUs);
+    if (reading < 0) return reading;
+    const volts = (reading / 65535) * fullScaleVolts;
+    return volts < lowVolts || volts >= highVolts ? -ERRORS.SENSOR_RANGE.number : Math.round(volts * 1e6);
   }
 
   #counterOf(pin: number): number {

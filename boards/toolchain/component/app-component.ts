@@ -6,6 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { CAPABILITIES } from "../../../protocols/table.ts";
+import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
 import { abiEntries, startedSystem, translated } from "../native/module.ts";
@@ -192,6 +193,8 @@ function publicFacts(
     TARDI_APP_USES_SPI: mayImport("spi_transfer"),
     TARDI_APP_USES_STRIPS: mayUse("strips"),
     TARDI_APP_USES_UART: mayImport("uart_open"),
+    TARDI_BOARD_ADC_HIGH_MV: Math.round(1000 * (board?.adcRange ?? PICO_ADC).highVolts),
+    TARDI_BOARD_ADC_LOW_MV: Math.round(1000 * (board?.adcRange ?? PICO_ADC).lowVolts),
     TARDI_BOARD_DATA_BYTES: board?.dataBytes ?? 0,
     TARDI_BOARD_RESERVED_PINS: `0x${reserved.toString(16)}ull`,
     TARDI_ENROLS: enrol !== undefined,

@@ -18,6 +18,10 @@ const DRIVING_MODES = [2n, 3n, 6n];
 const TEXT_BYTES = exactly(48);
 const STORAGE = ["the key-value storage"];
 const OK = exactly(0);
+/** These are the special arguments of firmware/sdk/pins.ts, sleep.ts and uart.ts. */
+const IN_MICROVOLTS = 128;
+const POWER_SLOTS = 0xffff_fffcn;
+const NOWHERE = 0xffff_ffffn;
 
 export class SystemCalls {
   /** By their words; emptied by the caller for each callback. */
@@ -110,7 +114,7 @@ export class SystemCalls {
       case "pin_read":
         return read(pins(a));
       case "adc_read":
-        return read(named(a, "some ADC channel", (channel) => `ADC ${channel}`));
+        return read(named(a, "some ADC channel", (request) => `ADC ${request % IN_MICROVOLTS}`));
       case "i2c_transfer": {
         const things = named(
           d,
@@ -145,7 +149,7 @@ export class SystemCalls {
       case "uart_flush":
         return write("uses", [...this.#uarts]);
       case "uart_read":
-        return exchange([...this.#uarts], a, b);
+        return only(a) === NOWHERE ? read([...this.#uarts]) : exchange([...this.#uarts], a, b);
       case "reading":
         return write("sends", this.#names("metric", a));
       case "histogram":
@@ -176,7 +180,7 @@ export class SystemCalls {
         memory.scramble(b, TEXT_BYTES, this.input(ARGUMENTS));
         return anything(this.input(ARGUMENTS));
       case "stored_read":
-        return read(this.#names("stored", a));
+        return read(a.among?.every((slot) => slot >= POWER_SLOTS) ? [] : this.#names("stored", a));
       case "stored_write":
         return write("stores", this.#names("stored", a));
       case "value_read":

@@ -23,6 +23,7 @@ import {
   WITHOUT_EXTENSIONS,
   WITHOUT_KEY_RECORD,
   WITHOUT_MQTT,
+  WITHOUT_SDK,
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
 } from "./module.ts";
@@ -126,6 +127,7 @@ export async function buildBase(
         ...(board.hasPeripherals && kind !== "small" ? [] : WITHOUT_BUS_DRIVERS),
         ...WITHOUT_MQTT,
         ...WITHOUT_KEY_RECORD,
+        ...WITHOUT_SDK,
         ...(kind === "small" ? [...WITHOUT_TOPICS, ...WITHOUT_APP_DATA] : []),
         ...(takesUpdates ? [] : WITHOUT_UPDATES),
         ...(hasData ? [] : WITHOUT_EXTENSIONS),

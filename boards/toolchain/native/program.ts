@@ -16,6 +16,7 @@ import {
   WITHOUT_EXTENSIONS,
   WITHOUT_KEY_RECORD,
   WITHOUT_MQTT,
+  WITHOUT_SDK,
   WITHOUT_UPDATES,
 } from "./module.ts";
 import { type CrossTools, hostTools, run } from "./tools.ts";
@@ -111,6 +112,7 @@ async function buildBase(
         ...WITHOUT_EXTENSIONS,
         ...WITHOUT_MQTT,
         ...WITHOUT_KEY_RECORD,
+        ...WITHOUT_SDK,
         ...WITHOUT_UPDATES,
       ],
     });

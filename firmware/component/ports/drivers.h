@@ -31,6 +31,11 @@ static inline int32_t read_or_report_loss(struct ring* ring, volatile bool* is_i
   uint32_t count = ring_read(ring, bytes, capacity);
   if (!*is_input_lost) return (int32_t)count;
   *is_input_lost = false;
-  ring->tail = ring->head;
+  if (capacity > 0) ring->tail = ring->head;
   return TARDI_INPUT_LOST;
+}
+/** Does what the port's uart_discard() must, for the same interrupt. */
+static inline void discard_input(struct ring* ring, volatile bool* is_input_lost) {
+  *is_input_lost = false;
+  ring->tail = ring->head;
 }

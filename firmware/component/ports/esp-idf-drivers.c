@@ -9,6 +9,8 @@
 #include "driver/uart_select.h"
 #include "drivers.h"
 #include "esp-idf.h"
+#include "esp_adc/adc_cali.h"
+#include "esp_adc/adc_cali_scheme.h"
 #include "esp_adc/adc_oneshot.h"
 #include "esp_attr.h"
 #include "esp_private/esp_gpio_reserve.h"
@@ -153,8 +155,13 @@ static int pin_read(uint32_t pin) {
                                                             : gpio_get_level((gpio_num_t)pin);
 }
 
-/** The channels are those of ADC1, because Wi-Fi uses ADC2. */
-static int32_t adc_read(uint32_t channel) {
+/* The ADC. The channels are those of ADC1, because Wi-Fi uses ADC2. */
+
+#define ADC_COUNTS_MAX ((1 << SOC_ADC_RTC_MAX_BITWIDTH) - 1)
+/** The oldest ESP32s have no calibration, and this is their nominal reference. */
+#define ADC_REFERENCE_MV 1100
+
+static int32_t read_counts(uint32_t channel) {
   static adc_oneshot_unit_handle_t unit;
   int pin, raw;
   if (adc_oneshot_channel_to_io(ADC_UNIT_1, (adc_channel_t)channel, &pin) != ESP_OK ||
@@ -166,7 +173,40 @@ static int32_t adc_read(uint32_t channel) {
       adc_oneshot_config_channel(unit, (adc_channel_t)channel, &range) != ESP_OK ||
       adc_oneshot_read(unit, (adc_channel_t)channel, &raw) != ESP_OK)
     return TARDI_BUSY;
-  return adc_fraction((uint32_t)raw, SOC_ADC_RTC_MAX_BITWIDTH);
+  return raw;
+}
+static int32_t adc_read(uint32_t channel) {
+  int32_t counts = read_counts(channel);
+  return counts < 0 ? counts : adc_fraction((uint32_t)counts, SOC_ADC_RTC_MAX_BITWIDTH);
+}
+
+/** Reads the factory's calibration from the eFuses. An ESP32-C6 has one for each channel. */
+static esp_err_t open_calibration(uint32_t channel, adc_cali_handle_t* handle) {
+#if ADC_CALI_SCHEME_CURVE_FITTING_SUPPORTED
+  adc_cali_curve_fitting_config_t config = {
+      .unit_id = ADC_UNIT_1, .chan = (adc_channel_t)channel, .atten = ADC_ATTEN_DB_12};
+  return adc_cali_create_scheme_curve_fitting(&config, handle);
+#elif ADC_CALI_SCHEME_LINE_FITTING_SUPPORTED
+  adc_cali_line_fitting_config_t config = {.unit_id = ADC_UNIT_1, .atten = ADC_ATTEN_DB_12};
+#if CONFIG_IDF_TARGET_ESP32
+  config.default_vref = ADC_REFERENCE_MV;
+#endif
+  return adc_cali_create_scheme_line_fitting(&config, handle);
+#else
+  return ESP_ERR_NOT_SUPPORTED;
+#endif
+}
+/** Without a calibration, it does not return TARDI_NOT_SUPPORTED, after which a driver assumes a full scale. */
+static int32_t adc_microvolts(uint32_t channel) {
+  static adc_cali_handle_t calibrations[SOC_ADC_MAX_CHANNEL_NUM];
+  int32_t counts = read_counts(channel);
+  if (counts < 0) return counts;
+  int mv;
+  if ((!calibrations[channel] && open_calibration(channel, &calibrations[channel]) != ESP_OK) ||
+      adc_cali_raw_to_voltage(calibrations[channel], counts, &mv) != ESP_OK)
+    return TARDI_PART_REFUSED;
+  bool is_outside = counts == ADC_COUNTS_MAX || mv < TARDI_BOARD_ADC_LOW_MV || mv >= TARDI_BOARD_ADC_HIGH_MV;
+  return is_outside ? TARDI_SENSOR_RANGE : mv * 1000;
 }
 
 /* Edges */
@@ -341,11 +381,15 @@ static int uart_write(const uint8_t* bytes, uint32_t length) {
   if (room < length + UART_HEADER_BYTES) return TARDI_BUSY;
   return length == 0 || uart_write_bytes(APP_UART, bytes, length) == (int)length ? 0 : TARDI_BUSY;
 }
+static void uart_discard(void) {
+  is_input_lost = false;
+  uart_flush_input(APP_UART);
+}
 static int32_t uart_read(uint8_t* bytes, uint32_t capacity) {
   int count = uart_read_bytes(APP_UART, bytes, capacity, 0);
   if (count >= 0 && !is_input_lost) return count;
   is_input_lost = false;
-  uart_flush_input(APP_UART);
+  if (capacity > 0) uart_discard();
   return TARDI_INPUT_LOST;
 }
 static int uart_drain(void) {
@@ -391,6 +435,7 @@ void tardi_esp_add_drivers(tardi_port_t* port) {
   port->pwm_frequency = pwm_frequency;
   port->close_peripherals = close_peripherals;
   if (TARDI_APP_USES_ADC) port->adc_read = adc_read;
+  if (TARDI_APP_USES_ADC) port->adc_microvolts = adc_microvolts;
   if (TARDI_APP_USES_EDGES) port->edge_watch = edge_watch;
   if (TARDI_APP_USES_I2C) port->i2c_transfer = i2c_transfer;
   if (TARDI_APP_USES_I2C) port->i2c_release = i2c_release;
@@ -399,5 +444,6 @@ void tardi_esp_add_drivers(tardi_port_t* port) {
   port->uart_open = uart_open;
   port->uart_write = uart_write;
   port->uart_read = uart_read;
+  port->uart_discard = uart_discard;
   port->uart_flush = uart_drain;
 }

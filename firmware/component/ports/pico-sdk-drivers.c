@@ -106,6 +106,12 @@ static int32_t adc_read_channel(uint32_t channel) {
   adc_select_input(channel);
   return adc_fraction(adc_read(), 12);
 }
+/** The reference is the supply of 3.3 V. */
+static int32_t adc_microvolts(uint32_t channel) {
+  int32_t share = adc_read_channel(channel);
+  if (share < 0) return share;
+  return share == UINT16_MAX ? TARDI_SENSOR_RANGE : (int32_t)(share * 3300000ll / UINT16_MAX);
+}
 
 /* I2C and SPI. Buses on other pins may share a controller, so it is connected to one bus at a time. */
 
@@ -225,6 +231,9 @@ static int uart_write(const uint8_t* bytes, uint32_t length) {
 static int32_t uart_read(uint8_t* bytes, uint32_t capacity) {
   return read_or_report_loss(&uart_in, &is_input_lost, bytes, capacity);
 }
+static void uart_discard(void) {
+  discard_input(&uart_in, &is_input_lost);
+}
 static int uart_flush(void) {
   while (ring_used(&uart_out) > 0) tight_loop_contents();
   uart_tx_wait_blocking(APP_UART);
@@ -252,6 +261,7 @@ void tardi_pico_add_drivers(tardi_port_t* port) {
   port->pwm_frequency = pwm_frequency;
   port->close_peripherals = close_peripherals;
   if (TARDI_APP_USES_ADC) port->adc_read = adc_read_channel;
+  if (TARDI_APP_USES_ADC) port->adc_microvolts = adc_microvolts;
   if (TARDI_APP_USES_EDGES) port->edge_watch = tardi_pico_watch_edges;
   if (TARDI_APP_USES_I2C) port->i2c_transfer = i2c_transfer;
   if (TARDI_APP_USES_I2C) port->i2c_release = i2c_release;
@@ -260,5 +270,6 @@ void tardi_pico_add_drivers(tardi_port_t* port) {
   port->uart_open = uart_open;
   port->uart_write = uart_write;
   port->uart_read = uart_read;
+  port->uart_discard = uart_discard;
   port->uart_flush = uart_flush;
 }

@@ -156,6 +156,16 @@ static int32_t read_channel(uint32_t index) {
   /* Some converters give small negative values near the ground. */
   return raw < 0 ? 0 : adc_fraction((uint32_t)raw, sequence.resolution);
 }
+/** A reference that follows the supply gives exact shares, but no exact voltages. */
+static int32_t read_microvolts(uint32_t index) {
+  int32_t share = read_channel(index);
+  if (share < 0) return share;
+  int32_t full_scale_mv = 1 << channels[index].resolution;
+  if (channels[index].channel_cfg.reference != ADC_REF_INTERNAL ||
+      adc_raw_to_millivolts_dt(&channels[index], &full_scale_mv) != 0 || full_scale_mv <= 0)
+    return TARDI_NOT_SUPPORTED;
+  return share == UINT16_MAX ? TARDI_SENSOR_RANGE : (int32_t)(share * 1000ll * full_scale_mv >> 16);
+}
 #endif
 
 /* Buses */
@@ -237,6 +247,9 @@ static int write_uart(const uint8_t* bytes, uint32_t length) {
 static int32_t read_uart(uint8_t* bytes, uint32_t capacity) {
   return read_or_report_loss(&uart_in, &serial.is_input_lost, bytes, capacity);
 }
+static void discard_uart(void) {
+  discard_input(&uart_in, &serial.is_input_lost);
+}
 static int flush_uart(void) {
   while (ring_used(&uart_out) > 0) k_usleep((int32_t)character_us);
   /* Some drivers never report completion once their interrupt is off, so the wait has a limit. */
@@ -279,6 +292,7 @@ void tardi_zephyr_add_drivers(tardi_port_t* port) {
 #endif
 #if HAS_ADC
   port->adc_read = read_channel;
+  port->adc_microvolts = read_microvolts;
 #endif
 #if HAS_I2C
   port->i2c_transfer = transfer_i2c;
@@ -290,6 +304,7 @@ void tardi_zephyr_add_drivers(tardi_port_t* port) {
   port->uart_open = open_uart;
   port->uart_write = write_uart;
   port->uart_read = read_uart;
+  port->uart_discard = discard_uart;
   port->uart_flush = flush_uart;
 #endif
 }

@@ -179,6 +179,9 @@ uint32_t hal_pin_read(uint32_t pin) {
 uint32_t hal_adc_read(uint32_t channel) {
   return port_adc_read(channel);
 }
+uint32_t hal_adc_microvolts(uint32_t channel) {
+  return port_adc_microvolts(channel);
+}
 
 void hal_peripherals_reset(void) {
   port_peripherals_reset();

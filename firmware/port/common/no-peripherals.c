@@ -18,6 +18,9 @@ UNLESS_PORTED int32_t port_pulses_read(uint32_t pin, uint32_t low_us, uint8_t* w
 UNLESS_PORTED int32_t port_strip_write(uint32_t pin, const uint8_t* bytes, uint32_t pixels) {
   return -ERROR_NOT_SUPPORTED;
 }
+UNLESS_PORTED int32_t port_adc_microvolts(uint32_t channel) {
+  return -ERROR_NOT_SUPPORTED;
+}
 UNLESS_PORTED int32_t port_pwm_frequency(uint32_t pin, uint32_t hz) {
   return -ERROR_NOT_SUPPORTED;
 }

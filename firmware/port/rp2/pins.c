@@ -93,6 +93,12 @@ int32_t port_adc_read(uint32_t channel) {
   uint32_t raw = convert(channel << 12);
   return (int32_t)(raw << 4 | raw >> 8);
 }
+/** The reference is the supply of 3.3 V, so one step of the share is 51,563 / 1,024 µV. */
+int32_t port_adc_microvolts(uint32_t channel) {
+  int32_t share = port_adc_read(channel);
+  if (share < 0) return share;
+  return (share + 1) >> 16 ? -ERROR_SENSOR_RANGE : (int32_t)((uint32_t)share * 51563 >> 10);
+}
 
 /** What the board would not run at is left out: the input is wired otherwise, as on a Pico W. */
 int32_t port_usage(uint32_t which) {

@@ -7,6 +7,9 @@ import { isNotifying } from "./changes.ts";
 const FULL_SCALE = 65_535;
 const DAY_MS = 86_400_000;
 
+/** The ADC channels whose failure has been reported, as a bit set. */
+let failedChannels = 0;
+
 export interface OutputOptions {
   /**
    * The level at which the load is off. The board drives the pin to it when the app stops. Without it, the
@@ -144,7 +147,22 @@ export class Analog {
   constructor(channel: number) {
     this.channel = new sdk.Analog(channel);
   }
-  /** Returns `low` at 0 V and `high` at full scale, by default 0 and 1. It returns undefined if it fails. */
+  /**
+   * Returns the voltage by the chip's calibration. A failure is reported, and gives undefined. A voltage outside
+   * the ADC's range is the failure SENSOR_RANGE. The table of targets has each range.
+   */
+  volts(): number | undefined {
+    const { channel } = this.channel;
+    const microvolts = this.channel.microvolts();
+    const bit = 1 << channel;
+    if (microvolts < 0 && (failedChannels & bit) === 0) sdk.reportError(-microvolts, "adc", channel);
+    failedChannels = microvolts < 0 ? failedChannels | bit : failedChannels & ~bit;
+    return microvolts < 0 ? undefined : microvolts / 1e6;
+  }
+  /**
+   * Returns the raw reading, scaled to `low` at 0 V and `high` at full scale, by default 0 and 1. It returns
+   * undefined if it fails. The full scale differs from one ESP32 to the next, so prefer `volts()` there.
+   */
   measure(low = 0, high = 1): number | undefined {
     const value = this.channel.scaled(low, high);
     return Number.isNaN(value) ? undefined : value;

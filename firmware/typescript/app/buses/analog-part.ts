@@ -19,7 +19,17 @@ export class AnalogPart {
   attempt<Result>(steps: () => Promise<Result>): Promise<Result | undefined> {
     return this.attempts.run(steps);
   }
-  /** Returns the voltage as a share of the full scale, from 0 to 1. */
+  /**
+   * Returns the voltage by the chip's calibration, and throws SENSOR_RANGE outside the ADC's range. If the board's
+   * firmware knows no voltages, it takes the full scale for `fullScaleVolts`, or throws without that.
+   */
+  volts(fullScaleVolts?: number): number {
+    const microvolts = this.input.microvolts();
+    if (microvolts === -sdk.NOT_SUPPORTED && fullScaleVolts !== undefined)
+      return this.read() * fullScaleVolts;
+    return checked(microvolts) / 1e6;
+  }
+  /** Returns the raw reading as a share of the full scale, from 0 to 1. */
   read(): number {
     return checked(this.input.read()) / FULL_SCALE;
   }

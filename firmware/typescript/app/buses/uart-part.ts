@@ -3,9 +3,8 @@ import * as sdk from "tardigrade/firmware";
 import { Attempts, bufferOf, checked, PartError } from "./attempts.ts";
 import { type Turns, turnsOf } from "./turns.ts";
 
-/** The size of the board's receive buffer. */
+/** The smallest receive buffer that a board has. */
 const BUFFER_BYTES = 256;
-const DISCARD_BYTES = 32;
 /** A reader looks again after the time of 16 characters, long before the buffer is full. */
 const POLL_BITS = 160;
 
@@ -80,10 +79,7 @@ export class UartPart {
   }
   /** Discards what was received and not yet read. */
   discard(): void {
-    const bytes = new Uint8Array(DISCARD_BYTES);
-    for (let total = 0; total <= BUFFER_BYTES; total += DISCARD_BYTES) {
-      if (this.uart.read(bytes) === 0) return;
-    }
+    this.uart.discard();
   }
 }
 

@@ -3,7 +3,7 @@ import * as sdk from "tardigrade/firmware";
 import { PartError } from "../buses/attempts.ts";
 import { UartPart } from "../buses/uart-part.ts";
 import { sumOf } from "./checksums.ts";
-import { WarmUp } from "./warm-up.ts";
+import { isSilence, WarmUp } from "./warm-up.ts";
 
 const START_BYTE = 0xff;
 const SENSOR_NUMBER = 0x01;
@@ -23,6 +23,11 @@ export interface MhZ19Options {
   readonly hasSelfCalibration?: boolean;
   /** The default is 180,000. An MH-Z19C needs 60,000. */
   readonly preheatMs?: number;
+  /**
+   * Set this if the sensor has power while the board is powered down, so that it need not warm up again. The driver
+   * assumes that by itself only in an app without outputs, because an output may switch the sensor.
+   */
+  readonly keepsPower?: boolean;
 }
 
 /** A carbon dioxide sensor at 9,600 baud. */
@@ -30,18 +35,21 @@ export class MhZ19 {
   private readonly part: UartPart;
   private readonly preheat: WarmUp;
   private readonly hasSelfCalibration: boolean | undefined;
+  private readonly keepsPower: boolean;
+  private isFirstRead = true;
   private isConfigured = false;
 
   /** @setup */
   constructor(uart: sdk.Uart, options?: MhZ19Options) {
     if (uart.baud !== 9600) throw new RangeError("An MH-Z19 needs a Uart with 9600 baud.");
     this.part = new UartPart("mh-z19", uart);
-    this.preheat = new WarmUp(options?.preheatMs ?? 180_000, 0);
+    this.preheat = new WarmUp("mh-z19", options?.preheatMs ?? 180_000);
+    this.keepsPower = options?.keepsPower === true;
     this.hasSelfCalibration = options?.hasSelfCalibration;
   }
   /**
-   * A failure is reported, and gives undefined. The result is also undefined, without a report, for
-   * `preheatMs` after the board starts or a missing sensor returns. The sensor makes its values up meanwhile.
+   * A failure is reported, and gives undefined. The sensor makes its values up for `preheatMs` after it gets
+   * power, or after it was missing. That is reported as WARMING_UP, and gives undefined too.
    */
   measure(): Promise<{ ppm: number } | undefined> {
     return this.part.attempt(async () => {
@@ -51,7 +59,7 @@ export class MhZ19 {
         await sdk.sleep(COMMAND_MS);
         this.isConfigured = true;
       }
-      return this.preheat.remainingMs > 0 ? undefined : { ppm };
+      return this.preheat.withholds() ? undefined : { ppm };
     });
   }
   /**
@@ -71,15 +79,27 @@ export class MhZ19 {
   }
 
   private async readConcentration(): Promise<number> {
+    // Only now has the app created all its outputs.
+    if (this.isFirstRead) this.preheat.startMs = -sdk.poweredBeforeBootMs(this.keepsPower);
+    this.isFirstRead = false;
     // A sensor that was missing may have been replaced.
     if (this.preheat.startMs === undefined) this.isConfigured = false;
-    this.send(READ_CO2_CONCENTRATION, 0);
-    const answer = this.part.read(FRAME_BYTES, {
-      timeoutMs: TIMEOUT_MS,
-      header: [START_BYTE, READ_CO2_CONCENTRATION],
-      isValid: (frame) => (sumOf(frame, 1, FRAME_BYTES) & 0xff) === 0,
-    });
-    return (await this.preheat.watch(answer)).getUint16(2);
+    return (await this.preheat.watch(this.requestTwice())).getUint16(2);
+  }
+  /** A single request that is lost must not cost a whole warm-up. */
+  private async requestTwice(): Promise<DataView> {
+    for (let isLast = false; ; isLast = true) {
+      this.send(READ_CO2_CONCENTRATION, 0);
+      try {
+        return await this.part.read(FRAME_BYTES, {
+          timeoutMs: TIMEOUT_MS,
+          header: [START_BYTE, READ_CO2_CONCENTRATION],
+          isValid: (frame) => (sumOf(frame, 1, FRAME_BYTES) & 0xff) === 0,
+        });
+      } catch (error) {
+        if (isLast || !isSilence(error)) throw error;
+      }
+    }
   }
   private send(command: number, value: number): void {
     const checksum = -(SENSOR_NUMBER + command + value) & 0xff;

@@ -20,7 +20,9 @@ export interface NtcOptions {
   readonly seriesOhms?: number;
   /** Where the thermistor's other end is. The default is "ground". */
   readonly wiredTo?: "ground" | "supply";
-  /** The ADC's full scale, divided by the divider's supply. The default is 1, as on a Pico at 3V3. */
+  /** The divider's supply. The default is 3.3. */
+  readonly supplyVolts?: number;
+  /** The ADC's full scale, divided by the divider's supply. With it, the driver ignores the chip's calibration. */
   readonly fullScaleShare?: number;
 }
 
@@ -29,7 +31,8 @@ export class Ntc {
   private readonly part: AnalogPart;
   private readonly coefficients: readonly [number, number, number];
   private readonly seriesOhms: number;
-  private readonly fullScaleShare: number;
+  private readonly supplyVolts: number;
+  private readonly fullScaleShare: number | undefined;
   private readonly isToSupply: boolean;
 
   /** @setup */
@@ -37,8 +40,11 @@ export class Ntc {
     const nominalOhms = options?.nominalOhms ?? 10_000;
     const beta = options?.beta ?? 3950;
     this.seriesOhms = options?.seriesOhms ?? 10_000;
-    this.fullScaleShare = options?.fullScaleShare ?? 1;
-    if (!(nominalOhms > 0 && beta > 0 && this.seriesOhms > 0 && this.fullScaleShare > 0))
+    this.fullScaleShare = options?.fullScaleShare;
+    this.supplyVolts = options?.supplyVolts ?? 3.3;
+    if (
+      !(nominalOhms > 0 && beta > 0 && this.seriesOhms > 0 && (this.fullScaleShare ?? this.supplyVolts) > 0)
+    )
       throw new RangeError("The numbers of an Ntc must be above 0.");
     const a = 1 / (ZERO_CELSIUS_KELVIN + 25) - Math.log(nominalOhms) / beta;
     this.coefficients = options?.steinhartHart ?? [a, 1 / beta, 0];
@@ -46,8 +52,9 @@ export class Ntc {
     this.part = new AnalogPart("ntc", channel);
   }
   /**
-   * Takes 20 ms. Within 2 % of an end of the scale, the probe counts as broken or shorted. That is reported
-   * as SENSOR_RANGE, and gives undefined. The defaults therefore measure from -42 to 148 °C.
+   * Takes 20 ms. Outside the ADC's range, or within 2 % of ground or the supply, the probe counts as broken or
+   * shorted. That is reported as SENSOR_RANGE, and gives undefined. The defaults measure from -42 to 148 °C on a
+   * Pico, but only from 2 °C on an ESP32-C3. There, `seriesOhms` of 47,000 reach -24 °C.
    */
   measure(): Promise<{ celsius: number; ohms: number } | undefined> {
     return this.part.attempt(async () => {
@@ -65,8 +72,9 @@ export class Ntc {
 
   /** Returns a share of the supply. Each sample is checked, because a loose contact has a plausible mean. */
   private sample(): number {
-    const read = this.part.read();
-    const share = read * this.fullScaleShare;
+    const { part, supplyVolts, fullScaleShare } = this;
+    const read = fullScaleShare === undefined ? part.volts(supplyVolts) / supplyVolts : part.read();
+    const share = read * (fullScaleShare ?? 1);
     if (read < END_SHARE || Math.max(read, share) > 1 - END_SHARE) throw new PartError("SENSOR_RANGE");
     return share;
   }

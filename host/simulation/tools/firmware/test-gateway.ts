@@ -43,7 +43,7 @@ export interface TestGateway {
   /** Returns the names of the stored events. */
   events(): string[];
   logs(): string[];
-  /** Returns the codes of the stored errors. */
+  /** Returns the codes of the stored errors. WARMING_UP is no fault, so only `records` has it. */
   errors(): string[];
   /** All events, log lines and errors, with their times. */
   readonly records: readonly BoardRecord[];
@@ -102,6 +102,6 @@ export function testGateway(
     latest: (metric) => declared(metric).value,
     events: () => recordsOf("event").map(({ name }) => name),
     logs: () => recordsOf("log").map(({ text = "" }) => text),
-    errors: () => recordsOf("error").map(({ name }) => name),
+    errors: () => recordsOf("error").flatMap(({ name }) => (name === "WARMING_UP" ? [] : name)),
   };
 }

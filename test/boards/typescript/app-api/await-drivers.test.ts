@@ -127,6 +127,8 @@ describe.each(BOARDS_BY_TIER)("on the %s board", { timeout: 240_000 }, (on) => {
     await clock.advance(name === "dht" ? 2000 : 500);
     await expectValues();
     expect(gateway.errors()).toEqual(name === "ntc" ? [error] : [error, "PART_MISSING"]);
+    const warmUps = gateway.records.filter((record) => record.name === "WARMING_UP");
+    expect(warmUps).toHaveLength(name === "co2" || name === "dust" ? 2 : 0);
   });
 
   test("your own driver on SPI sends and receives at once, here in the part's other mode", async () => {
