@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { loadAssemblyScript } from "../boards/toolchain/load-compiler.ts";
 import { UnsignedWordLoads } from "../boards/toolchain/word-loads.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 
@@ -51,7 +52,6 @@ interface Asc {
     },
   ): Promise<{ readonly error: Error | null }>;
 }
-const ASC_MODULE: string = "assemblyscript/asc";
 
 /**
  * Compiles entry files of assembly/ (paths relative to the repository), with the texts in `replaced` in place
@@ -62,7 +62,7 @@ export async function compileAssembly(
   flags: readonly string[],
   replaced: ReadonlyMap<string, string> = new Map(),
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const { default: asc } = (await import(ASC_MODULE)) as { readonly default: Asc };
+  const { default: asc } = (await loadAssemblyScript()).loaded as { readonly default: Asc };
   let binary: Uint8Array | undefined;
   const messages: string[] = [];
   const write = (chunk: Uint8Array | string) => {

@@ -11,8 +11,9 @@ import { savedText } from "../../protocols/saved-text.ts";
 import { PAGE_BYTES } from "../definitions/layouts.ts";
 import { fromCache } from "./compile-cache.ts";
 import { KeptBranches } from "./kept-branches.ts";
+import { BorrowedLibrary } from "./kept-library.ts";
 import { dataEndIn } from "./listing.ts";
-import { loadCompiler } from "./load-compiler.ts";
+import { loadAssemblyScript } from "./load-compiler.ts";
 import type { RehearsalForm } from "./rehearsal/form.ts";
 import {
   type AscInstances,
@@ -99,6 +100,7 @@ interface AscDiagnostic {
 }
 
 interface AscProgram {
+  readonly parser: Parameters<BorrowedLibrary["lendTo"]>[0];
   readonly elementsByName: ReadonlyMap<
     string,
     { setType?(type: unknown): void; constantIntegerValue?: unknown }
@@ -281,9 +283,7 @@ async function compileAnew(
   options: CompileOptions,
   read: (path: string) => string | null,
 ): Promise<Compiled> {
-  const asc = (await loadCompiler(() => import("assemblyscript/asc"))) as unknown as {
-    default?: AscModule;
-  } & AscModule;
+  const asc = (await loadAssemblyScript()).loaded as { default?: AscModule } & AscModule;
   const diagnostics: Diagnostic[] = [];
   const outputs = new Map<string, Uint8Array | string>();
   const sources = new Map<string, string>();
@@ -293,6 +293,7 @@ async function compileAnew(
   const forms = options.isWatched
     ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
     : undefined;
+  const library = new BorrowedLibrary();
   const { root } = options;
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
@@ -331,6 +332,9 @@ async function compileAnew(
         class {
           declare readonly binaryen: { setPassArgument(name: string, value: string): void };
           declare readonly program: AscProgram;
+          constructor() {
+            library.lendTo((this as { program: AscProgram }).program.parser);
+          }
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
             if (options.hasDeviceMath) chooseSmallMath(program);
@@ -361,6 +365,7 @@ async function compileAnew(
       ],
     },
   );
+  if (options.keepModule === undefined) library.giveBack();
   const wasm = outputs.get("out.wasm");
   const listing = outputs.get("out.wat");
   const names = [...`${listing ?? ""}`.matchAll(/^ \((?:import .*)?\(?func \$([^\s)]+)/gm)].map(
@@ -382,7 +387,9 @@ async function compileAnew(
   const plain: Compiled = {
     wasm:
       wasm instanceof Uint8Array
-        ? Uint8Array.from([...withoutMapUrl(wasm), ...(options.sectionOf?.(names) ?? [])])
+        ? new Uint8Array(
+            Buffer.concat([withoutMapUrl(wasm), options.sectionOf?.(names) ?? new Uint8Array(0)]),
+          )
         : new Uint8Array(0),
     watched: new Uint8Array(0),
     rehearsal: { wasm: new Uint8Array(0), names: [] },

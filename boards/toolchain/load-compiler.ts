@@ -3,6 +3,7 @@
  * optimizing it costs more than it saves. With these flags, a draft takes a third less CPU time.
  */
 import { setFlagsFromString } from "node:v8";
+import { withDirectCalls } from "./direct-calls.ts";
 
 const FLAGS = [
   "--no-wasm-inlining",
@@ -22,4 +23,12 @@ export function loadCompiler<Loaded>(load: () => Promise<Loaded>): Promise<Loade
   if (!isTuned) setFlagsFromString(FLAGS.join(" "));
   isTuned = true;
   return load();
+}
+
+let assemblyScript: ReturnType<typeof withDirectCalls<unknown>> | undefined;
+
+/** Call this before anything else imports AssemblyScript, because its optimizer is slower otherwise. */
+export function loadAssemblyScript(): NonNullable<typeof assemblyScript> {
+  assemblyScript ??= loadCompiler(() => withDirectCalls(() => import("assemblyscript/asc")));
+  return assemblyScript;
 }

@@ -23,7 +23,7 @@ import { fromCache } from "../compile-cache.ts";
 import { encodeUnused, SHORT_CODE_SECTION } from "../compiler/short/request.ts";
 import { MAY_GROW, SPARE_STACK_SECTION, TUNING_SECTION } from "../compiler/tuning/hints.ts";
 import { closeModule, type KeptParts, LastBuild } from "../incremental/last-build.ts";
-import { loadCompiler } from "../load-compiler.ts";
+import { loadAssemblyScript, loadCompiler } from "../load-compiler.ts";
 import type { Manifest } from "../manifest.ts";
 import type { LiteralPin } from "../rehearsal/literal-pins.ts";
 import { isOwn } from "../source-map.ts";
@@ -154,6 +154,7 @@ async function compileChanges(
     return updated;
   }
   closeModule(kept);
+  await loadAssemblyScript();
   const { OpenModule } = await import("../incremental/open-module.ts");
   return compile({
     ...whole,
