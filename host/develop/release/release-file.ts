@@ -1,4 +1,4 @@
-/** Builds and signs an app, checks that an update can be made for each board, and writes the release. */
+/** Builds an app, signs its image for each board, and writes the release. */
 
 import { readFileSync, statSync } from "node:fs";
 import { boardNamed, isPico } from "../../../boards/definitions/definition.ts";
@@ -9,7 +9,6 @@ import { readManifest } from "../../../boards/toolchain/manifest.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { readPublicKeyFile, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { isProcessor } from "../../../boards/toolchain/release/targets.ts";
 import { DEFAULT_SLOT_BYTES } from "../../../boards/toolchain/slot-fit.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
@@ -75,10 +74,11 @@ export async function writeRelease(
     const building = progress?.(`Building ${named}`);
     const app = await buildFor(path, boards, isSmallest).finally(building?.clear);
     const file = await makeRelease(app, terms);
-    const imageBytes: Record<string, number> = {};
-    for (const board of readRelease(file).boards)
-      imageBytes[board] = (await prepareUpdate(file, board)).image.length;
-    return { file, imageBytes, warnings: app.warnings };
+    const sizes = [...readRelease(file).parts].map(([board, { manifest }]) => [
+      board,
+      manifest.baseBytes + manifest.appBytes,
+    ]);
+    return { file, imageBytes: Object.fromEntries(sizes), warnings: app.warnings };
   };
   // A firmware has the app linked into it already.
   const { file, imageBytes, warnings } = await (firmware
