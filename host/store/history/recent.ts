@@ -95,6 +95,15 @@ export class RecentReadings {
     return Math.min(...[...saved, ...this.#parts.keys()].filter((clock) => clock > 0));
   }
 
+  /** Does the dear part of save() ahead of it, and yields after each device. */
+  *prepare(reader: StateReader): Generator<undefined> {
+    if (!isPacked(reader)) return;
+    for (const [device, block] of this.#blocks) {
+      if (!this.#busyDevices.has(device)) block.packed();
+      yield;
+    }
+  }
+
   save(transaction: StateTransaction, savedMs: number): void {
     const batches = readBatches(transaction);
     const number = (batches.at(-1)?.number ?? 0) + 1;

@@ -143,7 +143,7 @@ export class DerivedState {
     const touched = new Set<DeviceRow>();
     await this.state.checkpointIf((transaction) => {
       work(transaction, (device) => this.#touch(device, touched), this.recent);
-      for (const row of touched) this.#unsavedRows.add(row);
+      for (const row of touched) this.#changed(row);
       return touched.size > 0;
     });
     return [...touched];
@@ -217,11 +217,22 @@ export class DerivedState {
     for (const row of touched) {
       this.#touchedMs.set(row, nowMs);
       row.counts.duplicates = this.duplicates(row);
-      this.#unsavedRows.add(row);
+      this.#changed(row);
     }
     this.unsavedRecords += batch.length;
     for (const { body } of batch) if (body.type === "hello") this.unsavedHellos += 1;
     return { applied, copied };
+  }
+
+  /** Encodes what the next checkpoint will save, a device at a time. Records may be applied at any yield. */
+  *prepare(): Generator<undefined> {
+    yield* this.recent.prepare(this.state);
+    yield* this.#savedRows.prepare(this.state, this.#unsavedRows);
+  }
+
+  #changed(row: DeviceRow): void {
+    this.#unsavedRows.add(row);
+    this.#savedRows.changed(row);
   }
 
   #save(transaction: StateTransaction): void {

@@ -36,6 +36,8 @@ const LARGE_FLEET = 10_000;
 const HELLO_WAVE = { hellos: 1000, waitMs: 30_000 };
 /** A checkpoint that is due waits this long for the next sync. */
 const NEXT_SYNC_MS = 1000;
+/** A checkpoint encodes this many blocks or rows between two turns of the event loop. */
+const SLICE_ITEMS = 200;
 /** A shutdown merges the recent readings if that takes no more than a second or two. */
 const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
 
@@ -292,19 +294,29 @@ export class Projection {
     return state.unsavedBytes + recent.unsavedBytes >= factor * UNSAVED_BYTES_MAX;
   }
 
-  /**
-   * A checkpoint blocks the event loop, so it is best made just after a shared sync has been acknowledged.
-   */
+  /** Records wait for a checkpoint, so it is best made just after a shared sync has been acknowledged. */
   #checkpointSoon(): void {
     this.#isCheckpointDue = true;
     this.#stopCheckpoint = this.#options.clock.alarm(NEXT_SYNC_MS, () => this.push([]), { background: true });
   }
 
   async #checkpointAfterAcknowledgements(): Promise<void> {
-    await new Promise<void>((resolve) => this.#options.clock.alarm(0, resolve));
+    await this.#turn();
+    let items = 0;
+    for (const _ of this.#derived.prepare()) {
+      items += 1;
+      if (items % SLICE_ITEMS !== 0) continue;
+      await this.#turn();
+      // The other records wait, because each would undo what has been encoded for its device.
+      if (this.#backlog.some(isWaitedFor)) await this.#applySome();
+    }
     await this.#checkpointWhenRoom();
     // A store that writes behind should do so now, too. If that fails, a later checkpoint reports it.
     this.state.flush().catch(() => undefined);
+  }
+
+  #turn(): Promise<void> {
+    return new Promise((resolve) => this.#options.clock.alarm(0, resolve));
   }
 
   async #checkpoint(): Promise<void> {

@@ -31,6 +31,15 @@ export function updateKeysOf(key: string): readonly string[] {
   return key.startsWith(DEVICE_PREFIX) ? [UPDATE_PREFIX + key.slice(DEVICE_PREFIX.length), UPDATED_KEY] : [];
 }
 
+/** What a checkpoint saves of one row. */
+interface Encoded {
+  /** The store takes short updates. */
+  readonly isShort: boolean;
+  readonly isUpdate: boolean;
+  readonly bytes: Uint8Array;
+  readonly fingerprint?: Fingerprint;
+}
+
 export class SavedRows {
   /** The descriptions that each saved row has. They are replaced and never changed, so identity counts. */
   readonly #descriptions = new Map<DeviceRow, readonly unknown[]>();
@@ -39,6 +48,7 @@ export class SavedRows {
   /** The rows that have an update. */
   readonly #updated = new Set<DeviceRow>();
   readonly #outdated: DeviceRow[] = [];
+  readonly #prepared = new Map<DeviceRow, Encoded>();
 
   load(state: StateReader): Map<string, DeviceRow> {
     const rows = new Map<string, DeviceRow>();
@@ -56,24 +66,36 @@ export class SavedRows {
     return rows;
   }
 
+  /** Encodes rows ahead of save(), and yields after each. Call changed() for any that changes afterwards. */
+  *prepare(reader: StateReader, rows: Iterable<DeviceRow>): Generator<undefined> {
+    const isShort = usesFiles(reader);
+    for (const row of rows) {
+      this.#prepared.set(row, this.#encode(row, isShort));
+      yield;
+    }
+  }
+
+  changed(row: DeviceRow): void {
+    this.#prepared.delete(row);
+  }
+
   /** The transaction must already have the checkpoint's place in the log. */
   save(transaction: StateTransaction, rows: Iterable<DeviceRow>): void {
     for (const row of this.#outdated.splice(0)) this.#saveInFull(transaction, row);
     // Version 0.4.0 never opens a store that uses files.
     const isShort = usesFiles(transaction);
     for (const row of rows) {
-      const [saved, now] = [this.#descriptions.get(row), descriptionsOf(row)];
-      const isDescribed = saved?.length === now.length && saved.every((one, at) => one === now[at]);
-      const update =
-        isDescribed && (isShort ? shortUpdate(row, this.#fingerprints.get(row)) : longUpdate(row));
-      if (update) {
-        handOver(transaction, UPDATE_PREFIX + row.id, encodeJson(update));
+      const prepared = this.#prepared.get(row);
+      const encoded = prepared?.isShort === isShort ? prepared : this.#encode(row, isShort);
+      if (encoded.isUpdate) {
+        handOver(transaction, UPDATE_PREFIX + row.id, encoded.bytes);
         this.#updated.add(row);
       } else {
-        this.#saveInFull(transaction, row);
-        if (isShort) this.#fingerprints.set(row, fingerprintOf(row));
+        this.#saveInFull(transaction, row, encoded.bytes);
+        if (encoded.fingerprint) this.#fingerprints.set(row, encoded.fingerprint);
       }
     }
+    this.#prepared.clear();
     handOver(transaction, UPDATED_KEY, encodeJson(appliedEnd(transaction)));
   }
 
@@ -81,10 +103,24 @@ export class SavedRows {
   saveInFull(transaction: StateTransaction, rows: Iterable<DeviceRow> = []): void {
     for (const row of new Set([...rows, ...this.#updated])) this.#saveInFull(transaction, row);
     transaction.delete(UPDATED_KEY);
+    this.#prepared.clear();
   }
 
-  #saveInFull(transaction: StateTransaction, row: DeviceRow): void {
-    handOver(transaction, DEVICE_PREFIX + row.id, encodeRow(row));
+  #encode(row: DeviceRow, isShort: boolean): Encoded {
+    const [saved, now] = [this.#descriptions.get(row), descriptionsOf(row)];
+    const isDescribed = saved?.length === now.length && saved.every((one, at) => one === now[at]);
+    const update = isDescribed && (isShort ? shortUpdate(row, this.#fingerprints.get(row)) : longUpdate(row));
+    if (update) return { isShort, isUpdate: true, bytes: encodeJson(update) };
+    return {
+      isShort,
+      isUpdate: false,
+      bytes: encodeRow(row),
+      ...(isShort && { fingerprint: fingerprintOf(row) }),
+    };
+  }
+
+  #saveInFull(transaction: StateTransaction, row: DeviceRow, bytes: Uint8Array = encodeRow(row)): void {
+    handOver(transaction, DEVICE_PREFIX + row.id, bytes);
     this.#descriptions.set(row, descriptionsOf(row));
     this.#fingerprints.delete(row);
     if (this.#updated.delete(row)) transaction.delete(UPDATE_PREFIX + row.id);
