@@ -85,6 +85,8 @@ export interface VirtualBoardOptions {
   readonly intercept?: RunningAppOptions["intercept"];
   /** With this, each callback takes the time that a Pico would need, and that time is passed here. */
   readonly onTimed?: RunningAppOptions["onTimed"];
+  /** @internal The tests of the ports put a port's real drivers here. */
+  readonly peripherals?: typeof VirtualPeripherals;
 }
 
 const RESOURCE_FLASH_WRITES = 3;
@@ -161,7 +163,7 @@ export class VirtualBoard {
       pinCount: pinCount ?? target.pins,
       analog: options.analog ?? (() => Number.NaN),
     });
-    this.#peripherals = new VirtualPeripherals({
+    this.#peripherals = new (options.peripherals ?? VirtualPeripherals)({
       circuit,
       pins: this.pins,
       clock: this.#time,

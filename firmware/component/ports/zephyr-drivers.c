@@ -214,6 +214,40 @@ static int transfer_spi(const tardi_spi_t* transfer) {
 }
 #endif
 
+/* The UARTs of the app and of the link */
+
+static void serve_serial(const struct device* device, void* argument) {
+  struct tardi_serial* serial = argument;
+  bool has_received = false;
+  uint8_t byte;
+  uart_irq_update(device);
+  if (uart_err_check(device) > 0) serial->is_input_lost = true;
+  while (uart_irq_rx_ready(device) > 0 && uart_fifo_read(device, &byte, 1) == 1) {
+    if (!ring_put(serial->in, byte)) serial->is_input_lost = true;
+    has_received = true;
+  }
+  if (uart_irq_tx_ready(device) > 0) {
+    if (ring_take(serial->out, &byte)) uart_fifo_fill(device, &byte, 1);
+    else uart_irq_tx_disable(device);
+  }
+  if (has_received) serial->on_received(TARDI_FROM_INTERRUPT);
+}
+int tardi_zephyr_serial_open(struct tardi_serial* serial) {
+  if (!device_is_ready(serial->device) ||
+      uart_irq_callback_user_data_set(serial->device, serve_serial, serial) != 0)
+    return TARDI_NOT_SUPPORTED;
+  serial->in->tail = serial->in->head;
+  serial->out->tail = serial->out->head;
+  serial->is_input_lost = false;
+  uart_irq_rx_enable(serial->device);
+  return 0;
+}
+uint32_t tardi_zephyr_serial_write(struct tardi_serial* serial, const uint8_t* bytes, uint32_t length) {
+  uint32_t count = ring_write(serial->out, bytes, length);
+  uart_irq_tx_enable(serial->device);
+  return count;
+}
+
 #if HAS_UART
 RING(uart_in, 257);
 RING(uart_out, 257);
