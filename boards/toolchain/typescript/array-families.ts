@@ -54,6 +54,14 @@ export function addTrait(body: Body, array: Value, trait: Trait): void {
   for (const family of familiesOf(body, array)) body.set(family[trait]);
 }
 
+/** Returns the bits of those of the families whose elements satisfy `test`. Ask this only after inference. */
+export function familiesWith(world: World, families: bigint, test: (elements: Inferred) => boolean): bigint {
+  return allFamilies(world).reduce((bits, { elements }, index) => {
+    const bit = 1n << BigInt(index);
+    return families & bit && test(elements.type) ? bits | bit : bits;
+  }, 0n);
+}
+
 function familiesOf({ world }: Body, { type: { families } }: Value): readonly Family[] {
   return world.memo("families", families, () =>
     allFamilies(world).filter((_, index) => (families >> BigInt(index)) & 1n),

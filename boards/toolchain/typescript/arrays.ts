@@ -14,6 +14,7 @@ import {
   UNDEFINED,
   without,
 } from "./inferred.ts";
+import { noteTaken } from "./risks.ts";
 import { ARRAY_LENGTH_MAX } from "./sizes.ts";
 import { codeAs, MACHINE_TYPES, UNDEFINED_VALUE, type Value } from "./values.ts";
 
@@ -24,6 +25,7 @@ export function readArrayElement(body: Body, array: Value, at: string, isInside:
   const hasHoles = hasTrait(body, array, "holes");
   if (isInside && !hasHoles) return readPresentElement(body, array, at);
   const type = join(elementsOf(body, array), ofKinds(UNDEFINED));
+  noteTaken(body, array, type);
   const place = `(${codeAs(array, "reference")}, ${at})`;
   if ((type.kinds & NUMBER) === 0) return body.load(type, `$.referenceAt${place}`);
   const isInteger = representationOf(without(type, UNDEFINED)) === "i32";
@@ -35,6 +37,7 @@ export function readPresentElement(body: Body, array: Value, at: string): Value 
   assertInside(body, at, lengthCode(array));
   const type = elementsOf(body, array);
   if (isNever(type)) return body.end("unreachable();");
+  noteTaken(body, array, type);
   const own = representationOf(type);
   const held = (type.kinds & NUMBER) === 0 ? "reference" : own === "i32" || own === "box" ? own : "tagged";
   return body.load(type, `load<${MACHINE_TYPES[held]}>(${addressOf(array, at)})`, held);

@@ -11,7 +11,7 @@ import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
-import { noteLibraryCall } from "./risks.ts";
+import { noteLibraryCall, noteTaken } from "./risks.ts";
 import { runsOnce } from "./scopes.ts";
 import { requireSetup } from "./setup-calls.ts";
 import type { Field, Shape } from "./shapes.ts";
@@ -99,7 +99,10 @@ export function callUnit(
     ...values.map((value, index) => body.codeFor(version.parameter(index), value)),
     ...(isResumable(unit.node) ? ["u32(0)"] : []),
   ];
-  return emitCall(body, version, codes);
+  const result = emitCall(body, version, codes);
+  if (body.world.program.originOf(unit.node) === "app")
+    for (const source of [receiver, closure ?? UNDEFINED_VALUE]) noteTaken(body, source, result.type);
+  return result;
 }
 
 /** The library has a second version of a function such as `setTimeout`, for calls with further arguments. */

@@ -46,10 +46,10 @@ export function throwUnsupported(body: Body, message: string): Value {
 export function throwForKind(body: Body, message: string, value?: Value): Value {
   if (!body.isReachable) return NO_VALUE;
   const { world, node, unit } = body;
-  const { kinds = 0, shapes = 0n } = value?.type ?? {};
+  const { kinds = 0, shapes = 0n, families = 0n } = value?.type ?? {};
   if (world.program.originOf(node) === "app")
     unit.output.risks.push({ node, cause: message, isOfArray: (shapes & world.shapes.array.bit) !== 0n });
-  else if (value !== undefined) unit.output.refusedValues.push({ kinds, shapes, cause: message });
+  else if (value !== undefined) unit.output.refusedValues.push({ kinds, shapes, families, cause: message });
   return throwUnsupported(body, message);
 }
 

@@ -2,6 +2,7 @@
 import type { Body } from "./body.ts";
 import { noteRead } from "./growing-text.ts";
 import { ofShapes, type Representation, representationOf } from "./inferred.ts";
+import { noteTaken } from "./risks.ts";
 import type { Field, Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
 import { codeAs, MACHINE_TYPES, typedValue, type Value } from "./values.ts";
@@ -53,6 +54,7 @@ export function storeCode(
 export function loadField(body: Body, object: Value, field: Field): Value {
   const value = peekField(body, object, field);
   noteRead(body, field.content as Slot);
+  noteTaken(body, object, value.type);
   return value;
 }
 

@@ -65,7 +65,7 @@ export class Unit {
   }
 }
 
-export type Kinds = Pick<Inferred, "kinds" | "shapes">;
+export type Kinds = Pick<Inferred, "kinds" | "shapes" | "families">;
 
 export interface Risk {
   readonly node: ts.Node;
@@ -98,6 +98,8 @@ export interface Output {
   /** The values that this function of the library does not support, and what it passes to the library. */
   readonly refusedValues: (Kinds & { readonly cause: string })[];
   readonly libraryCalls: (Kinds & { readonly node: ts.Node; readonly callee: Unit })[];
+  /** What this function of the library takes out of arrays and objects, or gets from functions of the app. */
+  readonly takenValues: { readonly source: Kinds; readonly taken: Kinds }[];
   /** The shapes that each expression can have, if it can be an object. */
   readonly objects: Map<ts.Node, bigint>;
   /** Whether a type that the app declares has narrowed a value. */
@@ -122,6 +124,7 @@ export function emptyOutput(): Output {
     risks: [],
     refusedValues: [],
     libraryCalls: [],
+    takenValues: [],
     objects: new Map(),
     reliesOnTypes: false,
     allocates: false,

@@ -72,16 +72,25 @@ test("the build names each line that can get a value which it does not support",
     sharesItsConversion: "for (const one of [1, '2']) show(one - 1);",
     text: "for (const one of [{}, show]) show(String(one));",
     parsed: "JSON.parse(outcome(() => '{}')).label = 1;",
+    element: "show(Math.max(...[1, BigInt(2)]));",
+    sharesItsLoop: "show(Math.max(...[1, '2']), [1, [2]].join(), String({ show }));",
+    nested: "show([1, [2, show]].join());",
+    result: "show([1, 2].sort((a, b) => (a < b ? -1 : BigInt(1))));",
+    field: "for (const one of [{ valueOf: () => BigInt(1) }]) show(one - 1);",
   });
   const { diagnostics, warnings } = translation(comparison.folder);
   expect(diagnostics).toEqual([]);
-  expect(warnings.toSorted()).toEqual([
+  expect(warnings.toSorted(new Intl.Collator("en", { numeric: true }).compare)).toEqual([
     expect.stringMatching(/parts\/index\.js:2: .*may get a value .*: A computed key is not supported/),
     expect.stringMatching(/parts\/index\.js:3: .*may get a value .*: This property cannot be added/),
     expect.stringMatching(/parts\/index\.js:4: .*may get a value .*: A symbol can be a key only/),
     expect.stringMatching(/parts\/index\.js:6: .*may get a value .*: Arithmetic on a bigint/),
     expect.stringMatching(/parts\/index\.js:8: .*may get a value .*: A function cannot be converted/),
     expect.stringMatching(/parts\/index\.js:9: .*cannot be added.*Array\.isArray/),
+    expect.stringMatching(/parts\/index\.js:10: .*may get a value .*: Arithmetic on a bigint/),
+    expect.stringMatching(/parts\/index\.js:12: .*may get a value .*: A function cannot be converted/),
+    expect.stringMatching(/parts\/index\.js:13: .*may get a value .*: Arithmetic on a bigint/),
+    expect.stringMatching(/parts\/index\.js:14: .*may get a value .*: .* a bigint/),
   ]);
 });
 
