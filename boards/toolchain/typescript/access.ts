@@ -19,6 +19,7 @@ import { warnOfDeletion } from "./differences.ts";
 import { split } from "./dispatch.ts";
 import { isInside } from "./elements.ts";
 import { enumLookup } from "./enums.ts";
+import { plainKeyOf } from "./escapes.ts";
 import { throwError } from "./exceptions.ts";
 import { unlessFrozen } from "./freezing.ts";
 import { isVar } from "./hoisting.ts";
@@ -26,6 +27,8 @@ import { deleteProperty, readIndexed } from "./indexing.ts";
 import { isOnly, NULLISH, ofRange, STRING } from "./inferred.ts";
 import { constructValue } from "./instances.ts";
 import { lowerArguments } from "./literals.ts";
+import { loadMember, localObjectAt, readRest } from "./local-objects.ts";
+import { callClosureLocally, callFunctionLocally, callMethodLocally, lowerMembers } from "./local-uses.ts";
 import { callGetter, callMember, readMember } from "./members.ts";
 import { isJavaScript, isSloppy } from "./module-syntax.ts";
 import { lowerRequire } from "./modules.ts";
@@ -36,6 +39,7 @@ import { thisVariableOf, unitNodeOf } from "./scopes.ts";
 import { withKey } from "./symbols.ts";
 import { isStatic, keyOf, unwrapped } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
+import type { LocalObject } from "./unit.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
 import { codeAs, low32Of, NO_VALUE, stringValue, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { readVariable } from "./variables.ts";
@@ -128,6 +132,9 @@ function readSuper(body: Body, node: ts.PropertyAccessExpression): Value {
 
 function link(body: Body, node: Access, rest: Rest): Value {
   if (ts.isCallExpression(node)) return lowerCall(body, node, (value) => rest(asDeclared(body, value, node)));
+  const local = localObjectAt(body, node.expression);
+  if (local !== undefined)
+    return rest(body.at(node, () => asDeclared(body, readLocal(body, node, local), node)));
   const target = named(body, node);
   if (target !== undefined) return rest(body.at(node, () => namedValue(body, target)));
   if (ts.isPropertyAccessExpression(node) && node.expression.kind === ts.SyntaxKind.SuperKeyword)
@@ -135,7 +142,25 @@ function link(body: Body, node: Access, rest: Rest): Value {
   const owner = ts.isElementAccessExpression(node) ? named(body, node.expression) : undefined;
   if (owner?.kind === "enum" && ts.isElementAccessExpression(node))
     return rest(enumLookup(body, owner.declaration, body.hold(body.expression(node.argumentExpression))));
-  return operand(body, node, (object) => rest(readFrom(body, node, object)));
+  const key =
+    ts.isPropertyAccessExpression(node) && !ts.isOptionalChain(node) ? plainKeyOf(node.name) : undefined;
+  if (key === undefined || !ts.isCallExpression(node.expression))
+    return operand(body, node, (object) => rest(readFrom(body, node, object)));
+  const result = lowerMembers(body, node.expression, { isList: false, keys: [key] });
+  if (!body.isReachable) return NO_VALUE;
+  if (result.members === undefined) return rest(readFrom(body, node, result));
+  const member = result.members.get(key) ?? UNDEFINED_VALUE;
+  return rest(body.at(node, () => asDeclared(body, member, node)));
+}
+
+function readLocal(
+  body: Body,
+  node: ts.PropertyAccessExpression | ts.ElementAccessExpression,
+  object: LocalObject,
+): Value {
+  return ts.isPropertyAccessExpression(node)
+    ? loadMember(body, object, node.name.text)
+    : readRest(body, node.expression, object, body.expression(node.argumentExpression));
 }
 
 function readFrom(
@@ -193,14 +218,23 @@ function lowerCall(body: Body, node: ts.CallExpression, rest: Rest): Value {
       );
     const level = target.kind === "function" ? consoleLevelOf(body, target.declaration) : undefined;
     if (level !== undefined) return finish(() => lowerConsoleCall(body, node, level));
-    return finish(() => typedTable(body, target, node.arguments) ?? callNamed(body, target, evaluate()));
+    return finish(
+      () =>
+        (target.kind === "function"
+          ? callFunctionLocally(body, node, target.declaration)
+          : typedTable(body, target, node.arguments)) ?? callNamed(body, target, evaluate()),
+    );
   }
   // The text is part of an error message in the app's memory, and a callee can be a whole function.
   const name = isJavaScript(callee) ? "the value" : callee.getText();
   const isMember =
     target === undefined && (ts.isPropertyAccessExpression(callee) || ts.isElementAccessExpression(callee));
   if (!isMember)
-    return operand(body, node, (value) => finish(() => callValue(body, value, { given: evaluate() }, name)));
+    return operand(body, node, (value) =>
+      finish(
+        () => callClosureLocally(body, node, value) ?? callValue(body, value, { given: evaluate() }, name),
+      ),
+    );
   if (ts.isPropertyAccessExpression(callee) && callee.expression.kind === ts.SyntaxKind.SuperKeyword) {
     const [method] = superMembers(body, callee);
     if (method === undefined || !ts.isMethodDeclaration(method)) {
@@ -213,8 +247,12 @@ function lowerCall(body: Body, node: ts.CallExpression, rest: Rest): Value {
     return finish(() => callDeclared(body, method, { receiver: readThis(body, node), given: evaluate() }));
   }
   return operand(body, callee, (object) => {
-    if (ts.isPropertyAccessExpression(callee) && !node.questionDotToken)
-      return finish(() => callMethod(body, object, keyOf(callee.name) as string, evaluate, name));
+    const key =
+      ts.isPropertyAccessExpression(callee) && !node.questionDotToken ? keyOf(callee.name) : undefined;
+    if (key !== undefined)
+      return finish(
+        () => callMethodLocally(body, node, object, key) ?? callMethod(body, object, key, evaluate, name),
+      );
     const receiver = body.hold(object);
     return guard(body, node, readFrom(body, callee, receiver), (value) =>
       finish(() => callValue(body, value, { receiver, given: evaluate() }, name)),

@@ -24,7 +24,7 @@ export function assertType(body: Body, value: Value): void {
   const { world } = body;
   if (!world.checksInference || !body.isReachable) return;
   const { type, representation, code } = value;
-  if (value.text !== undefined || simplified({ ...value, code: "" }).code === code) return;
+  if (value.text !== undefined || value.members || simplified({ ...value, code: "" }).code === code) return;
   // `bufferOf` in the library calls any typed array a Uint8Array.
   const bytes = (world.shapes.typedArrays.get("Uint8Array") as Shape).bit;
   const mayBeBuffer = world.program.originOf(body.node) !== "app" && type.shapes & bytes;

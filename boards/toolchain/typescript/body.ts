@@ -4,6 +4,7 @@
  */
 import type ts from "typescript";
 import { type Callee, END_OF_RARE_WAY, type Label, type Statement } from "./code.ts";
+import type { Members } from "./escapes.ts";
 import {
   type Inferred,
   isNever,
@@ -18,7 +19,7 @@ import { Refusal } from "./problems.ts";
 import { isInLoop } from "./scopes.ts";
 import type { Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
-import type { Unit, Variable } from "./unit.ts";
+import type { LocalObject, Unit, Variable } from "./unit.ts";
 import { codeAs, type Identity, NO_VALUE, simplified, typedValue, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -96,6 +97,10 @@ export class Body {
   isRare = false;
   /** The loop around the current node that is lowered twice, and which version this is (versions.ts). */
   loopVersion: { readonly loop: ts.Node; readonly isQuick: boolean } | undefined;
+  /** The variables whose objects are held in locals, by their declarations (local-objects.ts). */
+  readonly localObjects: Map<ts.Node, LocalObject> = new Map();
+  /** The calls around the current node of whose results only these members are used. */
+  readonly wantedMembers: Map<ts.Node, Members> = new Map();
   readonly #lowering: Lowering;
   #statements: Statement[];
   #count = 0;
@@ -120,12 +125,15 @@ export class Body {
     if (!this.isReachable) return NO_VALUE;
     this.#deadEnd = undefined;
     const value = this.at(node, () => this.checked(this.#lowering.expression(this, node)));
-    const { objects } = this.unit.output;
-    if (value.type.shapes !== 0n) objects.set(node, value.type.shapes | (objects.get(node) ?? 0n));
+    this.noteObjects(node, value);
     const cause = this.#deadEnd;
     if (cause !== undefined && !this.isReachable) this.unit.output.deadEnds.push({ node, cause });
     this.#deadEnd = undefined;
     return value;
+  }
+  noteObjects(node: ts.Node, { type }: Value): void {
+    const { objects } = this.unit.output;
+    if (type.shapes !== 0n) objects.set(node, type.shapes | (objects.get(node) ?? 0n));
   }
   /** Says that the current path ends in something that may not be supported. */
   noteDeadEnd(cause: string | Unit): void {
@@ -436,4 +444,6 @@ export interface Call {
   readonly given: Arguments;
   readonly receiver?: Value | undefined;
   readonly closure?: Value | undefined;
+  /** The caller takes these members of the result, which the callee returns as a local object. */
+  readonly wanted?: Members | undefined;
 }

@@ -7,8 +7,10 @@ import type { Callee } from "./code.ts";
 import { dispatch, split } from "./dispatch.ts";
 import { noteBusyCall } from "./economy.ts";
 import { arrayOf, readElement } from "./elements.ts";
+import { returnedMembersOf } from "./escapes.ts";
 import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
+import { argumentCodes, realObjectFlag, restAsMembers, takeResult } from "./local-objects.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
 import { noteLibraryCall, noteTaken } from "./risks.ts";
@@ -83,26 +85,35 @@ function passesThis(world: World, node: ts.Node, given: Arguments): boolean {
 export function callUnit(
   body: Body,
   unit: Unit,
-  { given, receiver = UNDEFINED_VALUE, closure }: Call,
+  { given, receiver = UNDEFINED_VALUE, closure, wanted }: Call,
 ): Value {
   const longer = longerVersionOf(body.world, unit.node, given);
   if (longer !== undefined) return callDeclared(body, longer, { given });
-  const values = parametersOf(unit.node).map((parameter, index) => argumentAt(body, given, index, parameter));
+  const values = parametersOf(unit.node).map(
+    (parameter, index) =>
+      (parameter.dotDotDotToken && restAsMembers(body, parameter, given, index)) ??
+      argumentAt(body, given, index, parameter),
+  );
   if (body.world.scopes.argumentsOf(unit.node))
     values.push("packed" in given ? given.packed : arrayOf(body, given));
   if (!body.isReachable) return NO_VALUE;
   const version = versionFor(body.world, unit, values);
-  noteLibraryCall(body, version, [receiver, ...values]);
+  noteLibraryCall(body, version, [
+    receiver,
+    ...values.flatMap((one) => [...(one.members?.values() ?? [one])]),
+  ]);
+  if (wanted === undefined && returnedMembersOf(body.world, unit.node))
+    body.set(realObjectFlag(body.world, unit.node));
   const codes = [
     ...(closure !== undefined && unit.captured.size > 0 ? [codeAs(closure, "reference")] : []),
     ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(version.receiver, receiver)] : []),
-    ...values.map((value, index) => body.codeFor(version.parameter(index), value)),
+    ...values.flatMap((value, index) => argumentCodes(body, version, index, value)),
     ...(isResumable(unit.node) ? ["u32(0)"] : []),
   ];
   const result = emitCall(body, version, codes);
   if (body.world.program.originOf(unit.node) === "app")
     for (const source of [receiver, closure ?? UNDEFINED_VALUE]) noteTaken(body, source, result.type);
-  return result;
+  return wanted && body.isReachable ? { ...result, members: takeResult(body, version, wanted) } : result;
 }
 
 /** The library has a second version of a function such as `setTimeout`, for calls with further arguments. */

@@ -36,7 +36,8 @@ const NO_CLAIM = ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.Void | t
 
 export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
   const { world } = body;
-  if (!body.isReachable || variantsOf(body, without(value.type, NULLISH)).length < 2) return value;
+  if (!body.isReachable || value.members || variantsOf(body, without(value.type, NULLISH)).length < 2)
+    return value;
   const isApp = world.program.originOf(node) === "app";
   const isAppsValue = isApp || isLoose(body);
   if (isJavaScript(node) || (isAppsValue && !world.trustsTypes)) return value;

@@ -241,7 +241,7 @@ function withIndex(body: Body, key: Value, absent: () => Value, present: (index:
 }
 
 /** The result is negative for a number that is no index. */
-function indexCode(index: Value): string {
+export function indexCode(index: Value): string {
   return isWholeIndex(index.type) ? low32Of(index) : `$.indexIn(${operandOf(unforked(index))})`;
 }
 

@@ -7,6 +7,8 @@ import { emitReturn, guarded, lowerReturn } from "./exits.ts";
 import { lowerGenerator } from "./generators.ts";
 import { varsIn } from "./hoisting.ts";
 import { representationOf } from "./inferred.ts";
+import { declareLocalObject, passedMembersOf } from "./local-objects.ts";
+import { lowerResult } from "./local-uses.ts";
 import { isJsonFile, withoutNamespaces } from "./module-syntax.ts";
 import { enterModule } from "./modules.ts";
 import { allocateObject } from "./objects.ts";
@@ -40,7 +42,12 @@ export function lowerFunction(body: Body): void {
     return simplified(typedValue(type, name));
   };
   const receiver = world.scopes.usesThis(node) ? passed("$this", unit.receiver) : undefined;
-  const given = parametersOf(node).map((_, index) => passed(`$p${index}`, unit.parameter(index)));
+  const given = parametersOf(node).map((_, index): Value => {
+    const slots = passedMembersOf(body, unit, index);
+    if (slots === undefined) return passed(`$p${index}`, unit.parameter(index));
+    const members = [...slots].map(([key, slot], at) => [key, passed(`$p${index}$${at}`, slot)] as const);
+    return { ...UNDEFINED_VALUE, members: new Map(members) };
+  });
   const list = world.scopes.argumentsOf(node);
   const all = list && passed("$arguments", unit.parameter(given.length));
   const run = (): void => {
@@ -80,8 +87,8 @@ function lowerInside(body: Body, given: readonly Value[]): void {
       body,
       parameters.flatMap(({ name }) => bindingsOf(name)),
     );
-    for (const [index, { name, initializer }] of parameters.entries())
-      body.at(name, () => bind(body, name, withFallback(body, given[index] as Value, initializer)));
+    for (const [index, parameter] of parameters.entries())
+      body.at(parameter.name, () => bindParameter(body, parameter, given[index] as Value));
     if (root !== undefined) storeParameters(body, root, readVariable(body, implicitVariable(node, "this")));
     const code = (node as FunctionNode).body as ts.ConciseBody;
     const { world } = body;
@@ -93,9 +100,16 @@ function lowerInside(body: Body, given: readonly Value[]): void {
     );
     if (isGenerator(node)) lowerGenerator(body, () => lowerScope(body, (code as ts.Block).statements));
     else if (ts.isBlock(code)) lowerScope(body, code.statements);
-    else body.at(code, () => lowerReturn(body, body.expression(code)));
+    else body.at(code, () => lowerReturn(body, lowerResult(body, code)));
   }
   lowerReturn(body, UNDEFINED_VALUE);
+}
+
+function bindParameter(body: Body, parameter: ts.ParameterDeclaration, value: Value): void {
+  const { name, initializer } = parameter;
+  if (value.members === undefined) bind(body, name, withFallback(body, value, initializer));
+  else if (!ts.isIdentifier(name)) bind(body, name, value);
+  else declareLocalObject(body, parameter, [...value.members.keys()], value.members);
 }
 
 function lowerAsync(body: Body, run: () => void): void {

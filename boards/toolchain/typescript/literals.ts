@@ -20,6 +20,7 @@ import { type FunctionNode, keyOf, SYMBOL_PREFIX } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import { requireSupportedSyntax } from "./unsupported.ts";
 import { NO_VALUE, numberValue, stringValue, typedValue, type Value } from "./values.ts";
+import type { World } from "./world.ts";
 
 /**
  * A property of an object that is being built. Without a key, `value` is an object whose properties are
@@ -84,9 +85,7 @@ export function spreadParts(body: Body, given: Value): readonly Part[] {
 export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): Value {
   if (!body.isReachable) return NO_VALUE;
   const { world } = body;
-  // Literals with the same keys share a shape, so that an access need not tell them apart.
-  const keys = JSON.stringify([...new Set(parts.map(({ key }) => key?.text))]);
-  const isDynamic = world.memo("is dynamic", keys, () => new Slot());
+  const isDynamic = dynamicFlagOf(world, [...new Set(parts.map(({ key }) => key?.text))]);
   const hasChangingKeys = body.isSet(isDynamic) || parts.some(({ key }) => key?.text === undefined);
   // JavaScript builds its modules and prototypes from literals, whose functions must not mix in dictionaries.
   if (
@@ -108,14 +107,29 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
   }
   const values = new Map(parts.map(({ key, value }) => [key?.text as string, value]));
   const isAsserted = ts.isAssertionExpression(node.parent) && !ts.isConstTypeReference(node.parent.type);
-  const shape = world.memo(`literal ${isAsserted}`, keys, () => {
-    const made = world.shapes.add({ name: "Object", kind: "literal", isDynamic, isAsserted });
-    for (const key of values.keys()) addField(world, made, key);
-    return made;
-  });
+  const shape = literalShape(world, [...values.keys()], isAsserted ? "asserted" : "plain");
   const object = allocateObject(body, shape);
   for (const [key, value] of values) storeField(body, object, shape.fields.get(key) as Field, value);
   return object;
+}
+
+/** Literals of one group with the same keys share a shape, so that an access need not tell them apart. */
+export function literalShape(world: World, keys: readonly string[], group: "plain" | "asserted"): Shape {
+  return world.memo(`literal ${group}`, JSON.stringify(keys), () => {
+    const isDynamic = dynamicFlagOf(world, keys);
+    const made = world.shapes.add({
+      name: "Object",
+      kind: "literal",
+      isDynamic,
+      isAsserted: group === "asserted",
+    });
+    for (const key of keys) addField(world, made, key);
+    return made;
+  });
+}
+
+function dynamicFlagOf(world: World, keys: readonly (string | undefined)[]): Slot {
+  return world.memo("is dynamic", JSON.stringify(keys), () => new Slot());
 }
 
 function hasSymbolKeys(body: Body, { type }: Value): boolean {

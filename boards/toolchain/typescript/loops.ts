@@ -11,8 +11,10 @@ import { caught, throwError, throwValue } from "./exceptions.ts";
 import { guarded, within } from "./exits.ts";
 import { declaredIn } from "./hoisting.ts";
 import { LENGTH_MAX, NULLISH, ofRange } from "./inferred.ts";
+import { loadElement, loadMember, localObjectAt } from "./local-objects.ts";
 import type { Shape } from "./shapes.ts";
 import { bind } from "./targets.ts";
+import type { LocalObject } from "./unit.ts";
 import { low32Of, NO_VALUE, typedValue, type Value } from "./values.ts";
 import { enterScope, forgetAssigned, renewCells } from "./variables.ts";
 import { lowerVersions } from "./versions.ts";
@@ -61,12 +63,11 @@ function lowerTested(
 }
 
 function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): void {
-  const given = body.expression(node.expression);
-  const source = sourceOf(
-    body,
-    ts.isForInStatement(node) ? body.library("KeyIterator", given) : given,
-    node.expression,
-  );
+  const rest = localObjectAt(body, node.expression);
+  const given = rest ? NO_VALUE : body.expression(node.expression);
+  const source = rest
+    ? restSource(body, rest)
+    : sourceOf(body, ts.isForInStatement(node) ? body.library("KeyIterator", given) : given, node.expression);
   const { initializer } = node;
   repeat(body, node, (exit) => {
     body.branch(negated(source.hasNext()), () => body.jump(exit));
@@ -136,6 +137,18 @@ function sourceOf(body: Body, given: Value, node: ts.Node): Source {
     next: () => {
       const element = each((shape, one) => readElement(body, shape, one, index, true));
       body.emit(`${index.code} += 1;`);
+      return element;
+    },
+  };
+}
+
+function restSource(body: Body, rest: LocalObject): Source {
+  const index = body.temporary("i32", "0");
+  return {
+    hasNext: () => body.test(rest.has("0") && `(${index} < ${low32Of(loadMember(body, rest, "length"))})`),
+    next: () => {
+      const element = loadElement(body, rest, index, true);
+      body.emit(`${index} += 1;`);
       return element;
     },
   };

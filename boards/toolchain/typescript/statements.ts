@@ -6,9 +6,12 @@ import { classNamed, classShape } from "./classes.ts";
 import { strictEquality } from "./comparisons.ts";
 import { lowerCondition } from "./conditions.ts";
 import { warnOfSkippedCode } from "./differences.ts";
+import { usedMembersOf } from "./escapes.ts";
 import { throwError, throwValue } from "./exceptions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
 import { declaredIn, hoistedVarOf, isVar } from "./hoisting.ts";
+import { declareLocalObject } from "./local-objects.ts";
+import { lowerMembers, lowerResult, mayBeLocal } from "./local-uses.ts";
 import { lowerLoop } from "./loops.ts";
 import { isJavaScript, isTopLevel } from "./module-syntax.ts";
 import { initializeIfRead, isNeedless } from "./modules.ts";
@@ -42,7 +45,16 @@ export function lowerDeclaration(body: Body, node: ts.VariableDeclaration): void
   const { name, initializer } = node;
   if ((initializer === undefined && isVar(node)) || isNeedless(body, node)) return;
   if (initializer && bindLiteral(body, name, initializer)) return;
-  bind(body, name, initializer ? body.expression(initializer) : UNDEFINED_VALUE);
+  const used = initializer && mayBeLocal(body, initializer) ? usedMembersOf(body.world, node) : undefined;
+  const value = !initializer
+    ? UNDEFINED_VALUE
+    : used
+      ? lowerMembers(body, initializer, used)
+      : body.expression(initializer);
+  body.localObjects.delete(node);
+  if (used && value.members && ts.isIdentifier(name))
+    declareLocalObject(body, node, used.keys, value.members);
+  else bind(body, name, value);
 }
 
 /** Functions can be called before their declarations, so they are created first. */
@@ -71,7 +83,7 @@ function lowerAccepted(body: Body, node: ts.Statement): void {
     const otherwise = (): void => elseStatement && body.statement(elseStatement);
     body.branch(lowerCondition(body, node.expression), () => body.statement(thenStatement), otherwise);
   } else if (ts.isReturnStatement(node))
-    lowerReturn(body, node.expression ? body.expression(node.expression) : UNDEFINED_VALUE);
+    lowerReturn(body, node.expression ? lowerResult(body, node.expression) : UNDEFINED_VALUE);
   else if (ts.isIterationStatement(node, false)) lowerLoop(body, node, declare);
   else if (ts.isBreakOrContinueStatement(node)) lowerJump(body, node);
   else if (ts.isSwitchStatement(node)) lowerSwitch(body, node);

@@ -10,6 +10,7 @@ import { unlessFrozen } from "./freezing.ts";
 import { readIndexed, writeIndexed } from "./indexing.ts";
 import { NULLISH, UNDEFINED } from "./inferred.ts";
 import { buildObject, propertyKey, spreadParts } from "./literals.ts";
+import { loadMember, localObjectAt, type MemberValues, storeMember } from "./local-objects.ts";
 import { memberOf } from "./member-lookup.ts";
 import { callGetter, callSetter, readMember, writeMember } from "./members.ts";
 import { isJavaScript } from "./module-syntax.ts";
@@ -41,6 +42,12 @@ interface PatternElement {
 export function placeOf(body: Body, expression: ts.Expression): Place {
   const node = unwrapped(expression);
   if (ts.isAssertionExpression(node)) return placeOf(body, node.expression);
+  const local = ts.isPropertyAccessExpression(node) ? localObjectAt(body, node.expression) : undefined;
+  if (local !== undefined && ts.isPropertyAccessExpression(node))
+    return {
+      read: () => asDeclared(body, loadMember(body, local, node.name.text), node),
+      write: (value) => storeMember(body, local, node.name.text, value),
+    };
   const target = named(body, node);
   const owner = ts.isPropertyAccessExpression(node) ? named(body, node.expression) : undefined;
   if (
@@ -155,7 +162,9 @@ export function isPattern(node: ts.Node): node is ts.ArrayLiteralExpression | ts
 /** Gives a value to a declared name or pattern, or to the left side of an assignment. */
 export function bind(body: Body, target: ts.BindingName | ts.Expression, value: Value): void {
   if (!body.isReachable) return;
-  if (ts.isArrayBindingPattern(target) || ts.isArrayLiteralExpression(target)) bindArray(body, target, value);
+  if (value.members !== undefined) bindMembers(body, target as ts.BindingPattern, value.members);
+  else if (ts.isArrayBindingPattern(target) || ts.isArrayLiteralExpression(target))
+    bindArray(body, target, value);
   else if (ts.isObjectBindingPattern(target) || ts.isObjectLiteralExpression(target))
     bindObject(body, target, value);
   else if (isDeclaredName(target))
@@ -194,6 +203,14 @@ export function withFallback(body: Body, value: Value, fallback: ts.Expression |
 
 function bindElement(body: Body, { target, fallback }: PatternElement, value: Value): void {
   bind(body, target, withFallback(body, value, fallback));
+}
+
+function bindMembers(body: Body, pattern: ts.BindingPattern, members: MemberValues): void {
+  const elements = ts.isArrayBindingPattern(pattern) ? arrayElementsOf(pattern) : objectElementsOf(pattern);
+  for (const [index, element] of elements.entries()) {
+    const key = element?.name ? (keyOf(element.name) as string) : `${index}`;
+    if (element) bindElement(body, element, members.get(key) ?? UNDEFINED_VALUE);
+  }
 }
 
 function bindArray(

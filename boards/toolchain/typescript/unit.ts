@@ -23,6 +23,9 @@ export interface Variable {
   readonly isChecked: boolean;
 }
 
+/** The slot and the local of each member of an object that is never created (local-objects.ts). */
+export type LocalObject = ReadonlyMap<string, { readonly slot: Slot; readonly name: string }>;
+
 /** A function of the generated code. One function of the source can have several, for different callers. */
 export class Unit {
   readonly name: string;

@@ -62,6 +62,8 @@ export interface Value {
   readonly below?: Variable | undefined;
   /** The value is always this string. */
   readonly text?: string | undefined;
+  /** The value is a local object with these members, and its code means nothing (local-objects.ts). */
+  readonly members?: ReadonlyMap<string, Value> | undefined;
 }
 
 /** Describes an integer that can also be undefined or NaN, usually because an index may be out of range. */

@@ -14,6 +14,8 @@ const PROGRAMS = {
   keys: 8,
   texts: 12,
   characters: 30,
+  objects: 24,
+  counters: 24,
   fractions: 20,
 };
 const LONG = { timeout: 300_000 };

@@ -1,7 +1,8 @@
 /**
  * Random programs for the ways in which values are represented: integers that overflow, settings, arrays with
- * their own element types, hashed keys, strings that grow in place, and the quick conversions of fractions.
- * They work in loops, because the compiler treats that code differently. Each is a case for compare.ts.
+ * their own element types, hashed keys, strings that grow in place, objects that are held in locals, counters of
+ * loops, and the quick conversions of fractions. They work in loops, because the compiler treats that code
+ * differently. Each is a case for compare.ts.
  */
 import { expander, type Grammar } from "./random-grammar.ts";
 
@@ -159,6 +160,97 @@ const GRAMMAR: Grammar = {
     "try { frozen.frozen += String.fromCharCode(«unit»); } catch { stir(at); }",
   ],
 
+  member: words(
+    "at at at at*1e9 at/4 -at next() 'k' 't'+at 't'+next() at>2 undefined null [at] count++ shaky(at)",
+  ),
+  memberKey: words("a a b c"),
+  literal: [
+    "{ a: «member», b: «member» }",
+    "{ b: «member», c: «member», a: «member» }",
+    "{ a: «member» }",
+    "(at % 2 ? { a: «member» } : { c: «member», a: 1 })",
+  ],
+  returning: [
+    "return «literal»;",
+    "if (at % 3 === 0) return «literal»; return «literal»;",
+    "for (const one of closing()) if (one > at) return «literal»; return «literal»;",
+    "try { return «literal»; } catch { return «literal»; }",
+    "try { return «literal»; } finally { note(plain(at).a); }",
+    "if (at > 3) { const inner = make(at - 2); return { a: plain(at).b, b: inner.a }; } return «literal»;",
+    "if (at < 99) return «literal»; return stored;",
+    "switch (at & 1) { case 0: return «literal»; case 1: return «literal»; } return undefined!;",
+  ],
+  made: ["make(at)", "make(at)", "maker.make(at)", "plain(at)", "«literal»"],
+  reads: [
+    "note(one.«memberKey»);",
+    "note(one?.«memberKey» ?? 'none');",
+    "one.«memberKey» = «member»;",
+    "for (let turn = 0; turn < 2; turn++) { note(one.a); one.a += 'x' + turn; }",
+    "if (typeof one.b === 'number') note(one.b++);",
+    "{ const { a, c: other } = one; one.a = 5; note(a); note(other); }",
+    "note(spot(at + 1).a + '' + one.a);",
+    "note(one.«memberKey» === 'k');",
+    "[one.a, one.b] = [one.b, one.a];",
+  ],
+  escape: [
+    "",
+    "",
+    "",
+    "",
+    "",
+    "stored = one;",
+    "note((() => one.a)());",
+    "note('c' in one);",
+    "delete one.a;",
+  ],
+  restReads: [
+    "for (const one of rest) note(one);",
+    "for (const one of rest) { if (one === 'k') break; note('' + one + rest.length); }",
+    "for (let at = -1; at <= rest.length; at++) note(rest[at]);",
+    "note(rest[first]); note(rest[1]); note(rest[first / 2]);",
+    "note(rest[(first > 2 ? 'length' : 0) as number]);",
+  ],
+  listed: ["", "«member»", "«member», «member»", "«member», «member», «member»", "1, 2, 3, 4, 5, at"],
+  using: [
+    "{ const one: Bag = «made»; «reads» «reads» «escape» «reads» }",
+    "{ const one: Bag = make(at), two: Bag = make(at + 1); note(two.a); «reads» }",
+    "{ const { a, b = count++, c }: Bag = «made»; note(a); note(b); note(c); }",
+    "note(make(at).«memberKey»);",
+    "take(«made», at);",
+    "maker.take(«made», «made»);",
+    "{ const [x, , z = 9] = pair(at); note(x); note(z); }",
+    "list(at, «listed»); list(1, «listed»);",
+    "maker.list(«listed»); note(String.fromCharCode(65 + at, 66));",
+    "«take(stored, at);¦stored = make(at);¦list(0, ...[at, 'u']);¦note(pair(at).length);¦list(0, 1, 2, 3, 4, 5, 6, 7);»",
+  ],
+
+  start: words("0 0 1 (-2) bound (bound-3) 65533 0.5"),
+  bound: words("0 5 8 11 40 2.5 NaN (-1)"),
+  counted: [
+    "note(bytes[at]);",
+    "note(text.charCodeAt(at));",
+    "note(held.bytes[at]); bytes[at] = at * 7;",
+    "note(list[at]); if (turns === 3) list.pop();",
+  ],
+  leaving: [
+    "",
+    "if (at === 2) continue;",
+    "if (turns === 9) break;",
+    "if (turns === 4) continue outer;",
+    "if (turns === 2) at += «1¦7¦70000¦2147483647¦-5¦0.5»;",
+    "if (turns === 3) bound = held.bound = «bound»;",
+    "sum += at * 1e8; joined += at;",
+  ],
+  step: ["at++", "at++", "at += 2", "at--", "at++, sum++"],
+  limit: [
+    "at < bound",
+    "at < held.bound",
+    "at !== bound",
+    "at >= 0",
+    "at < bound + 65536",
+    "(stir(at), at <= bound)",
+  ],
+
   fraction: [
     "next() / «small»",
     "next() / 2 ** (next() % 30)",
@@ -231,6 +323,27 @@ const SUBJECTS = {
     }
     for (const one of [...kept, text, shared, line.text, other.text, record.text, frozen.frozen]) note(one);
     for (const read of later) note(read());`,
+  objects: `let stored: Bag = { a: 0 };
+    count = 0;
+    const plain = (at: number): Bag => («literal»);
+    const pair = (at: number): unknown[] => (at % 2 ? [«member», 2, «member»] : [«member»]);
+    function make(at: number): Bag { «returning» }
+    function take(one: Bag, at: number): void { «reads» «escape» «reads» }
+    function list(first: number, ...rest: unknown[]): void { «restReads» «restReads» }
+    const maker = new MakerSEED();
+    for (let at = 0; at < 7; at++) try { «using» «using» «using» «using» } catch (error) { note(error); }
+    note(stored.a); note(count);`,
+  counters: `const bytes = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8), text = 'abc' + next(), list = [4, 5, 6, 7];
+    const held = { bound: 1, bytes };
+    let bound = 0, joined = '';
+    for (let turn = 0; turn < 3; turn++) held.bound = bound = bound * 2 + 1;
+    outer: for (const given of [bound, «bound», «bound»]) {
+      let turns = 0;
+      held.bound = bound = given;
+      for (let at = «start», sum = 1; «limit»; «step») { if (++turns > 14) break; «counted» «leaving» note(sum); }
+      for (let at = 0, sum = 0; «limit»; «step») { «counted» if (++turns > 28) break; «leaving» note(sum); }
+    }
+    note(joined);`,
   fractions: `for (let turn = 0; turn < 12; turn++) {
       const a = «fraction», b = «fraction»;
       mix(a + b); mix(a - b); mix(a * b); mix(a / b); mix(+(a < b) + 2 * +(a >= b));
@@ -238,6 +351,12 @@ const SUBJECTS = {
       mix(parseInt(a.toFixed(turn).replace('.', ''), turn % 2 ? 10 : 16));
     }`,
 };
+/** A class must be declared at the top level. */
+const MAKER = `class MakerSEED {
+  make(at: number): Bag { return «literal»; }
+  take({ a = 3, c }: Bag, one: Bag): void { const at = 2; note(a); note(c); «reads» }
+  list(...rest: unknown[]): void { const first = 1; «restReads» }
+}\n`;
 export type Subject = keyof typeof SUBJECTS;
 export const SUBJECT_NAMES = Object.keys(SUBJECTS) as readonly Subject[];
 
@@ -254,6 +373,11 @@ function mix(value: number): void {
 let shared = '';
 function addShared(): number { shared += String.fromCharCode(69); return shared.length; }
 class Line { text = ''; add(unit: number): number { this.text += String.fromCharCode(unit); return 1; } }
+interface Bag { a?: any; b?: any; c?: any }
+let count = 0;
+function spot(at: number): Bag { return { a: at, b: "spot" + at }; }
+function shaky(at: number): number { if (at === 5) throw 'shaken'; return at; }
+function* closing(): Generator<number> { try { yield 2; yield 4; } finally { note(spot(1).b); } }
 function note(value: unknown): void {
   const text = Object.is(value, -0) ? "-0" : typeof value + value;
   for (let at = 0; at < text.length; at++) stir(text.charCodeAt(at));
@@ -266,7 +390,8 @@ export function representationModule(subject: Subject, firstSeed: number, count:
     const filled = expander(GRAMMAR, seed);
     // Most elements of one program are of one kind, so that its arrays get a narrow type.
     const body = filled(SUBJECTS[subject]).replaceAll("ITEM", filled("«element»"));
-    return `export function seed${seed}() {\n  digest = 0; state = ${seed};\n  ${body}\n  show(digest);\n}`;
+    const program = `export function seed${seed}() {\n  digest = 0; state = ${seed};\n  ${body}\n  show(digest);\n}`;
+    return ((subject === "objects" ? filled(MAKER) : "") + program).replaceAll("SEED", `${seed}`);
   });
   return `${PRELUDE}\n${programs.join("\n")}\n`;
 }
