@@ -98,6 +98,17 @@ export function setGrowingText(text: u32): void {
   growingText = text;
 }
 
+/** Returns a string of one code unit for a line of the app, or 0 if a collection is due. The caller sets the unit. */
+export function beginGrowingText(line: u32): u32 {
+  const header = top;
+  if (header + 16 > dueTop) return 0;
+  setTop(header + 16);
+  store<u32>(header, STRING_ID | ((line != 0 ? line : site) << 16));
+  store<u32>(header, 2, SIZE);
+  growingText = header + HEADER_BYTES;
+  return growingText;
+}
+
 /** Gives an object 8 more bytes if it is the last one, and no collection is due. Returns whether it has. */
 export function extendIfLast(object: u32, bytes: u32): bool {
   if (object + bytes != top || top + 8 > dueTop || (isWide() && bytes >= OBJECT_BYTES_MAX)) return false;

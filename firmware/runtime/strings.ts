@@ -2,6 +2,7 @@
 import { bottom, strideOf, top } from "./heap";
 import {
   allocateUncleared,
+  beginGrowingText,
   bytesUntilDue,
   exchangeHeldBox,
   extendIfLast,
@@ -88,9 +89,7 @@ function enlarged(text: u32, needed: u32, mayGrow: bool): u32 {
  * computed, which may have appended to it too.
  */
 export function appendUnit(text: u32, used: u32, unit: u32): u32 {
-  if (text == growingText && sizeOf(text) == used && (used << 29 != 0 || extendIfLast(text, used)))
-    store<u32>(text - HEADER_BYTES, used + 2, SIZE);
-  else {
+  if (!lengthenInPlace(text, used)) {
     rarely();
     text = lengthenSlowly(text, used);
   }
@@ -98,7 +97,20 @@ export function appendUnit(text: u32, used: u32, unit: u32): u32 {
   return text;
 }
 
-function lengthenSlowly(text: u32, used: u32): u32 {
+/** Returns a string with room for one more code unit, or 0 if that needs a copy or a collection. */
+export function lengthenQuickly(text: u32, used: u32, site: u32): u32 {
+  if (lengthenInPlace(text, used)) return text;
+  return used == 0 ? beginGrowingText(site) : 0;
+}
+
+function lengthenInPlace(text: u32, used: u32): bool {
+  if (text != growingText || sizeOf(text) != used || (used << 29 == 0 && !extendIfLast(text, used)))
+    return false;
+  store<u32>(text - HEADER_BYTES, used + 2, SIZE);
+  return true;
+}
+
+export function lengthenSlowly(text: u32, used: u32): u32 {
   text = reserve(strideOf(used + 2), text);
   const longer = allocateUncleared(used + 2, STRING_ID);
   copyUnits(longer, text, used);

@@ -8,6 +8,7 @@ import ts from "typescript";
 import type { Body } from "./body.ts";
 import { findMembers, libraryClass } from "./classes.ts";
 import { ANY_STRING, toSized, toText } from "./conversions.ts";
+import { isBusy } from "./economy.ts";
 import { letGrow } from "./growing-text.ts";
 import { isOnly, STRING } from "./inferred.ts";
 import { named } from "./names.ts";
@@ -53,8 +54,22 @@ export function lowerUnitAppend(body: Body, node: ts.BinaryExpression, place: Pl
   const given = body.expression(argument);
   if (!body.isReachable) return NO_VALUE;
   const unit = body.once("i32", low32Of(toSized(body, given, "i32")));
-  const longer = body.allocate(ANY_STRING, `$.appendUnit(${text}, ${used}, ${unit})`);
+  const longer = isBusy(body)
+    ? appendInPlace(body, text, used, unit)
+    : body.allocate(ANY_STRING, `$.appendUnit(${text}, ${used}, ${unit})`);
   if (body.isReachable) place.write(longer);
+  return longer;
+}
+
+/** Works like `appendUnit` of the runtime. Its usual way cannot collect, and so needs no roots. */
+function appendInPlace(body: Body, text: string, used: string, unit: string): Value {
+  const quick = body.compute(ANY_STRING, `$.lengthenQuickly(${text}, ${used}, ${body.site})`);
+  const longer = body.select(
+    body.test(`(${quick.code} != 0)`),
+    () => quick,
+    () => body.rarely(() => body.allocate(ANY_STRING, `$.lengthenSlowly(${text}, ${used})`)),
+  );
+  body.emit(`store<u16>(${longer.code} + ${used}, ${unit});`);
   return longer;
 }
 

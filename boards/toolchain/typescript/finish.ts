@@ -41,7 +41,13 @@ export function withFinishedCode<Result>(
     return true;
   };
   let rootBytes = 0;
-  if (lowered.needsHeap) rootBytes = addRoots(units, options.heapBytes, options.hasLargeStack, begin);
+  if (lowered.needsHeap)
+    rootBytes = addRoots(
+      units,
+      options.heapBytes,
+      { ...options, savesFlash: world.program.savesFlash },
+      begin,
+    );
   else for (const unit of units) begin(unit, new Set());
   for (const unit of unfinished) if (unit.frame !== undefined) makeResumable(world, unit, unit.frame);
   const result = use(rootBytes);

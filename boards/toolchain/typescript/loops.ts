@@ -5,6 +5,7 @@ import { prepareAppends } from "./appends.ts";
 import { type Body, type Condition, type Exit, negated, type Target } from "./body.ts";
 import { lowerCondition } from "./conditions.ts";
 import { truthOf } from "./conversions.ts";
+import { lowerCounted } from "./counters.ts";
 import { dispatch, split } from "./dispatch.ts";
 import { lengthOf, readElement } from "./elements.ts";
 import { caught, throwError, throwValue } from "./exceptions.ts";
@@ -47,19 +48,24 @@ function lowerTested(
   const { initializer, incrementor } = ts.isForStatement(node) ? node : ({} as Partial<ts.ForStatement>);
   const test = ts.isForStatement(node) ? node.condition : (node as ts.WhileStatement).expression;
   const declared = initializer ? declaredIn([initializer]) : [];
-  enterScope(body, declared);
-  if (initializer && ts.isVariableDeclarationList(initializer)) declare(initializer);
-  else if (initializer) body.expression(initializer);
-  renewCells(body, declared);
-  repeat(body, node, (exit) => {
-    const leaveUnless = (): void =>
-      test && body.at(test, () => body.branch(negated(lowerCondition(body, test)), () => body.jump(exit)));
-    if (!ts.isDoStatement(node)) leaveUnless();
-    lowerTurn(body, node, exit);
-    if (ts.isDoStatement(node)) leaveUnless();
+  const begin = (): void => {
+    enterScope(body, declared);
+    if (initializer && ts.isVariableDeclarationList(initializer)) declare(initializer);
+    else if (initializer) body.expression(initializer);
     renewCells(body, declared);
-    if (incrementor) body.expression(incrementor);
-  });
+  };
+  lowerCounted(body, node, begin, (startTurn) =>
+    repeat(body, node, (exit) => {
+      const leaveUnless = (): void =>
+        test && body.at(test, () => body.branch(negated(lowerCondition(body, test)), () => body.jump(exit)));
+      startTurn?.();
+      if (!ts.isDoStatement(node)) leaveUnless();
+      lowerTurn(body, node, exit);
+      if (ts.isDoStatement(node)) leaveUnless();
+      renewCells(body, declared);
+      if (incrementor) body.expression(incrementor);
+    }),
+  );
 }
 
 function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): void {

@@ -33,7 +33,7 @@ type CallGraph = ReadonlyMap<string, ReadonlySet<string>>;
 export function addRoots(
   units: readonly Unit[],
   heapBytes: number,
-  hasLargeStack: boolean | undefined,
+  { hasLargeStack, savesFlash }: { readonly hasLargeStack?: boolean; readonly savesFlash: boolean },
   begin: (unit: Unit, collecting: ReadonlySet<string>) => boolean,
 ): number {
   const graph = callGraphOf(units);
@@ -42,7 +42,11 @@ export function addRoots(
     for (const [caller, callees] of graph) if (callees.has(callee)) collecting.add(caller);
   for (const unit of units)
     if (begin(unit, collecting) && collecting.has(unit.name))
-      addFrame(unit, (statement) => statement.kind === "line" && collecting.has(statement.callee ?? ""));
+      addFrame(
+        unit,
+        savesFlash,
+        (statement) => statement.kind === "line" && collecting.has(statement.callee ?? ""),
+      );
   const frameBytes = new Map(units.map(({ name, output }) => [name, output.rootFrame?.bytes ?? 0]));
   const depths = new Map<string, number | undefined>();
   let isRecursive = false;
@@ -70,19 +74,26 @@ function callGraphOf(units: readonly Unit[]): CallGraph {
   return new Map(units.map((unit) => [unit.name, calleesOf(unit)])).set("sdk", new Set(callbacks));
 }
 
-function addFrame({ output, node }: Unit, isSafepoint: IsSafepoint): void {
+function addFrame({ output, node }: Unit, savesFlash: boolean, isSafepoint: IsSafepoint): void {
   const { statements, parameters } = output;
   const locals = new Locals(
     [...parameters, ...output.locals].filter(([, type]) => type === "reference" || type === "box"),
   );
   const safepoints = flattened(statements).filter((one) => isSafepoint(one) || one.kind === "suspend");
-  if (safepoints.length <= BRIEF_FRAMES_MAX && safepoints.every(isRare)) {
-    addBriefFrames(output, locals, isSafepoint);
+  const live = locals.liveAfter(statements);
+  const keptBy = (one: Statement): bigint =>
+    isSafepoint(one) ? (live.get(one) ?? 0n) & ~locals.effectOf(one).writes : 0n;
+  const keeping = safepoints.filter((one) => savesFlash || one.kind === "suspend" || keptBy(one) !== 0n);
+  if (
+    (keeping.length <= BRIEF_FRAMES_MAX && keeping.every(isRare)) ||
+    (!savesFlash && isOneWay(statements, keeping))
+  ) {
+    addBriefFrames(output, locals, keptBy);
     return;
   }
   // An async function gets all its locals back from the heap when it continues.
   const writesOf = (one: Statement): bigint => (one.kind === "suspend" ? -1n : locals.effectOf(one).writes);
-  const loads = findLoads(statements, locals, isSafepoint);
+  const loads = findLoads(statements, locals, live, isSafepoint);
   const inSlot = backwards(statements, (one, set) => (set & ~writesOf(one)) | (loads.get(one) ?? 0n));
   const slots = assignSlots(locals, [inSlot.atStart, ...inSlot.after.values()]);
   if (slots.length === 0) return;
@@ -125,16 +136,22 @@ function isRare(statement: Statement): boolean {
   return statement.kind === "line" && statement.isRare === true;
 }
 
+/** Whether one call outside loops needs a frame, and at most one rare call. The other ways then need none. */
+function isOneWay(statements: readonly Statement[], keeping: readonly Statement[]): boolean {
+  const [only, ...others] = keeping.filter((one) => !isRare(one));
+  if (only?.kind !== "line" || others.length > 0 || keeping.length > 2) return false;
+  return !flattened(statements).some((one) => one.kind === "loop" && flattened(one.body).includes(only));
+}
+
 /** All references are loaded again here, so that the usual way need not load them. */
 function endsRareWay(statement: Statement): boolean {
   return statement.kind === "line" && statement.text === END_OF_RARE_WAY;
 }
 
 /** A store to an array can make it grow, but hardly ever does. The usual way then needs no frame. */
-function addBriefFrames(output: Output, locals: Locals, isSafepoint: IsSafepoint): void {
-  const live = locals.liveAfter(output.statements);
+function addBriefFrames(output: Output, locals: Locals, keptBy: (statement: Statement) => bigint): void {
   const rewrite = (one: Statement): Statement[] => {
-    const needed = isSafepoint(one) ? (live.get(one) ?? 0n) & ~locals.effectOf(one).writes : 0n;
+    const needed = keptBy(one);
     if (needed === 0n) return [withChildren(one, rewrite)];
     const slots = assignSlots(locals, [needed]);
     const { load, store } = accessTo(slots);
@@ -171,8 +188,12 @@ function empty({ offset }: RootSlot): string {
 }
 
 /** Returns for each statement the locals that it needs, and that a safepoint may have made stale. */
-function findLoads(statements: readonly Statement[], locals: Locals, isSafepoint: IsSafepoint): Sets {
-  const live = locals.liveAfter(statements);
+function findLoads(
+  statements: readonly Statement[],
+  locals: Locals,
+  live: Sets,
+  isSafepoint: IsSafepoint,
+): Sets {
   const needsOf = (one: Statement): bigint => {
     const [{ reads }, liveAfter] = [locals.effectOf(one), live.get(one) ?? 0n];
     if (one.kind === "suspend" || endsRareWay(one)) return reads | liveAfter;

@@ -56,16 +56,19 @@ export function lowerVersions(body: Body, loop: ts.IterationStatement, lower: ()
     const { low, high } = value.type;
     return narrowed(facts, value, ofRange(Math.max(low, lowest), Math.min(high, LENGTH_MAX)));
   }, body.facts);
-  const version = (isQuick: boolean) => (): void => {
-    body.loopVersion = { loop, isQuick };
-    if (!isQuick) body.emit("$.rarely();");
-    try {
-      lower();
-    } finally {
-      body.loopVersion = undefined;
-    }
-  };
+  const version = (isQuick: boolean) => (): void => inVersion(body, loop, isQuick, lower);
   body.branch({ ...body.test(`(${tests.join(" && ")})`), whenTrue }, version(true), version(false));
+}
+
+/** Lowers one of the two versions of a loop. */
+export function inVersion<Result>(body: Body, loop: ts.Node, isQuick: boolean, lower: () => Result): Result {
+  body.loopVersion = { loop, isQuick };
+  if (!isQuick) body.emit("$.rarely();");
+  try {
+    return lower();
+  } finally {
+    body.loopVersion = undefined;
+  }
 }
 
 function unknownLimitsOf(
@@ -115,7 +118,7 @@ function limitsOf({ program }: World, loop: ts.IterationStatement): ReadonlyMap<
 }
 
 /** A copy of a closure would be a new shape, and a copy of an `await` would make its frame larger. */
-function mayBeCopied(world: World, root: ts.Node): boolean {
+export function mayBeCopied(world: World, root: ts.Node): boolean {
   return world.memo(root, "may be copied", () => {
     if (world.program.savesFlash || world.program.originOf(root) !== "app" || isJavaScript(root))
       return false;

@@ -149,7 +149,8 @@ export function parseFloat(given: unknown): number {
 export function parseInt(given: unknown, radix?: number): number {
   const text = `${given}`;
   const start = skipSpace(text, 0);
-  let at = afterSign(text, start);
+  const sign = unitAt(text, start);
+  let at = sign === PLUS || sign === MINUS ? start + 1 : start;
   let base = (radix as never) | 0;
   if ((base === 0 || base === 16) && prefixRadix(text, at) === 16) {
     base = 16;
@@ -159,7 +160,7 @@ export function parseInt(given: unknown, radix?: number): number {
   const value = readInteger(text, at, base || 10);
   if (base !== 10 && (base & (base - 1)) !== 0 && value > Number.MAX_SAFE_INTEGER)
     unsupported("parseInt supports only safe integers in this radix");
-  return unitAt(text, start) === MINUS ? -value : value;
+  return sign === MINUS ? -value : value;
 }
 
 /** Implements `Number(text)`. */
@@ -174,10 +175,6 @@ export function textToNumber(text: string): number {
 function readInteger(text: string, from: number, radix: number): number {
   const value = readDigits(text, from, radix);
   return endOfNumber() === from ? Number.NaN : value;
-}
-
-function afterSign(text: string, at: number): number {
-  return unitAt(text, at) === PLUS || unitAt(text, at) === MINUS ? at + 1 : at;
 }
 
 /** Returns the radix that 0x, 0o or 0b stands for, or 0. */
