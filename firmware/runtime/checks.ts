@@ -33,6 +33,10 @@ export function assertShape(isExpected: bool, site: u32): void {
   if (!isExpected) failAt(site, "the compiler has inferred a wrong shape");
 }
 
+export function assertFalse(isTrue: bool, site: u32): void {
+  if (isTrue) failAt(site, "the compiler has decided a test wrongly");
+}
+
 export function assertInside(index: u32, length: u32, site: u32): void {
   if (index >= length) failAt(site, "the compiler has left out a bounds check that is needed");
 }

@@ -139,6 +139,11 @@ function declared(name: string, low: f64, high: f64): usize {
   return at;
 }
 
+/** Returns the index that `onCommand()` gave for the command that is running. */
+export function runningCommand(): i32 {
+  return load<i32>(inbox);
+}
+
 export function callCommand(): i32 {
   return unchecked(handlers[load<u32>(inbox)])(shared);
 }

@@ -49,3 +49,8 @@ export function assertType(body: Body, value: Value): void {
 export function assertInside(body: Body, at: string, length: string): void {
   if (body.world.checksInference) body.emit(`$.assertInside(u32(${at}), u32(${length}), ${body.site});`);
 }
+
+/** `test` is the code of a test that inference has found to be false. */
+export function assertFalse(body: Body, test: string): void {
+  body.emit(`$.assertFalse(${test}, ${body.site});`);
+}

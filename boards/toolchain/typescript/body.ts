@@ -13,6 +13,7 @@ import {
   ofKinds,
   type Representation,
   representationOf,
+  STRING,
   TRUE,
 } from "./inferred.ts";
 import { Refusal } from "./problems.ts";
@@ -354,7 +355,8 @@ export class Body {
     let result = ways.length === 1 ? (ways[0]?.result as Value) : simplified(typedValue(type, ""));
     if (result.code === "" && ways.length > 0) {
       const { representation } = result;
-      result = { ...result, code: this.temporary(representation) };
+      const textSlots = textSlotsOf(ways.map((way) => way.result));
+      result = { ...result, code: this.temporary(representation), textSlots };
       for (const way of ways) {
         const text = `${result.code} = ${codeAs(way.result, representation)};`;
         way.statements.push({ kind: "line", text, node: this.node });
@@ -428,6 +430,13 @@ export function narrowed(
   const { variable, identity } = origin;
   if (!variable.isConstant && facts.get(variable)?.identity !== identity) return facts;
   return new Map(facts).set(variable, { identity, type, below, lengthOf });
+}
+
+function textSlotsOf(values: readonly Value[]): Value["textSlots"] {
+  const texts = values.filter(({ type }) => type.kinds & STRING);
+  return texts.length > 0 && texts.every(({ textSlots }) => textSlots)
+    ? texts.flatMap(({ textSlots }) => textSlots ?? [])
+    : undefined;
 }
 
 function isSimple(code: string): boolean {

@@ -1,10 +1,12 @@
 /** Comparisons. Each also narrows the types of the variables that it compares, on both of its ways. */
 import ts from "typescript";
+import { assertFalse } from "./assertions.ts";
 import { type Body, type Condition, type Facts, narrowed } from "./body.ts";
 import { comparesBuffers } from "./buffers.ts";
 import { builtInOf } from "./built-ins.ts";
 import { toNumber } from "./conversions.ts";
 import { isOf } from "./dispatch.ts";
+import { isNeverText } from "./field-texts.ts";
 import {
   BOOLEAN,
   constantOf,
@@ -62,6 +64,10 @@ export function strictEquality(body: Body, left: Value, right: Value): Condition
     if (shapes === 0n && [UNDEFINED, NULL, TRUE, FALSE].includes(kinds)) return isOf(body, one, kinds);
   }
   if (left.text !== undefined && right.text !== undefined) return body.test(left.text === right.text);
+  if (isNeverText(body, left, right.text) || isNeverText(body, right, left.text)) {
+    if (body.world.checksInference) assertFalse(body, equalityCode(body, left, right));
+    return body.test(false);
+  }
   const [a, b] = [left.type, right.type];
   const isConstant =
     (constantOf(a) !== undefined && constantOf(a) === constantOf(b)) || isOneBuiltIn(body, join(a, b));

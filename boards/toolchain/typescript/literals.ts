@@ -32,6 +32,9 @@ export interface Part {
   readonly role?: "get" | "set" | "prototype" | undefined;
 }
 
+/** A literal can be cast with `as`, or be a result of `mapFields` (declared-fields.ts). */
+type Group = "plain" | "asserted" | "mapped";
+
 export function objectLiteral(body: Body, node: ts.ObjectLiteralExpression): Value {
   const parts = node.properties.flatMap((property): readonly Part[] => {
     if (ts.isSpreadAssignment(property)) return spreadParts(body, body.expression(property.expression));
@@ -82,7 +85,12 @@ export function spreadParts(body: Body, given: Value): readonly Part[] {
   return ownKeysOf(shape).map((key) => ({ key: stringValue(key), value: readMember(body, source, key) }));
 }
 
-export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): Value {
+export function buildObject(
+  body: Body,
+  node: ts.Node,
+  parts: readonly Part[],
+  group: Group = "plain",
+): Value {
   if (!body.isReachable) return NO_VALUE;
   const { world } = body;
   const isDynamic = dynamicFlagOf(world, [...new Set(parts.map(({ key }) => key?.text))]);
@@ -107,14 +115,14 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
   }
   const values = new Map(parts.map(({ key, value }) => [key?.text as string, value]));
   const isAsserted = ts.isAssertionExpression(node.parent) && !ts.isConstTypeReference(node.parent.type);
-  const shape = literalShape(world, [...values.keys()], isAsserted ? "asserted" : "plain");
+  const shape = literalShape(world, [...values.keys()], isAsserted ? "asserted" : group);
   const object = allocateObject(body, shape);
   for (const [key, value] of values) storeField(body, object, shape.fields.get(key) as Field, value);
   return object;
 }
 
 /** Literals of one group with the same keys share a shape, so that an access need not tell them apart. */
-export function literalShape(world: World, keys: readonly string[], group: "plain" | "asserted"): Shape {
+export function literalShape(world: World, keys: readonly string[], group: Group): Shape {
   return world.memo(`literal ${group}`, JSON.stringify(keys), () => {
     const isDynamic = dynamicFlagOf(world, keys);
     const made = world.shapes.add({
@@ -123,7 +131,7 @@ export function literalShape(world: World, keys: readonly string[], group: "plai
       isDynamic,
       isAsserted: group === "asserted",
     });
-    for (const key of keys) addField(world, made, key);
+    for (const key of keys) addField(world, made, key, { notesTexts: true });
     return made;
   });
 }

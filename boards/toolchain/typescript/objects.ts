@@ -1,5 +1,6 @@
 /** Creating objects, and reading and writing their fields. */
 import type { Body } from "./body.ts";
+import { noteText } from "./field-texts.ts";
 import { noteRead } from "./growing-text.ts";
 import { ofShapes, type Representation, representationOf } from "./inferred.ts";
 import { noteTaken } from "./risks.ts";
@@ -55,7 +56,7 @@ export function loadField(body: Body, object: Value, field: Field): Value {
   const value = peekField(body, object, field);
   noteRead(body, field.content as Slot);
   noteTaken(body, object, value.type);
-  return value;
+  return field.notesTexts ? { ...value, textSlots: [field.content as Slot] } : value;
 }
 
 /** Works like `loadField`, but lets a string go on growing in place (growing-text.ts). */
@@ -67,5 +68,6 @@ export function peekField(body: Body, object: Value, field: Field): Value {
 export function storeField(body: Body, object: Value, field: Field, value: Value): void {
   const slot = field.content as Slot;
   const code = body.codeFor(slot, value);
+  if (field.notesTexts) noteText(body, slot, value);
   body.emit(storeCode(representationOf(slot.type), codeAs(object, "reference"), field, code));
 }

@@ -11,9 +11,10 @@ import { callValue, emitCall, parameterSlots } from "./calls.ts";
 import { classShape, errorKeysOf, libraryClass } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
+import { forEachField, mapFields } from "./declared-fields.ts";
 import { dispatch, isOf } from "./dispatch.ts";
 import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
-import { throwError, throwForKind, thrownValue, throwUnsupported } from "./exceptions.ts";
+import { propagate, throwError, throwForKind, thrownValue, throwUnsupported } from "./exceptions.ts";
 import { isError } from "./extensions.ts";
 import { readIndexed } from "./indexing.ts";
 import { LENGTH_MAX, ofRange, ofShapes, representationOf, UNDEFINED } from "./inferred.ts";
@@ -31,6 +32,7 @@ import {
   codeAs,
   low32Of,
   MACHINE_TYPES,
+  NO_VALUE,
   numberValue,
   stringValue,
   typedValue,
@@ -122,7 +124,14 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     const found = `$.findWeakEntry(${codeAs(owner, "reference")}, ${codeAs(key, "reference")})`;
     return body.compute({ ...ofShapes(entry.bit), kinds: UNDEFINED }, found);
   },
+  forEachField,
+  mapFields,
   thrownValue,
+  rethrow: (body) => {
+    body.emit("$.isThrown = true;");
+    propagate(body);
+    return NO_VALUE;
+  },
   unsupported: (body, message) => throwUnsupported(body, message.text as string),
   unsupportedKind: (body, value, message) => throwForKind(body, message.text as string, value),
   resume: (body, frame) =>

@@ -16,6 +16,8 @@ export interface Field {
   readonly annotation?: ts.TypeNode | undefined;
   /** Whether `Object.keys` leaves it out. */
   readonly isHidden?: boolean;
+  /** Whether it notes the strings that are stored in it (field-texts.ts). */
+  readonly notesTexts?: boolean;
 }
 
 export interface Shape {

@@ -30,6 +30,7 @@ import {
   WHOLE,
   without,
 } from "./inferred.ts";
+import type { Slot } from "./slot.ts";
 import type { Variable } from "./unit.ts";
 
 /**
@@ -62,6 +63,8 @@ export interface Value {
   readonly below?: Variable | undefined;
   /** The value is always this string. */
   readonly text?: string | undefined;
+  /** If the value is a string, it comes from one of these fields (field-texts.ts). */
+  readonly textSlots?: readonly Slot[] | undefined;
   /** The value is a local object with these members, and its code means nothing (local-objects.ts). */
   readonly members?: ReadonlyMap<string, Value> | undefined;
 }

@@ -31,7 +31,7 @@ export class Packet {
 
   addByte(byte: number): void {
     this.bytes[this.length] = byte;
-    this.length += 1;
+    this.length = (this.length + 1) | 0;
   }
 
   /** Adds an item, which `letter` names. A string is cut after 160 bytes, and undefined adds nothing. */

@@ -24,11 +24,26 @@ export function noteChange(): void {
   });
 }
 
-/** Calls the listeners of a setting or a state. */
-export function notifyAll(all: readonly ((value: unknown) => void)[], value: unknown): void {
+/** The listeners of a setting or a state are a chain, so that an app without arrays needs no code for them. */
+export interface Listeners {
+  readonly listener: (value: unknown) => void;
+  rest: Listeners | undefined;
+}
+
+/** Adds a listener at the end of a chain, and returns the chain. */
+export function withListener(all: Listeners | undefined, listener: (value: unknown) => void): Listeners {
+  const added = { listener, rest: undefined };
+  for (let link = all; link !== undefined && link !== added; link = link.rest) link.rest ??= added;
+  return all ?? added;
+}
+
+export function notifyAll(all: Listeners, value: unknown): void {
   const wasInListener = isInListener;
   if (!isSmallestForm()) isInListener = true;
-  for (const listener of all) listener(value);
+  for (let link: Listeners | undefined = all; link !== undefined; link = link.rest) {
+    const { listener } = link;
+    listener(value);
+  }
   if (!isSmallestForm()) isInListener = wasInListener;
 }
 

@@ -1,6 +1,15 @@
 /** Commands. */
 import * as sdk from "tardigrade/firmware";
-import { isSmallestForm, mayReturnPromise } from "../library/primitives";
+import {
+  forEachField,
+  isDeferred,
+  isSmallestForm,
+  mapFields,
+  mayReturnPromise,
+  rethrow,
+  runningCommand,
+  thrownValue,
+} from "../library/primitives";
 import { refuseCommand } from "./app-data.ts";
 import { type Argument, type ArgumentValues, type FieldOptions, isAllowed, offerFields } from "./fields.ts";
 
@@ -33,49 +42,71 @@ export function command<const Declared extends Record<string, Argument>>(
   args: Declared,
   handler: CommandHandler<ArgumentValues<Declared>>,
 ): void {
-  sdk.onCommand(name, (received) => {
-    const values: Record<string, unknown> = {};
-    for (const key in args) {
-      const argument: FieldOptions = args[key];
-      const value = read(received, key, argument) ?? argument.default;
-      if (value === undefined ? !argument.isOptional : !isAllowed(value, argument)) {
-        // The response has only a code, so an error record names the argument.
-        sdk.reportError(sdk.ARGUMENT, key, 0, sdk.WARNING);
-        return -sdk.ARGUMENT;
-      }
-      values[key] = argument.type === "boolean" && value !== undefined ? !!value : value;
-    }
-    if (mayReturnPromise(handler)) {
-      // This precedes the handler, which must not begin if four commands are open. Also, released firmware
-      // forgets which command is running as soon as the app logs or reports anything.
-      const handle = received.defer();
-      if (handle >= 0) void runToEnd(name, handle, handler, values);
-      return Math.min(handle, 0);
-    }
-    try {
-      const result: unknown = handler(values as never, ignoreProgress);
-      if (typeof result === "number") received.answer(result);
-      else if (typeof result === "boolean") received.answerBool(result);
-      return 0;
-    } catch (error) {
-      return statusOf(name, error);
-    }
-  });
-  let hasMore = false;
-  for (const key in args) {
-    declare(key, args[key]);
-    if (!isSmallestForm() && tellsMore(args[key])) hasMore = true;
-  }
+  latest = { index: sdk.onCommand(name, receive), name, args, handler, before: latest };
+  hasMore = false;
+  forEachField<FieldOptions, undefined>(args, declare);
   if (hasMore) offerFields("C", name, args);
 }
 
+interface Command {
+  readonly index: number;
+  readonly name: string;
+  readonly args: Readonly<Record<string, FieldOptions>>;
+  readonly handler: CommandHandler<never>;
+  readonly before: Command | undefined;
+}
+
 const text = new sdk.Text(48);
+let latest: Command | undefined;
+/** Whether an argument of the command that is being declared needs more than the hello tells. */
+let hasMore = false;
+/** The first argument of the running command that is not as declared. */
+let refusedName: string | undefined;
+
+/** One callback serves all commands. A closure for each would need the SDK's pool of 32 callbacks. */
+function receive(received: sdk.Args): number {
+  let one = latest;
+  while (one !== undefined && one.index !== runningCommand()) one = one.before;
+  return one === undefined ? 0 : run(one, received);
+}
+
+function run({ name, args, handler }: Command, received: sdk.Args): number {
+  refusedName = undefined;
+  const values = mapFields(args, checkedValue, received);
+  if (refusedName !== undefined) {
+    // The response has only a code, so an error record names the argument.
+    sdk.reportError(sdk.ARGUMENT, refusedName, 0, sdk.WARNING);
+    return failure(sdk.ARGUMENT);
+  }
+  if (mayReturnPromise(handler)) {
+    // This precedes the handler, which must not begin if four commands are open. Also, released firmware
+    // forgets which command is running as soon as the app logs or reports anything.
+    const handle = received.defer();
+    if (handle >= 0) void runToEnd(name, handle, handler, values);
+    return Math.min(handle, 0);
+  }
+  try {
+    const result: unknown = handler(values as never, ignoreProgress);
+    if (typeof result === "number") received.answer(result);
+    else if (typeof result === "boolean") received.answerBool(result);
+    return 0;
+  } catch {
+    return statusOfCaught(name);
+  }
+}
 
 function declare(name: string, argument: FieldOptions): void {
   if (argument.type === "string") sdk.commandText(name, argument.maxBytes);
   else sdk.commandArgument(name, argument.min ?? 0, argument.max ?? 1);
   if (!isSmallestForm() && argument.default !== undefined && !isAllowed(argument.default, argument))
     throw new RangeError("A default must be within its argument's range or choices.");
+  if (!isSmallestForm() && tellsMore(argument)) hasMore = true;
+}
+
+function checkedValue(name: string, argument: FieldOptions, received: sdk.Args): unknown {
+  const value = read(received, name, argument) ?? argument.default;
+  if (value === undefined ? !argument.isOptional : !isAllowed(value, argument)) refusedName ??= name;
+  return argument.type === "boolean" && value !== undefined ? !!value : value;
 }
 
 function read(received: sdk.Args, name: string, argument: FieldOptions): number | string | undefined {
@@ -89,11 +120,18 @@ function tellsMore({ choices, default: initial, isOptional, label, unit }: Field
   return (choices ?? initial ?? isOptional ?? label ?? unit) !== undefined;
 }
 
-function statusOf(name: string, error: unknown): number {
-  if (!(error instanceof CommandError)) throw error;
+/** An error of the language itself is passed on before it is created, so the app needs no code for that. */
+function statusOfCaught(name: string): number {
+  const error = isDeferred() ? undefined : thrownValue();
+  if (!(error instanceof CommandError)) return rethrow();
   if (!isSmallestForm()) refuseCommand(name, error.message);
   console.warn(error.message);
-  return -sdk.COMMAND_FAILED;
+  return failure(sdk.COMMAND_FAILED);
+}
+
+/** The status stays a plain integer, which takes the least flash. */
+function failure(code: number): number {
+  return -code | 0;
 }
 
 function ignoreProgress(): void {}
@@ -110,7 +148,7 @@ async function runToEnd(
       (percent) => void sdk.commandProgress(handle, percent),
     );
     sdk.commandFinish(handle, 0, typeof result === "number" || typeof result === "boolean" ? +result : NaN);
-  } catch (error) {
-    sdk.commandFinish(handle, statusOf(name, error));
+  } catch {
+    sdk.commandFinish(handle, statusOfCaught(name));
   }
 }

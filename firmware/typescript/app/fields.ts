@@ -1,5 +1,5 @@
 /** Fields. They are the arguments of a command, and the columns of a list or a record. */
-import { setFactWord } from "../library/primitives";
+import { forEachField, setFactWord } from "../library/primitives";
 import { DECLARATION, digestOf, PACKET_BYTES_MAX, Packet } from "./app-data.ts";
 import { onRequest } from "./requests.ts";
 import type { Plain } from "./shadow-entry.ts";
@@ -87,19 +87,19 @@ export function offerFields(
     packet.addByte(index);
     packet.addByte(count);
     packet.add(letter, name);
-    for (const key in fields) describe(packet, key, fields[key]);
+    forEachField(fields, describe, packet);
     return packet;
   };
   const { fits, bytes, length } = write();
   if (!fits) return false;
-  count += 1;
-  digest = digestOf(bytes, length, digest);
+  count = (count + 1) | 0;
+  digest = digestOf(bytes, length, digest) | 0;
   setFactWord(DECLARATIONS_WORD, digest || 1);
   onRequest(DECLARATION, index, () => void write().send());
   return true;
 }
 
-function describe(packet: Packet, name: string, field: FieldOptions): void {
+function describe(name: string, field: FieldOptions, packet: Packet): void {
   packet.add("f", name);
   packet.add("t", field.type);
   packet.add("l", field.label);

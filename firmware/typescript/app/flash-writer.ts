@@ -46,10 +46,11 @@ export class FlashWriter {
     if (status < 0 && !isRetrySet) isRetrySet = sdk.after(RETRY_MS, () => FlashWriter.retryAll()) > 0;
   }
 
+  /** Each `| 0` keeps a number a plain integer, which takes the least flash. */
   private storeWithinShare(): number {
     const now = (sdk.now() / BYTE_US) | 0;
-    const isScarce = spentUntil - now > HALF_BURST_BYTES;
-    if (isScarce && this.shareUntil - now > HALF_BURST_BYTES) return -sdk.STORAGE_WEAR;
+    const isScarce = ((spentUntil - now) | 0) > HALF_BURST_BYTES;
+    if (isScarce && ((this.shareUntil - now) | 0) > HALF_BURST_BYTES) return -sdk.STORAGE_WEAR | 0;
     const bytes = this.source.store(this.name);
     if (bytes < 0) return bytes;
     const cost = (bytes + ENTRY_BYTES) | 0;

@@ -69,7 +69,7 @@ export function event(name: string, options?: EventOptions): void {
   const severity = severityOf(options?.severity);
   const status = value === undefined ? sdk.event(name, severity) : sdk.eventWith(name, value, severity);
   // A full queue counts what it drops.
-  if (!isSmallestForm() && status < 0 && status !== -sdk.QUEUE_FULL)
+  if (!isSmallestForm() && status < 0 && (-status | 0) !== sdk.QUEUE_FULL)
     sdk.reportError(-status, "event", 0, severity === sdk.INFO ? sdk.WARNING : severity);
 }
 

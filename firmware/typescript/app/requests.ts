@@ -2,23 +2,29 @@
 import { readAppData, setAppDataListener } from "../library/primitives";
 import { PACKET_BYTES_MAX } from "./app-data.ts";
 
+/** The contents lie in `message` from CONTENTS_AT up to `length`. An app that needs none has no code to copy them. */
+type Take = (message: Uint8Array, length: number) => void;
+
+export const CONTENTS_AT = 2;
+
 interface Handler {
   readonly type: number;
   readonly index: number;
-  readonly take: (contents: Uint8Array) => void;
+  readonly take: Take;
+  readonly before: Handler | undefined;
 }
 
-const handlers: Handler[] = [];
+let latest: Handler | undefined;
 
-/** Calls `take` with the rest of each message that begins with these two bytes. */
-export function onRequest(type: number, index: number, take: (contents: Uint8Array) => void): void {
-  handlers.push({ type, index, take });
+/** Calls `take` for each message that begins with these two bytes. */
+export function onRequest(type: number, index: number, take: Take): void {
+  latest = { type, index, take, before: latest };
   setAppDataListener(receive);
 }
 
 function receive(): void {
   const bytes = new Uint8Array(PACKET_BYTES_MAX);
   const length = readAppData(bytes);
-  for (const { type, index, take } of handlers)
-    if (length >= 2 && bytes[0] === type && bytes[1] === index) take(bytes.slice(2, length));
+  for (let one = latest; one !== undefined; one = one.before)
+    if (length >= CONTENTS_AT && bytes[0] === one.type && bytes[1] === one.index) one.take(bytes, length);
 }

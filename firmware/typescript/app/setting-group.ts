@@ -1,6 +1,6 @@
 /** Groups of settings. */
 import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
-import { noteChange, notifyAll } from "./changes.ts";
+import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import { areSame, loadField, loadSetting, SavedGroup, wasFound } from "./saved-value.ts";
 import {
   checkInitial,
@@ -64,7 +64,7 @@ class SettingGroup implements Follower {
   value: unknown;
   private readonly keys: string[] = [];
   private readonly entries: ShadowEntry[] = [];
-  private readonly listeners: ((value: unknown) => void)[] = [];
+  private listeners: Listeners | undefined = undefined;
   private readonly saved: SavedGroup;
   private written: Plain[] = [];
   private hasChanged = false;
@@ -106,7 +106,7 @@ class SettingGroup implements Follower {
   }
 
   onChange(listener: (value: unknown) => void): void {
-    this.listeners.push(listener);
+    this.listeners = withListener(this.listeners, listener);
   }
 
   takeDesired(): void {
@@ -124,7 +124,8 @@ class SettingGroup implements Follower {
     if (!this.hasChanged) return;
     this.hasChanged = false;
     noteChange();
-    notifyAll(this.listeners, this.value);
+    const { listeners } = this;
+    if (listeners !== undefined) notifyAll(listeners, this.value);
   }
 
   private take(written: Plain[], isQuiet: boolean): boolean {

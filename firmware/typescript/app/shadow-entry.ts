@@ -25,13 +25,23 @@ export interface Follower {
   takeDesired(): void;
   notify(): void;
 }
+interface Name {
+  readonly name: string;
+  readonly before: Name | undefined;
+}
+interface Link {
+  readonly follower: Follower;
+  next: Link | undefined;
+}
 type Entry = sdk.StateBool | sdk.StateNumber | sdk.StateText;
 
 const TEXT_BYTES_MAX = 48;
 /** It has room for a character more than a state, so that a longer string is seen to be longer. */
 const encoded = new sdk.Text(52);
-const names: string[] = [];
-const followers: Follower[] = [];
+/** The names and the followers are chains, so that an app without arrays needs no code for them. */
+let names: Name | undefined;
+let followers: Link | undefined;
+let lastFollower: Link | undefined;
 /** What the app's `check` or `parse` has said against the value that it refused last. */
 let reason = "";
 
@@ -110,13 +120,17 @@ export function passes(value: unknown, check: Options["check"]): boolean {
 /** The build has run an app's usual form before it makes the smallest one, which therefore needs no such checks. */
 export function claimName(name: string): void {
   if (isSmallestForm()) return;
-  for (const other of names)
-    if (other === name) throw new RangeError("Another setting or state has this name. Rename one.");
-  names.push(name);
+  for (let other = names; other !== undefined; other = other.before)
+    if (other.name === name) throw new RangeError("Another setting or state has this name. Rename one.");
+  names = { name, before: names };
 }
 
 export function followDesired(follower: Follower): void {
-  followers.push(follower);
+  const link = { follower, next: undefined };
+  const last = lastFollower;
+  if (last === undefined) followers = link;
+  else last.next = link;
+  lastFollower = link;
   setShadowWatcher(takeDesired);
 }
 
@@ -167,9 +181,9 @@ function parsed(text: string, parse: (text: string) => unknown): unknown {
 
 /** Takes all values of a message before it calls a listener, so that none sees only a part of them. */
 function takeDesired(): void {
-  for (const one of followers) {
+  for (let link = followers; link !== undefined; link = link.next) {
     if (!isSmallestForm()) reason = "";
-    one.takeDesired();
+    link.follower.takeDesired();
   }
-  for (const one of followers) one.notify();
+  for (let link = followers; link !== undefined; link = link.next) link.follower.notify();
 }

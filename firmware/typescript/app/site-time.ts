@@ -2,7 +2,7 @@
 import * as sdk from "tardigrade/firmware";
 import { setFactWord } from "../library/primitives";
 import { digestOf, ZONE } from "./app-data.ts";
-import { onRequest } from "./requests.ts";
+import { CONTENTS_AT, onRequest } from "./requests.ts";
 import { SavedBytes } from "./saved-bytes.ts";
 
 /** The date and the time of day at some place. Each is undefined while the time or the zone is unknown. */
@@ -34,7 +34,8 @@ class SiteTime implements LocalClock {
 
   constructor() {
     this.tell();
-    onRequest(ZONE, 0, (offsets) => {
+    onRequest(ZONE, 0, (message, length) => {
+      const offsets = message.slice(CONTENTS_AT, length);
       this.saved.save(offsets);
       this.tell();
     });

@@ -1,6 +1,6 @@
 /** Settings and states. */
 import { isSmallestForm, lastSlot, setFactBit } from "../library/primitives";
-import { noteChange, notifyAll } from "./changes.ts";
+import { type Listeners, noteChange, notifyAll, withListener } from "./changes.ts";
 import type { ArgumentValues, Column, WrittenRow } from "./fields.ts";
 import { loadSetting, SavedValue, wasFound } from "./saved-value.ts";
 import {
@@ -154,7 +154,7 @@ function declare(
 
 class CheckedState implements State<unknown, Plain>, Follower {
   private saved: SavedValue | undefined = undefined;
-  private listeners: ((value: unknown) => void)[] | undefined = undefined;
+  private listeners: Listeners | undefined = undefined;
   private hasChanged = false;
 
   constructor(
@@ -171,8 +171,7 @@ class CheckedState implements State<unknown, Plain>, Follower {
   }
 
   onChange(listener: (value: unknown) => void): void {
-    this.listeners ??= [];
-    this.listeners.push(listener);
+    this.listeners = withListener(this.listeners, listener);
   }
 
   /** A saved value that this version refuses stays in flash, where the app finds it after a rollback. */

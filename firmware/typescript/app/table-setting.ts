@@ -16,7 +16,7 @@ import {
 } from "./app-data.ts";
 import { noteChange } from "./changes.ts";
 import { type FieldOptions, isAllowed, offerFields } from "./fields.ts";
-import { onRequest } from "./requests.ts";
+import { CONTENTS_AT, onRequest } from "./requests.ts";
 import { SavedBytes } from "./saved-bytes.ts";
 import { type Follower, followDesired, type Options, reportRefusal, ShadowEntry } from "./shadow-entry.ts";
 
@@ -62,7 +62,7 @@ export class TableSetting implements Follower {
     else if (bytes !== undefined) setFactBit(this.slot, true);
     this.show();
     followDesired(this);
-    onRequest(TABLE, this.slot, (json) => this.receive(json));
+    onRequest(TABLE, this.slot, (message, length) => this.receive(message.slice(CONTENTS_AT, length)));
     onRequest(TABLE_REQUEST, this.slot, () => this.send());
   }
 

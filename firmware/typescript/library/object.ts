@@ -94,6 +94,18 @@ export function copyEntries(target: Entries, source: unknown): Entries {
   return target;
 }
 
+type Visit = (key: string, value: unknown, context: unknown) => unknown;
+
+/** These two are `forEachField` and `mapFields` for an object whose keys are not known when the app is built. */
+export function forEachEntry(source: Entries, visit: Visit, context: unknown): void {
+  for (const key in source) visit(key, source[key], context);
+}
+export function mapEntries(source: Entries, convert: Visit, context: unknown): DictionaryObject {
+  const results = new DictionaryObject();
+  for (const key in source) writeEntry(results, key, convert(key, source[key], context));
+  return results;
+}
+
 export function keysOf(source: unknown): string[] {
   return addKeys(declaredKeysOf(source), source, ENUMERABLE);
 }

@@ -12,6 +12,20 @@ export declare function isTypedArray(value: unknown): boolean;
 export declare function mayReturnPromise(callback: unknown): boolean;
 /** The app is built in its smallest form, which must be no larger than a released version has made it. */
 export declare function isSmallestForm(): boolean;
+/** Calls `visit` as a `for…in` loop would. The calls for an object literal are written out when the app is built. */
+export declare function forEachField<Field, Context>(
+  object: Readonly<Record<string, Field>>,
+  visit: (key: string, field: Field, context: Context) => void,
+  context?: Context,
+): void;
+/** Works like `forEachField`, and returns an object with the results under the same keys. */
+export declare function mapFields<Field, Context>(
+  object: Readonly<Record<string, Field>>,
+  convert: (key: string, field: Field, context: Context) => unknown,
+  context: Context,
+): unknown;
+/** Throws again what a `catch` has just caught, without creating an error that is still deferred. */
+export declare function rethrow(): never;
 /** The index must be below the length. The result is false for a hole. */
 export declare function hasElement(array: readonly unknown[], index: number): boolean;
 /** The array must have an element at the index. */
@@ -189,6 +203,8 @@ export declare function lastSlot(): i32;
 export declare function readLevel(slot: i32, isFinal: boolean): f64;
 /** @sdk state-description */
 export declare function reportLevel(slot: i32, level: f64, isOwn: boolean): i32;
+/** @sdk command */
+export declare function runningCommand(): i32;
 /** @sdk updates */
 export declare function countRun(change: i32): void;
 /** @sdk app-data */

@@ -1,0 +1,56 @@
+// @module-tag slow
+/** An app pays only for what it needs. representations.test.ts checks that its results stay those of Node. */
+import { dirname } from "node:path";
+import { expect, test } from "vitest";
+import { appWriter } from "../../support/boards/written-app.ts";
+import { translation } from "../../support/typescript/drafts.ts";
+
+const write = appWriter();
+
+test("rest parameters and objects that do not escape need no heap", { timeout: 120_000 }, () => {
+  const path = write(
+    [
+      `import { every, event, setting } from "tardigrade/app";
+      const bytes = new Uint8Array(64), limit = setting("limit", 8);
+      let length = 0;
+      function put(...values: number[]) { for (const value of values) bytes[length++] = value; }
+      const head = (at: number) => (at > 0 ? { major: bytes[at] >> 5, value: at } : { major: 0 });
+      function halves(word: number): [number, number] { return [word >> 8, word & 0xff]; }
+      class Counter { add({ major }: { major: number }) { put(major); } }
+      const counter = new Counter();
+      export function setup() {
+        every(10, () => {
+          const [high, low] = halves(limit.value), first = head(low);
+          put(high, low, first.value ?? head(1).major);
+          counter.add(head(high));
+          for (let at = 0; at < length; at++) bytes[at] ^= 1;
+          event("sent", { value: length });
+        });
+      }`,
+    ],
+    { language: "typescript" },
+  );
+  const { heapBytes, text } = translation(dirname(path));
+  expect(heapBytes).toBe(0);
+  expect(text).not.toContain("newArray");
+  // The quick version of the loop has a counter of its own.
+  expect(text).toMatch(/\bat\$\d+: i32/);
+});
+
+test("a command has no dictionary, and no code for strings that it does not declare", {
+  timeout: 120_000,
+}, () => {
+  const path = write(
+    [
+      `import { command } from "tardigrade/app";
+      export function setup() {
+        command("dose", { ml: { type: "number", min: 1, max: 50 } }, ({ ml }) => ml);
+        command("fan", { on: { type: "boolean" } }, ({ on }) => on);
+      }`,
+    ],
+    { language: "typescript" },
+  );
+  const { text } = translation(dirname(path));
+  expect(text).toContain("commandArgument$sdk");
+  expect(text.match(/Dictionary|KeyIterator|stringOfText|takeException|bindCallback/g)).toBeNull();
+});
