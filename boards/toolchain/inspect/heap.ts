@@ -36,6 +36,8 @@ interface HeapObject {
   readonly fields: Map<number, Field>;
   /** What was written at unknown offsets, by width. */
   readonly elements: Map<number, Value>;
+  /** What a read at an unknown offset gives, by width. It holds until the object changes. */
+  readonly anyElement: Map<number, Value>;
 }
 /** The offset is undefined if it is not known. */
 type Place = readonly [object: number, offset: number | undefined];
@@ -61,7 +63,8 @@ export class Heap {
       const fields = new Map<number, Field>()
         .set(ID, { width: 4, value: id })
         .set(SIZE, { width: 4, value: size });
-      this.#objects.set(object, { fields, elements: new Map(isText ? [[2, anything()]] : []) });
+      const elements = new Map(isText ? [[2, anything()]] : []);
+      this.#objects.set(object, { fields, elements, anyElement: new Map() });
       this.#onChange(false);
     } else this.#write([object, SIZE], 4, size, false);
     return exactly(pointerTo(object));
@@ -90,19 +93,17 @@ export class Heap {
       this.#write(place, width, value, isSure && only(address) !== undefined && !standsForMany(place[0]));
   }
 
-  #read([object, offset]: Place, width: number): Value {
-    const { fields, elements } = this.#objects.get(object) as HeapObject;
-    const parts = [offset === undefined ? ZERO : fieldAt(fields, offset, width)];
-    // Code that reads a word of an unknown box reads its reference.
-    const add = (value: Value, own: number) =>
-      parts.push(
-        own === width || (own === 8 && width === 4)
-          ? partOf(value, own === width ? 0 : (offset ?? 0) & 4, width)
-          : loosened(value),
-      );
-    if (offset === undefined) for (const [at, field] of fields) if (at >= 0) add(field.value, field.width);
-    if (offset === undefined || offset >= 0) for (const [own, value] of elements) add(value, own);
-    return parts.reduce(join);
+  #read([number, offset]: Place, width: number): Value {
+    const object = this.#objects.get(number) as HeapObject;
+    if (offset !== undefined) return valueIn(object, offset, width);
+    const value = object.anyElement.get(width) ?? valueIn(object, offset, width);
+    object.anyElement.set(width, value);
+    return value;
+  }
+
+  #noteChange(object: number, hasGrown: boolean): void {
+    this.#objects.get(object)?.anyElement.clear();
+    this.#onChange(hasGrown);
   }
 
   #write([object, offset]: Place, width: number, value: Value, replaces: boolean): void {
@@ -116,15 +117,30 @@ export class Heap {
       const after = before ? widen(before, value) : value;
       if (after === before) return;
       elements.set(width, after);
-      this.#onChange(true);
+      this.#noteChange(object, true);
       return;
     }
     const before = fieldAt(fields, offset, width);
     const after = replaces ? value : widen(before, value);
     if (after === before) return;
     setField(fields, offset, { width, value: after });
-    this.#onChange(!replaces);
+    this.#noteChange(object, !replaces);
   }
+}
+
+function valueIn({ fields, elements }: HeapObject, offset: number | undefined, width: number): Value {
+  let whole = offset === undefined ? ZERO : fieldAt(fields, offset, width);
+  // Code that reads a word of an unknown box reads its reference.
+  const add = (value: Value, own: number): void => {
+    const isPart = own === width || (own === 8 && width === 4);
+    whole = join(
+      whole,
+      isPart ? partOf(value, own === width ? 0 : (offset ?? 0) & 4, width) : loosened(value),
+    );
+  };
+  if (offset === undefined) for (const [at, field] of fields) if (at >= 0) add(field.value, field.width);
+  if (offset === undefined || offset >= 0) for (const [own, value] of elements) add(value, own);
+  return whole;
 }
 
 function placesOf({ among, objects = 0n }: Value, offset: number): readonly Place[] {

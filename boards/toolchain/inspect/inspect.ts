@@ -11,7 +11,7 @@ import type { ReleasedApp } from "../release/file.ts";
 import { shortName } from "../source-map.ts";
 import { type Cost, costOf } from "./cost.ts";
 import { type Flow, type Reached, reachOf } from "./reach.ts";
-import type { Touch } from "./system-calls.ts";
+import { isExact, type Touch } from "./system-calls.ts";
 
 export type Inspectable = Omit<ReleasedApp, "manifest"> & {
   readonly manifest: { readonly name: string; readonly version: string };
@@ -49,7 +49,7 @@ const byWords = new Intl.Collator("en", { numeric: true }).compare;
 /** Throws ARGUMENT for a module that is no app, and BUILD_* for one that no board runs. */
 export async function inspect(app: Inspectable): Promise<Inspection> {
   const module = decode(app.wasm);
-  const { entries, flows, hasWildWrite } = reachOf(module, app.names);
+  const { entries, flows, doubts } = reachOf(module, app.names);
   const names = module.functions.map(({ imported, index }) =>
     imported ? `system.${imported.name}` : shortName(app.names[index] ?? `function ${index}`),
   );
@@ -66,7 +66,7 @@ export async function inspect(app: Inspectable): Promise<Inspection> {
       name: entry.name,
       exports: entry.exports,
       touches: entry.touches
-        .map((touch) => ({ ...touch, isExact: !/^some | (on|to) some /.test(touch.what) }))
+        .map((touch) => ({ ...touch, isExact: isExact(touch.what) }))
         .sort((a, b) => byWords(a.verb, b.verb) || byWords(a.what, b.what)),
       ...costOf(
         routines,
@@ -82,11 +82,7 @@ export async function inspect(app: Inspectable): Promise<Inspection> {
     flows: flows
       .map((flow) => ({ ...flow, from: flow.from.toSorted(byWords) }))
       .sort((a, b) => byWords(a.to, b.to)),
-    doubts: hasWildWrite
-      ? [
-          "The app writes to an address that the analysis could not determine, so all values in its memory are treated as unknown.",
-        ]
-      : [],
+    doubts,
   };
 }
 

@@ -6,7 +6,6 @@
  * A loop whose test is known is followed turn by turn, which also counts its turns. Any other is repeated
  * until its variables may hold nothing new.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, Node, Signature, Structured, WasmFunction } from "../compiler/decode.ts";
 import { compute } from "./arithmetic.ts";
 import { apply, byCase, narrowed, split } from "./cases.ts";
@@ -45,15 +44,18 @@ import {
   withoutCases,
 } from "./values.ts";
 
-/** Beyond it the app is refused. */
-const STEPS_MAX = 20_000_000;
 /** Turns of a loop that are followed one by one, unless it surely runs in setup(). */
 const TURNS_MAX = 32;
 const SURE_TURNS_MAX = 65_536;
 /** Calls within calls; deeper ones, and a function's calls of itself, get arguments that may be any. */
 const SURE_DEPTH_MAX = 32;
 
+export class OutOfSteps extends Error {}
+
 export class Interpreter {
+  steps = 0;
+  /** Beyond so many steps, the interpreter throws OutOfSteps. */
+  stepsMax = Number.POSITIVE_INFINITY;
   /** Whether no way through setup() was found that reaches its end. */
   hasStopped = false;
   readonly #module: Module;
@@ -66,7 +68,6 @@ export class Interpreter {
   #isSetup = true;
   /** The memory's version for which the results of setup() hold. */
   #resultsVersion = 0;
-  #steps = 0;
 
   constructor(module: Module, memory: Memory, imports: Imports, runtime?: Runtime) {
     this.#model = runtime && new RuntimeCalls(runtime, memory, imports);
@@ -223,12 +224,8 @@ export class Interpreter {
   #sequence(frame: Frame, nodes: readonly Node[], state: State, from = 0): boolean {
     for (let at = from; at < nodes.length; at += 1) {
       const node = nodes[at] as Node;
-      this.#steps += 1;
-      if (this.#steps > STEPS_MAX)
-        throw new TardigradeError(
-          "BUILD_SIZE",
-          `The app has too many execution paths to inspect: ${STEPS_MAX} steps were not enough. Inspect a part of it as a separate app.`,
-        );
+      this.steps += 1;
+      if (this.steps > this.stepsMax) throw new OutOfSteps();
       if (!this.#step(frame, node, state)) return false;
       if (!this.#model && (node.op === "local.get" || node.op === "local.tee") && asksClass(nodes, at + 1)) {
         const { among = [], inputs } = state.locals[node.index] as Value;
@@ -331,7 +328,7 @@ export class Interpreter {
       case "memory.copy":
       case "memory.fill": {
         const values = stack.splice(-3).map(withoutCases) as [Value, Value, Value];
-        this.#steps += this.#memory.bulk(node.op === "memory.copy", values, control);
+        this.steps += this.#memory.bulk(node.op === "memory.copy", values, control);
         break;
       }
       case "memory.size":

@@ -93,9 +93,9 @@ export class Memory {
   readonly #staticEnd: number;
   readonly #cells = new Map<string, Cell>();
   readonly #cellsAt: (readonly Cell[] | undefined)[] = new Array(MEMORY_BYTES + 8);
-  /** Both hold until the bytes change; elements until a cell does. */
+  /** Both hold until the bytes change. An element holds only until a cell in its span does. */
   readonly #objects = new Map<number, Span>();
-  readonly #elements = new Map<string, Value>();
+  readonly #elements = new Map<string, Span & { readonly value: Value }>();
 
   constructor({ data, globals, table }: Module, hasHeap = false) {
     this.#hasHeap = hasHeap;
@@ -287,7 +287,7 @@ export class Memory {
 
   #anyElement({ from, to }: Span, width: number): Value {
     const key = `${from} ${to} ${width}`;
-    let value = this.#elements.get(key);
+    let value = this.#elements.get(key)?.value;
     if (value !== undefined) return value;
     for (let at = Math.ceil(from / width) * width; at + width <= to; at += width) {
       const isKnownAlready =
@@ -295,7 +295,7 @@ export class Memory {
       if (!isKnownAlready) value = value ? join(value, this.#at(at, width)) : this.#at(at, width);
     }
     value ??= anything();
-    this.#elements.set(key, value);
+    this.#elements.set(key, { from, to, value });
     return value;
   }
 
@@ -342,7 +342,8 @@ export class Memory {
       known.value = wider;
     }
     this.noteChange(true);
-    this.#elements.clear();
+    for (const [key, { from, to }] of this.#elements)
+      if (from < span.to && span.from < to) this.#elements.delete(key);
   }
 }
 

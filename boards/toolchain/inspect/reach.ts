@@ -1,12 +1,13 @@
 /** Follows setup(), then every callback that it has asked for, until none finds anything new in memory. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, WasmFunction } from "../compiler/decode.ts";
-import { Interpreter } from "./interpreter.ts";
+import { followCalls } from "./call-tree.ts";
+import { Interpreter, OutOfSteps } from "./interpreter.ts";
 import { type Footprint, Memory, newFootprint } from "./memory.ts";
 import { Runtime } from "./runtime.ts";
-import type { Trace } from "./state.ts";
+import type { Imports, Trace } from "./state.ts";
 import { ARGUMENTS, SystemCalls, type Touch, timerId } from "./system-calls.ts";
-import { anything, exactly, only } from "./values.ts";
+import { anything, exactly, only, type Value } from "./values.ts";
 
 /** A way into the app. */
 export interface Reached {
@@ -26,8 +27,33 @@ export interface Flow {
 export interface Reach {
   readonly entries: readonly Reached[];
   readonly flows: readonly Flow[];
-  readonly hasWildWrite: boolean;
+  /** Why answers are wider than usual. */
+  readonly doubts: readonly string[];
 }
+/** The limits count the interpreter's steps and not time, so that every machine gives the same answer. */
+export interface Limits {
+  /** The steps for the callbacks. */
+  readonly steps: number;
+  /**
+   * The steps for those of an app with a heap, once a pin is not known. The values in its
+   * objects have then run together, and more steps seldom tell much.
+   */
+  readonly inexactSteps: number;
+}
+interface Callback {
+  readonly name: string;
+  /** The export that the system calls, and the id that it passes. */
+  readonly from: string;
+  readonly id?: number;
+  readonly command?: number;
+}
+
+const SETUP_STEPS_MAX = 20_000_000;
+const LIMITS: Limits = { steps: 20_000_000, inexactSteps: 400_000 };
+const WILD_WRITE =
+  "The app writes to an address that the analysis could not determine, so all values in its memory are treated as unknown.";
+const GAVE_UP =
+  "The values in this app's callbacks are unknown, because following them would take too long. Each callback lists all that its code can call.";
 
 const EXPORTS = ["start", "setup", "on_timer", "on_command", "on_shadow"];
 /** As firmware/sdk/timer.ts and command.ts have them. */
@@ -47,13 +73,21 @@ export function checkIsApp(module: Module): void {
     );
 }
 
-export function reachOf(module: Module, names: readonly string[]): Reach {
+/** Throws ARGUMENT or BUILD_SIZE. */
+export function reachOf(module: Module, names: readonly string[], limits: Limits = LIMITS): Reach {
   checkIsApp(module);
   const exported = (name: string) => module.exports.get(name) as WasmFunction;
   const runtime = Runtime.of(module, names);
   const memory = new Memory(module, runtime !== undefined);
   const system = new SystemCalls(memory);
-  const interpreter = new Interpreter(module, memory, (...call) => system.call(...call), runtime);
+  let setupSteps = 0;
+  const imports: Imports = (...call) => {
+    const answer = system.call(...call);
+    if (system.hasLostTrack && runtime) interpreter.stepsMax = setupSteps + limits.inexactSteps;
+    return answer;
+  };
+  const interpreter = new Interpreter(module, memory, imports, runtime);
+  interpreter.stepsMax = SETUP_STEPS_MAX;
   const follow = (name: string, exports: readonly string[], run: () => Trace): Reached => {
     system.touches = new Map();
     memory.footprint = newFootprint();
@@ -63,45 +97,77 @@ export function reachOf(module: Module, names: readonly string[]): Reach {
     return { name, exports, trace, footprint, touches: [...system.touches.values()] };
   };
   const first = EXPORTS.slice(0, 2);
-  const setup = follow("setup", first, () => interpreter.setUp(first.map(exported)));
+  const setup = withinSteps(() => follow("setup", first, () => interpreter.setUp(first.map(exported))));
+  if (setup === undefined)
+    throw new TardigradeError(
+      "BUILD_SIZE",
+      `The app has too many execution paths to inspect: ${SETUP_STEPS_MAX} steps were not enough. Inspect a part of it as a separate app.`,
+    );
   // The runtime is not what its names promise, so its code is followed too.
-  if (runtime && interpreter.hasStopped) return reachOf(module, []);
+  if (runtime && interpreter.hasStopped) return reachOf(module, [], limits);
+  setupSteps = interpreter.steps;
+  interpreter.stepsMax = setupSteps + limits.steps;
   system.isSetup = false;
   const inbox = system.inbox && only(system.inbox);
   if (system.inbox) memory.scramble(system.inbox, exactly(INBOX_BYTES), system.input(ARGUMENTS));
-  // The callbacks of an app with a heap share most of their code, such as that of promises. So the first
-  // rounds, which only find what memory can hold, follow that code once for all.
-  let isRough = runtime !== undefined;
-  let followed = 0;
-  const callback = (name: string, from: string, id?: number) =>
-    follow(name, [from], () => {
-      const values = [id === undefined ? anything() : exactly(id)];
-      return interpreter.callBack(exported(from), values, isRough && followed++ > 0);
-    });
-  const progress = () => `${memory.growth} ${system.hasAlarm} ${system.watched.size}`;
-  for (;;) {
-    const before = progress();
-    followed = 0;
-    const { timer, command, shadow } = system.declared;
-    const callbacks = [
-      ...timer.map((period, index) =>
-        callback(period ? `every ${period}` : `timer ${index}`, "on_timer", timerId(index)),
-      ),
-      ...(system.hasAlarm ? [callback("after() and drivers", "on_timer", CALLBACK_ALARM)] : []),
-      ...(system.watched.size > 0 ? [callback("edges", "on_timer", CALLBACK_EDGE)] : []),
-      ...(system.hasTopics ? [callback("topics", "on_timer", CALLBACK_TOPICS)] : []),
-      ...command.map((name, id) => {
-        if (inbox) memory.given = { address: inbox, value: exactly(id) };
-        return callback(`command ${name ?? id}`, "on_command");
-      }),
-      ...(shadow.length > 0 ? [callback("shadow changed", "on_shadow")] : []),
-    ];
-    if (progress() !== before) continue;
-    const { hasWildWrite } = memory;
-    const flows = flowsOf(system, runtime !== undefined || hasWildWrite);
-    if (!isRough) return { entries: [setup, ...callbacks], flows, hasWildWrite };
-    isRough = false;
+  /** Follows all callbacks again and again, until a round finds nothing new. */
+  const settled = (run: (one: WasmFunction, id: Value, isFirst: boolean) => Trace): Reached[] => {
+    const progress = () => `${memory.growth} ${system.hasAlarm} ${system.watched.size}`;
+    for (;;) {
+      const before = progress();
+      const entries = callbacksOf(system).map(({ name, from, id, command }, at) => {
+        if (inbox && command !== undefined) memory.given = { address: inbox, value: exactly(command) };
+        const value = id === undefined ? anything() : exactly(id);
+        return follow(name, [from], () => run(exported(from), value, at === 0));
+      });
+      if (progress() === before) return entries;
+    }
+  };
+  const followed = withinSteps(() => {
+    // The callbacks of an app with a heap share most of their code, such as that of promises. So the first
+    // rounds, which only find what memory can hold, follow that code once for all.
+    if (runtime) settled((one, id, isFirst) => interpreter.callBack(one, [id], !isFirst));
+    return settled((one, id) => interpreter.callBack(one, [id]));
+  });
+  if (followed === undefined) {
+    const outlined = settled((one) => followCalls(one, imports, memory.footprint));
+    return { entries: [setup, ...outlined], flows: unknownFlowsOf(system), doubts: [GAVE_UP] };
   }
+  const { hasWildWrite } = memory;
+  const flows = flowsOf(system, runtime !== undefined || hasWildWrite);
+  return { entries: [setup, ...followed], flows, doubts: hasWildWrite ? [WILD_WRITE] : [] };
+}
+
+function withinSteps<Result>(follow: () => Result): Result | undefined {
+  try {
+    return follow();
+  } catch (error) {
+    if (error instanceof OutOfSteps) return undefined;
+    throw error;
+  }
+}
+
+function callbacksOf({ declared, hasAlarm, watched, hasTopics }: SystemCalls): Callback[] {
+  const onTimer = (name: string, id: number): Callback => ({ name, from: "on_timer", id });
+  return [
+    ...declared.timer.map((period, at) => onTimer(period ? `every ${period}` : `timer ${at}`, timerId(at))),
+    ...(hasAlarm ? [onTimer("after() and drivers", CALLBACK_ALARM)] : []),
+    ...(watched.size > 0 ? [onTimer("edges", CALLBACK_EDGE)] : []),
+    ...(hasTopics ? [onTimer("topics", CALLBACK_TOPICS)] : []),
+    ...declared.command.map((name, at) => ({
+      name: `command ${name ?? at}`,
+      from: "on_command",
+      command: at,
+    })),
+    ...(declared.shadow.length > 0 ? [{ name: "shadow changed", from: "on_shadow" }] : []),
+  ];
+}
+
+function unknownFlowsOf({ inputs, outputs }: SystemCalls): Flow[] {
+  return [...outputs.keys()].flatMap((to) => {
+    const from = inputs.filter((input) => input !== to);
+    return from.length === 0 ? [] : { from, to, isUnknown: true };
+  });
 }
 
 /** `isBlurred` says that the analysis cannot keep the values in memory apart. */

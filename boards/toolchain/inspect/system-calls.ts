@@ -16,6 +16,7 @@ type Declared = "timer" | "command" | "metric" | "shadow" | "stored";
 
 const DRIVING_MODES = [2n, 3n, 6n];
 const TEXT_BYTES = exactly(48);
+const SOME_PIN = "some pin";
 const STORAGE = ["the key-value storage"];
 const OK = exactly(0);
 /** These are the special arguments of firmware/sdk/pins.ts, sleep.ts and uart.ts. */
@@ -35,6 +36,8 @@ export class SystemCalls {
     ...{ timer: [], command: [], metric: [], shadow: [], stored: [] },
   };
   readonly watched = new Set<string>();
+  /** A callback has used a pin whose number is not known. */
+  hasLostTrack = false;
   hasAlarm = false;
   hasTopics = false;
   isSetup = true;
@@ -243,6 +246,7 @@ export class SystemCalls {
 
   #touch(verb: Touch["verb"], things: readonly string[]): void {
     for (const what of things) this.touches.set(`${verb} ${what}`, { verb, what });
+    this.hasLostTrack ||= !this.isSetup && things.includes(SOME_PIN);
   }
 
   #read(verb: Touch["verb"], things: readonly string[]): Value {
@@ -257,6 +261,7 @@ export class SystemCalls {
   }
 }
 
+export const isExact = (what: Touch["what"]): boolean => !/^some | (on|to) some /.test(what);
 export const ARGUMENTS = "command arguments";
 /** The ids of timers leave out those of the alarm and of edges (firmware/system/timers.ts). */
 export const timerId = (index: number): number => (index < 8 ? index : index + 2);
@@ -266,7 +271,7 @@ function named({ among }: Value, some: string, name: (number: number) => string)
   return among?.map((bits) => name(Number(bits))) ?? [some];
 }
 
-const pins = (pin: Value) => named(pin, "some pin", (number) => `pin ${number}`);
+const pins = (pin: Value) => named(pin, SOME_PIN, (number) => `pin ${number}`);
 const onPin = (bus: string, pin: Value) => pins(pin).map((name) => `${bus} on ${name}`);
 
 /** A byte for each pin, the first lowest. */

@@ -137,13 +137,22 @@ export function bitsIn(set: bigint): number[] {
 function covers(known: Value, other: Value): boolean {
   if (known.among === undefined)
     return (known.bases | basesOf(other)) === known.bases && (objectsOf(other) & ~objectsOf(known)) === 0n;
-  return other.among?.every((bits) => known.among?.includes(bits)) === true;
+  if (other.among === undefined || other.among.length > known.among.length) return false;
+  let at = 0;
+  for (const bits of other.among) {
+    while (at < known.among.length && (known.among[at] as bigint) < bits) at += 1;
+    if (known.among[at] !== bits) return false;
+  }
+  return true;
 }
 
 function basesOf({ among, bases }: Value): bigint {
   return among?.reduce((all, bits) => (isAddress(bits) ? all | (1n << (bits >> 4n)) : all), 0n) ?? bases;
 }
 
-function sorted(all: readonly bigint[]): bigint[] {
-  return [...new Set(all)].sort((a, b) => (a < b ? -1 : 1));
+function sorted(all: readonly bigint[]): readonly bigint[] {
+  const isSorted = all.every((bits, at) => at === 0 || (all[at - 1] as bigint) < bits);
+  return isSorted
+    ? all
+    : all.toSorted((a, b) => (a < b ? -1 : 1)).filter((bits, at, list) => bits !== list[at + 1]);
 }

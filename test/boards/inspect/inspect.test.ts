@@ -4,8 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
+import { decode } from "../../../boards/toolchain/compiler/decode.ts";
 import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
+import { reachOf } from "../../../boards/toolchain/inspect/reach.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
 import { writeImage } from "../../../host/simulation/tools/firmware/image-folder.ts";
@@ -109,6 +111,36 @@ test.runIf(IS_HUNT)(
         .join(),
     );
     expect(used).toEqual(["pin 2,pin 3", "pin 6,pin 7", "pin 8", "pin 9", "metric count"]);
+  },
+);
+
+test("when its steps run out, it says so, and leaves out nothing that a callback can do", () => {
+  const { entries, flows, doubts } = reachOf(decode(app.wasm), app.names, { steps: 50, inexactSteps: 50 });
+  expect(doubts).toEqual([expect.stringContaining("are unknown")]);
+  expect(entries.map(({ name }) => name)).toEqual(inspection.entries.map(({ name }) => name));
+  for (const [at, { name, touches, calls }] of inspection.entries.entries()) {
+    const wide = entries[at]?.touches.map(({ verb, what }) =>
+      `${verb} ${what}`.replace(/ value$| channel$/, ""),
+    );
+    for (const { verb, what } of touches)
+      expect(
+        [`${verb} ${what}`, `${verb} some ${what.split(" ")[0]}`].some((one) => wide?.includes(one)),
+        `${name} ${verb} ${what}`,
+      ).toBe(true);
+    expect(entries[at]?.trace.calls.size).toBeGreaterThanOrEqual(calls.length);
+  }
+  expect(flows.map(({ to }) => to)).toContain("some pin");
+  expect(flows.filter(({ isUnknown }) => !isUnknown)).toEqual([]);
+});
+
+test.runIf(IS_HUNT)(
+  "it gives up soon after it has lost a pin in the heap",
+  { timeout: 300_000 },
+  async () => {
+    const { entries, doubts } = await inspect(await builtApp("test/fixtures/apps/farm-tank/app.ts"));
+    expect(entries[0]?.touches).toContainEqual({ verb: "drives", what: "pin 6", isExact: true });
+    const isExact = entries.every(({ touches }) => touches.every(({ what }) => what !== "some pin"));
+    expect(doubts).toEqual(isExact ? [] : [expect.stringContaining("are unknown")]);
   },
 );
 
