@@ -29,6 +29,20 @@ const fixedDigest: Plugin = {
   },
 };
 
+/** An `import` of TypeScript would scan its 9 MB twice more, for their format and for their exports. */
+const requiredTypeScript: Plugin = {
+  name: "required-typescript",
+  setup: ({ onResolve, onLoad }) => {
+    const namespace = "required";
+    const contents = `import { createRequire } from "node:module";
+      export default createRequire(import.meta.url)("typescript");`;
+    onResolve({ filter: /^typescript$/ }, ({ path, kind }) =>
+      kind === "import-statement" ? { path, namespace } : undefined,
+    );
+    onLoad({ filter: /^/, namespace }, () => ({ contents }));
+  },
+};
+
 /** No test run takes as long. */
 const OLD_MS = 3_600_000;
 
@@ -57,7 +71,7 @@ export async function bundle(
     target: "node22",
     external: Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
     metafile: true,
-    plugins: [embedCore(), fixedDigest],
+    plugins: [embedCore(), fixedDigest, requiredTypeScript],
     ...overrides,
   });
   // For each import between chunks, Node.js parses the exports of the nearest package.json. With ours, that

@@ -2,7 +2,7 @@
  * Keeps Binaryen's own calls inside WebAssembly.
  *
  * Binaryen is C++ that Emscripten has compiled. Each of its calls that may throw leaves for a function in
- * JavaScript, which calls back inside a `try`. That detour takes about half of the optimizer's time. This
+ * JavaScript, which calls back inside a `try`. That detour takes about 40 % of the optimizer's time. This
  * module gives Binaryen the same functions in WebAssembly:
  *
  *   Binaryen ──import──► forwarder ──own table──► guard: try { table[index](…) } catch { recover() }
