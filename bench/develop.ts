@@ -1,7 +1,7 @@
 /** How long a developer waits, with the built command, an empty cache and no program on the PATH. */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { on, once } from "node:events";
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "./child.ts";
@@ -12,7 +12,7 @@ import { type BenchRow, benchRow } from "./rows.ts";
 /** Set TARDIGRADE_BENCH_CLI to the dist/cli.js of another version, to measure that one. */
 const CLI = process.env.TARDIGRADE_BENCH_CLI ?? join(ROOT, "dist/cli.js");
 const BLINK = ["run", "node_modules/tardigrade/firmware/apps/blink/app.ts", "--board", "pico", "--emulated"];
-const COMMAND_MS_MAX = 600_000;
+export const COMMAND_MS_MAX = 600_000;
 /** Linux counts CPU time in these steps. */
 const TICK_MS = 10;
 
@@ -92,38 +92,8 @@ export async function largeAppSuite({ folder, rounds }: SuiteOptions): Promise<B
   return [...rows, row("CPU for its Pico image", cpuMsOf(process.pid, "children") - beforeMs, 10_000)];
 }
 
-/** Measures the CPU time of the commands that build the example `tank`, each with an empty cache. */
-export async function buildsSuite({ folder }: SuiteOptions): Promise<BenchRow[]> {
-  if (!existsSync(CLI)) throw new Error("This suite measures dist/: npm run build first.");
-  const project = join(folder, "tank");
-  cpSync(join(ROOT, "firmware/apps/tank"), project, { recursive: true });
-  writeFileSync(join(project, "starts.test.yaml"), "steps:\n  - delay: 1s\n");
-  const cpuMs = (text: string, ...args: readonly string[]): number => {
-    const env = { PATH: project, TARDIGRADE_CACHE: join(project, "cache") };
-    rmSync(env.TARDIGRADE_CACHE, { recursive: true, force: true });
-    const beforeMs = cpuMsOf(process.pid, "children");
-    const options = { cwd: project, env, encoding: "utf8", timeout: COMMAND_MS_MAX } as const;
-    const { stdout, stderr } = spawnSync(process.execPath, [CLI, ...args], options);
-    if (!(stdout + stderr).includes(text))
-      throw new Error(`tardi ${args[0]} ended without "${text}": ${stderr}`);
-    return cpuMsOf(process.pid, "children") - beforeMs;
-  };
-  cpuMs("release.pub", "key", "new");
-  const rows = [
-    row("CPU for a scenario after an edit", cpuMs("1 passed", "test"), 3000),
-    row("for a Pico image", cpuMs("flash:", "build", "app.ts", "--board", "pico"), 6000),
-    row("for a release", cpuMs("tank-1.0.0.wasm", "release", "app.ts"), 6000),
-  ];
-  const source = readFileSync(join(project, "app.ts"), "utf8");
-  writeFileSync(join(project, "app.ts"), source.replace("new Relay(3,", "new Relay(4,"));
-  return [
-    ...rows,
-    row("to report a wrong pin", cpuMs("uses pin 4", "build", "app.ts", "--board", "pico"), 2000),
-  ];
-}
-
 /** Children count once they have ended. */
-function cpuMsOf(pid: number, whose: "own" | "children"): number {
+export function cpuMsOf(pid: number, whose: "own" | "children"): number {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").replace(/.*\) /s, "").split(" ");
   const [user, system] = fields.slice(whose === "own" ? 11 : 13);
   return TICK_MS * (Number(user) + Number(system));

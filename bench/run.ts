@@ -102,7 +102,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./native.ts")).nativeSuite,
   },
   ordinary: {
-    about: "cycles of ordinary TypeScript on the emulated Pico, beside C and MicroPython (gcc-arm-none-eabi)",
+    about:
+      "cycles of ordinary TypeScript on the emulated Pico, beside C, MicroPython and 0.5.0 (gcc-arm-none-eabi)",
     rounds: 1,
     load: async () => (await import("./ordinary/ordinary.ts")).ordinarySuite,
   },
@@ -128,9 +129,9 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   builds: {
     about:
-      "CPU time of a test, a Pico image, a release and a wrong pin, with an empty cache (npm run build first)",
+      "CPU time of a wrong pin, a test, a release and Pico images, beside version 0.5.0 (npm run build first)",
     rounds: 1,
-    load: async () => (await import("./develop.ts")).buildsSuite,
+    load: async () => (await import("./builds.ts")).buildsSuite,
   },
   "large-app": {
     about: "saves under tardi dev and the Pico image, for an app of 2,000 lines",

@@ -1,6 +1,6 @@
 /**
- * Ordinary TypeScript beside the same programs in C and in MicroPython, on the emulated Cortex-M0+. Cycles
- * are the same each time, so one round is enough.
+ * Ordinary TypeScript beside the same programs in C, in MicroPython and as the last release compiles them,
+ * on the emulated Cortex-M0+. Cycles are the same each time, so one round is enough.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -9,11 +9,13 @@ import { buildNative } from "../../boards/toolchain/native/image.ts";
 import { MICROPYTHON_SOURCES } from "../../scripts/test-programs.ts";
 import { ROOT } from "../child.ts";
 import { gccVersion, pico } from "../emulated-pico.ts";
+import { hasLastRelease, LAST_RELEASE } from "../last-release.ts";
 import { hex, type SuiteOptions, sameChecksum } from "../measure.ts";
 import { type BenchRow, benchRow } from "../rows.ts";
 import { measurePeer } from "./bare-chip.ts";
 import { buildMicroPython } from "./micropython.ts";
-import { buildPrograms, FIRMWARE_PROGRAMS, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
+import { buildPrograms, FIRMWARE_PROGRAMS, type Measured, PROGRAMS, PROGRAMS_FOLDER } from "./programs.ts";
+import { greenhouseRow, releasedPrograms } from "./released.ts";
 
 /** This allows three times the cycles of C. */
 const SHARE_OF_C_MIN = 0.334;
@@ -23,7 +25,7 @@ interface Side {
   readonly name: string;
   readonly version: string;
   has(program: string): boolean;
-  inputsOf(program: string): readonly string[];
+  measure(program: string): Promise<Measured>;
   readonly goals: { readonly each?: number; readonly mean?: number };
 }
 
@@ -31,7 +33,9 @@ export async function ordinarySuite(options: SuiteOptions): Promise<BenchRow[]> 
   mkdirSync(join(ROOT, "build"), { recursive: true });
   const folder = mkdtempSync(join(ROOT, "build/ordinary-"));
   try {
-    return [...(await speedRows(folder, await sidesOf(folder, options), options)), await flashRow()];
+    const sides = await sidesOf(folder, options);
+    const flashRows = [await flashRow(), ...(hasLastRelease() ? [await greenhouseRow(options)] : [])];
+    return [...(await speedRows(folder, sides, options)), ...flashRows];
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -42,16 +46,22 @@ async function sidesOf(folder: string, { say }: SuiteOptions): Promise<readonly 
     name: "gcc -O2",
     version: await gccVersion(),
     has: () => true,
-    inputsOf: (program) => [join(PROGRAMS_FOLDER, `${program}.c`)],
+    measure: (program) => measurePeer(folder, [join(PROGRAMS_FOLDER, `${program}.c`)]),
     goals: { mean: SHARE_OF_C_MIN },
   };
+  if (!hasLastRelease()) say("The last release is left out, because this clone lacks its commit.");
+  const released = hasLastRelease()
+    ? [{ ...LAST_RELEASE, has: () => true, measure: await releasedPrograms(say), goals: { each: 1 } }]
+    : [];
   const hasSources = existsSync(MICROPYTHON_SOURCES);
   say(
     hasSources ? "building MicroPython" : "MicroPython is left out. `npm test -- --all` fetches its sources.",
   );
-  if (!hasSources) return [inC];
+  if (!hasSources) return [inC, ...released];
   const has = (program: string): boolean => program in PROGRAMS;
-  return [inC, { name: "MicroPython", ...(await buildMicroPython(folder)), has, goals: { each: 1 } }];
+  const { version, inputsOf } = await buildMicroPython(folder);
+  const measure = (program: string): Promise<Measured> => measurePeer(folder, inputsOf(program));
+  return [inC, ...released, { name: "MicroPython", version, measure, has, goals: { each: 1 } }];
 }
 
 async function speedRows(folder: string, sides: readonly Side[], { say }: SuiteOptions): Promise<BenchRow[]> {
@@ -62,7 +72,7 @@ async function speedRows(folder: string, sides: readonly Side[], { say }: SuiteO
       say(program);
       const ours = measure(program);
       for (const side of sides.filter(({ has }) => has(program))) {
-        const peer = await measurePeer(folder, side.inputsOf(program));
+        const peer = await side.measure(program);
         const checksum = sameChecksum({ [program]: ours.result, [side.name]: peer.result });
         rows.push(
           rowOf(line, side, { ours: ours.cycles, peer: peer.cycles, checksum, goal: side.goals.each }),
