@@ -149,13 +149,16 @@ export function padded(bytes: number): number {
   return (bytes + 7) & ~7;
 }
 
-const ZEROS = Buffer.alloc(4096);
-
 /** Position of the last byte that is not zero, or -1. */
 export function lastNonZero(bytes: Uint8Array): number {
   let end = bytes.length;
-  // Each start passes over megabytes of reserved zeros, so whole blocks are compared first.
-  while (end >= ZEROS.length && ZEROS.equals(bytes.subarray(end - ZEROS.length, end))) end -= ZEROS.length;
+  // Each start passes over megabytes of reserved zeros, so aligned bytes are read as words.
+  if ((bytes.byteOffset | end) % 4 === 0) {
+    const words = new Int32Array(bytes.buffer, bytes.byteOffset, end / 4);
+    let count = words.length;
+    while (count > 0 && words[count - 1] === 0) count -= 1;
+    end = 4 * count;
+  }
   let at = end - 1;
   while (at >= 0 && bytes[at] === 0) at -= 1;
   return at;

@@ -65,7 +65,7 @@ export function idleRulesWatch({ host, findings, alerting, sources, settings }: 
         const search = (): DeviceRow | undefined => {
           const isRecent = before.has(id) && nowMs - (searchedMs.get(rule) ?? -IDLE_MS) < IDLE_MS;
           if (!isRecent) searchedMs.set(rule, nowMs);
-          return (isRecent ? changed : projection.rows).values().find(isGuarded);
+          return (isRecent ? changed : [...projection.rows.values()]).find(isGuarded);
         };
         const example = last !== undefined && isGuarded(last) ? last : search();
         if (example !== undefined) {

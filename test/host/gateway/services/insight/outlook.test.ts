@@ -143,7 +143,7 @@ test("the outlook has the disk and the three lowest batteries", async () => {
     "device:d5",
     "device:d0",
   ]);
-  forecasts.sampleDisk(5);
+  forecasts.sampleDisk(() => 5);
   expect((await forecasts.outlook())[0]).toMatchObject({ part: "box:lab", metric: "free disk", unit: "By" });
 });
 
@@ -199,16 +199,17 @@ test("the wear of flash is that of the board that writes most", async () => {
 
 test("samples of the disk are thinned out, and those that are too old or from the future go", () => {
   const { forecasts, clock, lists } = site([]);
-  const sample = (atMs: number, value?: number) => {
-    clock.nowMs = atMs;
-    forecasts.sampleDisk(value);
+  const sample = (minutes: number, value?: number) => {
+    clock.nowMs = minutes * 60_000;
+    forecasts.sampleDisk(() => value);
     return lists.get("disk").map((one) => one.value);
   };
   expect(sample(0)).toEqual([]);
-  for (const at of range(799)) sample(at * 1000, at);
-  expect(sample(798_500, -1)).toHaveLength(799);
-  expect(sample(799_000, 799)).toHaveLength(800);
-  expect(sample(800_000, 800)).toEqual(range(401).map((at) => 2 * at));
-  expect(sample(4000, 9)).toEqual([0, 2, 9]);
-  expect(sample(180 * DAY + 2000, 7)).toEqual([9, 7]);
+  expect([sample(0, 0), sample(0.5, -1)]).toEqual([[0], [0]]);
+  for (const at of range(799).slice(1)) sample(at, at);
+  expect(sample(798.5, -1)).toHaveLength(799);
+  expect(sample(799, 799)).toHaveLength(800);
+  expect(sample(800, 800)).toEqual(range(401).map((at) => 2 * at));
+  expect(sample(4, 9)).toEqual([0, 2, 9]);
+  expect(sample((180 * DAY) / 60_000 + 2, 7)).toEqual([9, 7]);
 });
