@@ -122,6 +122,9 @@ const TOPICS = {
     "Units.count += «small»; json(Units.Inner.twice(«number»), Units.count, Object.keys(Units), Object.entries(Mode), Point.of(1).constructor === Point);",
     "const base = { a: 1 }, o = Object.defineProperties(Object.create(base), { b: { value: 2, enumerable: «true¦false» } }); json(o.a, o, Object.getOwnPropertyNames(o), Object.getOwnPropertySymbols(o), Object.getPrototypeOf(o) === base.valueOf(), base.isPrototypeOf(o), base.propertyIsEnumerable('a'));",
     "const o: Loose = { valueOf: () => «number» }; show(o + 1, o + '', o * 2, `${o}`, Object.prototype.toString.call(«data»), Array.prototype.slice.call(«bytes», «small»));",
+    "const one = Symbol(«text»); show(one.description, one.toString());",
+    "const keys = [{}, [«small»]], map = new WeakMap<object, number>(); map.set(keys[«0¦1»], «number»); show(map.get(keys[0]), map.has(keys[1]), map.delete(keys[«0¦1»]), map.has(keys[0]), map.toString());",
+    "const keys = [{}, [«small»]], set = new WeakSet<object>(); set.add(keys[«0¦1»]); show(set.has(keys[1]), set.delete(keys[«0¦1»]), set.has(keys[0]), set.toString());",
     "Error.captureStackTrace({}); for (var i = 0, all = []; i < «small»; i++) all.push(() => i); show(all.map((f) => f()));",
   ],
 } as const;
