@@ -9,13 +9,18 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import { WILLS, type Will } from "../simulators/virtual/mqtt-client.ts";
 import {
+  checkDeviceName,
   checkGatewayAddress,
+  checkNetworkName,
   checkNetworkPassword,
-  checkWifiPlace,
   type WifiPlace,
 } from "./wifi-settings.ts";
 
-export interface BrokerPlace extends Omit<WifiPlace, "host" | "port"> {
+export interface BrokerPlace extends Omit<WifiPlace, "host" | "port" | "network"> {
+  /** Without it, the board keeps the network that Improv has given it. */
+  readonly network?: string | undefined;
+  /** Two capital letters. */
+  readonly country?: string | undefined;
   readonly brokers: readonly Pick<WifiPlace, "host" | "port">[];
   readonly will?: Will | undefined;
   readonly willTopic?: string | undefined;
@@ -36,9 +41,14 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 /** Throws ARGUMENT. */
 export function checkBrokerPlace(place: BrokerPlace): void {
-  const { brokers, willTopic } = place;
-  for (const broker of brokers) checkWifiPlace({ ...place, ...broker });
+  const { brokers, country, device, network, willTopic } = place;
+  checkDeviceName(device);
+  if (network !== undefined) checkNetworkName(network);
   checkBrokers(brokers);
+  if (country !== undefined && !isCountry(country))
+    refuse(
+      `"${country.slice(0, 40)}" is not a country's code. Give its two letters of ISO 3166, such as DE, GB or US.`,
+    );
   if (willTopic !== undefined && !/^[^+#\p{Cc}]{1,128}$/u.test(willTopic))
     refuse("The topic of a last will has 1 to 128 characters, and neither + nor #.");
   if (!isSite(place.site)) refuse("A site's name has up to 31 characters from a-z, 0-9 and -.");
@@ -92,7 +102,17 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
   checkBrokerPlace(place);
   checkNetworkPassword(password);
   checkDevicePassword(secret);
-  const { network, tls, brokers, site, device, authority, will = "retained", willTopic = "" } = place;
+  const {
+    network = "",
+    tls,
+    brokers,
+    site,
+    device,
+    authority,
+    country,
+    will = "retained",
+    willTopic = "",
+  } = place;
   const fields = [
     network,
     password,
@@ -101,8 +121,9 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
     device,
     secret,
     authority,
-    // The firmware of version 0.3.0 refuses an eighth field.
-    ...(will === "retained" && willTopic === "" ? [] : [`${WILLS.indexOf(will)}${willTopic}`]),
+    // The firmware of version 0.3.0 refuses an eighth field, and that of 0.5.0 a ninth.
+    ...(will === "retained" && willTopic === "" && !country ? [] : [`${WILLS.indexOf(will)}${willTopic}`]),
+    ...(country ? [country] : []),
   ];
   const bytes = Buffer.from(fields.map((field) => `${field}\0`).join(""));
   checkSettingsBytes(bytes);
@@ -114,6 +135,12 @@ export function settingsLine(place: BrokerPlace, password: string, secret: strin
 /** Returns the board's answers in what it has printed. */
 export function answersIn(text: string): readonly string[] {
   return [...text.matchAll(/tardi-wifi: ([a-z0-9 ]+)\r?\n/g)].map(([, words = ""]) => words);
+}
+
+/** Intl also knows old and informal codes, such as UK, which no radio takes. */
+function isCountry(code: string): boolean {
+  if (!/^[A-Z]{2}$/.test(code) || new Intl.Locale(`und-${code}`).region !== code) return false;
+  return new Intl.DisplayNames("en", { type: "region", fallback: "none" }).of(code) !== undefined;
 }
 
 function refuse(message: string): never {

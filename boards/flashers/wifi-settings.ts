@@ -33,10 +33,15 @@ const PASSWORD = /^(|[ -~]{8,63}|[0-9a-f]{64})$/i;
 
 /** Throws ARGUMENT. */
 export function checkWifiPlace({ network, host, port, device }: WifiPlace): void {
-  if (!isDeviceId(device))
-    refuse(`"${device.slice(0, 40)}" is not a valid device id: use up to 31 characters from a-z, 0-9 and -.`);
+  checkDeviceName(device);
   checkNetworkName(network);
   checkGatewayAddress({ host, port });
+}
+
+/** Throws ARGUMENT. */
+export function checkDeviceName(device: string): void {
+  if (!isDeviceId(device))
+    refuse(`"${device.slice(0, 40)}" is not a valid device id: use up to 31 characters from a-z, 0-9 and -.`);
 }
 
 /** Throws ARGUMENT. */

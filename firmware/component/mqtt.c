@@ -171,13 +171,16 @@ void hal_mqtt_status(uint32_t code) {
   /* The record waits in the outbox, and later shows the gateway why the board was offline. */
   if (next != recorded && !is_joining) {
     recorded = next;
-    if (code != 0) system_link_failed(code, 0);
+    bool has_reason = next == TARDI_NETWORK_DOWN && component_port.radio_reason;
+    if (code != 0) system_link_failed(code, has_reason ? component_port.radio_reason() : 0);
   }
   if (next == status) return;
   status = next;
   if (APP_USES_TOPICS) system_broker_state(code == 0);
   if (code != 0) system_link_down();
   else if (has_gateway()) system_link_up();
+  int warning = code == 0 && component_port.radio_works ? component_port.radio_works() : 0;
+  if (warning != 0) hal_mqtt_warning((uint32_t)-warning);
   if (settings->on_status) settings->on_status(status);
 }
 

@@ -84,6 +84,7 @@ extern tardi_memory_t tardi_memory;
 #define TARDI_TOPIC_REFUSED (-273)         /* MQTT_TOPIC_REFUSED */
 #define TARDI_REJOINED (-275)              /* NETWORK_REJOINED: joining again has helped */
 #define TARDI_RADIO_RESTARTED (-276)       /* RADIO_RESTARTED: restarting the radio has helped */
+#define TARDI_POWER_LOWERED (-277)         /* RADIO_POWER_LOWERED: less transmit power has helped */
 #define TARDI_TOO_LONG (-318)              /* PAYLOAD_OVERSIZE: a message was skipped */
 
 /**
@@ -121,7 +122,7 @@ typedef struct {
   const tardi_stream_t* stream;
   /** Is called in Tardigrade's task whenever tardi_mqtt_status() changes. It may be NULL. */
   void (*on_status)(int status);
-  /** Gets TARDI_TOPIC_REFUSED for a subscription of the app, and the last three statuses. It may be NULL. */
+  /** Gets TARDI_TOPIC_REFUSED for a subscription of the app, and the last four statuses. It may be NULL. */
   void (*on_warning)(int status);
   /** How the last will "offline", and "online" at each connection, are published. */
   tardi_will_t will;
@@ -383,6 +384,10 @@ typedef struct {
   int32_t (*adc_microvolts)(uint32_t channel);
   /** Drops all that the UART has received, and forgets a loss. Without it, Tardigrade reads up to 8 KB instead. */
   void (*uart_discard)(void);
+  /** Returns the Wi-Fi driver's own number for why the network is down, or 0. The gateway gets it as a detail. */
+  uint32_t (*radio_reason)(void);
+  /** Is called when a broker has accepted the board. It returns a warning such as TARDI_POWER_LOWERED, or 0. */
+  int (*radio_works)(void);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

@@ -44,7 +44,8 @@ static int read_console(void) {
 }
 
 static void serve_console(void* unused) {
-  const tardi_wifi_console_t console = {tardi_esp_wifi_status, tardi_esp_save_settings, print_line, restart};
+  const tardi_wifi_console_t console = {tardi_esp_wifi_status, tardi_esp_save_settings, print_line, restart,
+                                        tardi_esp_wifi_settings()};
   const tardi_improv_t improv = {
       .app = TARDI_APP_NAME,
       .version = TARDI_APP_VERSION,

@@ -63,8 +63,8 @@ static void send_state(const tardi_improv_t* board, uint8_t state, uint8_t comma
 
 /** A length or a sum of 10 would be a line feed, so a space is added where that happens. */
 static void send_info(const tardi_improv_t* board) {
-  const char* texts[] = {board->app, board->version, board->chip,
-                         board->settings ? board->settings->device : board->app};
+  bool has_name = board->settings && tardi_wifi_has_gateway(board->settings);
+  const char* texts[] = {board->app, board->version, board->chip, has_name ? board->settings->device : board->app};
   for (uint8_t spaces = 0; spaces < 4; spaces += 1) {
     uint8_t data[SENT_BYTES_MAX], end = 2;
     memset(data, ' ', sizeof data);

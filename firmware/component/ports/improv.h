@@ -1,6 +1,6 @@
 /**
- * Improv over serial (improv-wifi.com), with which a browser moves a board to another Wi-Fi network. The
- * protocol carries no settings for a gateway, so the board keeps those that `tardi wifi set` has given it.
+ * Improv over serial (improv-wifi.com), with which a browser gives a board its Wi-Fi network. The
+ * protocol carries no settings for a gateway, so the board gets those from `tardi wifi set`, before or after.
  * A new network is stored only when it has given the board an address.
  */
 #pragma once
@@ -8,7 +8,7 @@
 
 typedef struct {
   const char *app, *version, *chip;
-  /** The settings in use, or NULL if the board has none or does not own its radio. */
+  /** The settings in use, or NULL if the board cannot take a network. */
   tardi_wifi_settings_t* settings;
   /** Makes the radio join this network. The strings are not copied. */
   void (*use_network)(const char* name, const char* password);

@@ -29,7 +29,8 @@ static void restart(void) {
 }
 
 void tardi_pico_poll_console(void) {
-  const tardi_wifi_console_t console = {tardi_pico_wifi_status, tardi_pico_save_settings, print_line, restart};
+  const tardi_wifi_console_t console = {tardi_pico_wifi_status, tardi_pico_save_settings, print_line, restart,
+                                        tardi_pico_wifi_settings()};
   const tardi_improv_t improv = {
       .app = TARDI_APP_NAME,
       .version = TARDI_APP_VERSION,

@@ -22,6 +22,26 @@ static bool is_wanted;
 /** Why the board is not on the network, in the words of `tardi wifi status`. */
 static const char* join_status = "off";
 
+/*
+ * The driver must be told whether the network has WPA2 or WPA3, and a scan does not show that. So the second attempt
+ * uses the other kind, as does every eighth from there. The board keeps the kind that has worked.
+ */
+#define ATTEMPTS_A_ROUND 8
+static bool prefers_wpa3;
+static uint32_t failures;
+
+static bool tries_other_kind(void) {
+  return password[0] != 0 && failures % ATTEMPTS_A_ROUND == 1;
+}
+static uint32_t authentication(void) {
+  if (password[0] == 0) return CYW43_AUTH_OPEN;
+  return prefers_wpa3 != tries_other_kind() ? CYW43_AUTH_WPA3_SAE_AES_PSK : CYW43_AUTH_WPA2_MIXED_PSK;
+}
+static int start_driver(void) {
+  const char* country = settings.country;
+  return country[0] == 0 ? cyw43_arch_init() : cyw43_arch_init_with_country(CYW43_COUNTRY(country[0], country[1], 0));
+}
+
 static int link_status(void) {
   return is_wanted ? cyw43_tcpip_link_status(&cyw43_state, CYW43_ITF_STA) : CYW43_LINK_DOWN;
 }
@@ -40,24 +60,25 @@ static int signal_dbm(void) {
 static int join(void) {
   int32_t dbm;
   /* The driver would wait a second for each of ten commands to a stalled radio, and outlast the watchdog. */
-  bool is_working = is_radio_on ? cyw43_wifi_get_rssi(&cyw43_state, &dbm) == 0 : cyw43_arch_init() == 0;
+  bool is_working = is_radio_on ? cyw43_wifi_get_rssi(&cyw43_state, &dbm) == 0 : start_driver() == 0;
   if (is_working && !is_radio_on) {
     is_radio_on = true;
     cyw43_arch_enable_sta_mode();
   }
-  bool is_open = password[0] == 0;
   is_wanted = is_working &&
-              cyw43_arch_wifi_connect_async(network, is_open ? NULL : password,
-                                            is_open ? CYW43_AUTH_OPEN : CYW43_AUTH_WPA2_MIXED_PSK) == 0;
+              cyw43_arch_wifi_connect_async(network, password[0] == 0 ? NULL : password, authentication()) == 0;
   if (!is_wanted) join_status = "radio silent";
   return is_wanted ? 0 : TARDI_NETWORK_DOWN;
 }
 static void leave(void) {
   int link = link_status();
-  join_status = link == CYW43_LINK_BADAUTH ? "wrong password"
-                : link == CYW43_LINK_NONET ? "network not found"
-                : link == CYW43_LINK_UP    ? "joining"
-                                           : "cannot join";
+  if (!tries_other_kind())
+    join_status = link == CYW43_LINK_BADAUTH ? "wrong password"
+                  : link == CYW43_LINK_NONET ? "network not found"
+                  : link == CYW43_LINK_UP    ? "joining"
+                                             : "cannot join";
+  /* The driver reports a lost link as CYW43_LINK_JOIN, so only its own verdicts count. */
+  if (link < CYW43_LINK_DOWN || tries_other_kind()) failures += 1;
   is_wanted = false;
   cyw43_wifi_leave(&cyw43_state, CYW43_ITF_STA);
 }
@@ -74,6 +95,10 @@ void tardi_pico_poll_wifi(void) {
   int before = link_status();
   if (is_radio_on) cyw43_arch_poll();
   if (link_status() == CYW43_LINK_UP) join_status = "joining";
+  if (link_status() >= CYW43_LINK_NOIP) {
+    prefers_wpa3 = prefers_wpa3 != tries_other_kind();
+    failures = 0;
+  }
   if (link_status() != before) tardi_wake(TARDI_FROM_TASK);
 }
 
@@ -85,11 +110,12 @@ tardi_wifi_settings_t* tardi_pico_wifi_settings(void) {
 void tardi_pico_use_network(const char* name, const char* its_password) {
   network = name;
   password = its_password;
+  failures = 0;
   is_wanted = false;
 }
 const char* tardi_pico_wifi_status(void) {
   if (is_asleep && has_settings) return "resting";
-  return tardi_wifi_status(join_status, tardi_pico_network_status(), tardi_mqtt_status());
+  return tardi_wifi_status(join_status, 0, tardi_pico_network_status(), tardi_mqtt_status());
 }
 
 /* The stream. lwIP may be used only while the radio is on. */

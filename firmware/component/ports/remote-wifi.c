@@ -125,10 +125,7 @@ static bool complete_settings(void) {
     at += strlen(at) + 1;
   }
   incoming_bytes = (uint32_t)(at - (char*)incoming);
-  const tardi_wifi_settings_t* old = board.settings;
-  /* The board may return to a firmware that refuses an eighth field. */
-  if (old->will != 0 || old->will_topic[0] != 0)
-    incoming_bytes += (uint32_t)snprintf(at, (size_t)(end - at), "%d%s", old->will, old->will_topic) + 1;
+  incoming_bytes += tardi_wifi_optional_fields(board.settings, at, (size_t)(end - at));
   return incoming_bytes <= sizeof second_buffer && tardi_wifi_settings_parse(incoming, incoming_bytes, &other);
 }
 

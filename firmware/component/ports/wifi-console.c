@@ -25,24 +25,50 @@ bool tardi_wifi_settings_parse(const uint8_t* from, uint32_t length, tardi_wifi_
     *fields[index] = (const char*)from;
     from = zero + 1;
   }
-  settings->will = from == end ? 0 : (uint8_t)(*from - '0');
-  settings->will_topic = from == end ? "" : (const char*)from + 1;
-  return from == end || (settings->will <= 2 && memchr(from, 0, (size_t)(end - from)) == end - 1);
+  settings->will = 0;
+  settings->will_topic = settings->country = "";
+  if (from == end) return true;
+  const uint8_t* zero = memchr(from, 0, (size_t)(end - from));
+  settings->will = (uint8_t)(*from - '0');
+  settings->will_topic = (const char*)from + 1;
+  if (!zero || settings->will > 2) return false;
+  if (zero + 1 == end) return true;
+  settings->country = (const char*)zero + 1;
+  return end - zero == 4 && end[-1] == 0;
+}
+
+/** The board may return to a firmware that refuses these fields. */
+uint32_t tardi_wifi_optional_fields(const tardi_wifi_settings_t* settings, char* to, size_t room) {
+  const char *topic = settings->will_topic, *country = settings->country;
+  if (country[0] != 0) return (uint32_t)snprintf(to, room, "%d%s%c%s", settings->will, topic, 0, country) + 1;
+  return settings->will == 0 && topic[0] == 0 ? 0 : (uint32_t)snprintf(to, room, "%d%s", settings->will, topic) + 1;
 }
 
 /** It borrows the buffer of the console, whose checksum then rejects a line that was arriving. */
 bool tardi_wifi_settings_save(const tardi_wifi_settings_t* settings,
                               bool (*save)(const uint8_t* bytes, uint32_t length)) {
-  int length = snprintf((char*)bytes, TARDI_WIFI_SETTINGS_BYTES_MAX, "%s%c%s%c%s%c%s%c%s%c%s%c%s%c%d%s",
-                        settings->network, 0, settings->password, 0, settings->brokers, 0, settings->site, 0,
-                        settings->device, 0, settings->secret, 0, settings->authority, 0, settings->will,
-                        settings->will_topic);
-  return (uint32_t)length < TARDI_WIFI_SETTINGS_BYTES_MAX && save(bytes, (uint32_t)length + 1);
+  char* text = (char*)bytes;
+  uint32_t length = 1 + (uint32_t)snprintf(text, TARDI_WIFI_SETTINGS_BYTES_MAX, "%s%c%s%c%s%c%s%c%s%c%s%c%s",
+                                           settings->network, 0, settings->password, 0, settings->brokers, 0,
+                                           settings->site, 0, settings->device, 0, settings->secret, 0,
+                                           settings->authority);
+  if (length > TARDI_WIFI_SETTINGS_BYTES_MAX) return false;
+  length += tardi_wifi_optional_fields(settings, text + length, TARDI_WIFI_SETTINGS_BYTES_MAX - length);
+  return length <= TARDI_WIFI_SETTINGS_BYTES_MAX && save(bytes, length);
 }
 
-const char* tardi_wifi_status(const char* not_joined, int network, int mqtt) {
-  static char text[20];
-  if (network != 0) return network == NO_ADDRESS ? "waiting for an address" : not_joined;
+bool tardi_wifi_has_gateway(const tardi_wifi_settings_t* settings) {
+  return strcmp(settings->brokers, TARDI_NO_BROKER) != 0;
+}
+
+const char* tardi_wifi_status(const char* not_joined, uint32_t reason, int network, int mqtt) {
+  static char text[32];
+  if (network == NO_ADDRESS) return "waiting for an address";
+  if (network != 0 && reason == 0) return not_joined;
+  if (network != 0) {
+    snprintf(text, sizeof text, "%s %u", not_joined, (unsigned)reason);
+    return text;
+  }
   if (mqtt == 0) return "online";
   /* The client still remembers an attempt from before the board had joined. */
   if (mqtt == CONNECTING || mqtt == NETWORK_DOWN || mqtt == NO_ADDRESS) return "connecting";
@@ -62,8 +88,22 @@ static bool are_settings_intact(void) {
   return sent == ~crc && tardi_wifi_settings_parse(bytes + CRC_BYTES, digits / 2 - CRC_BYTES, &settings);
 }
 
+/** Puts the present network in place of an empty one. Returns false if there is none, or no room for it. */
+static bool complete_network(const tardi_wifi_settings_t* present, uint32_t* length) {
+  char* text = (char*)bytes + CRC_BYTES;
+  if (*length == 0 || text[0] != 0) return true;
+  if (!present || text[1] != 0) return false;
+  size_t name_bytes = strlen(present->network), added = name_bytes + strlen(present->password);
+  if (name_bytes == 0 || *length + added > TARDI_WIFI_SETTINGS_BYTES_MAX) return false;
+  memmove(text + added, text, *length);
+  strcpy(text, present->network);
+  strcpy(text + name_bytes + 1, present->password);
+  *length += (uint32_t)added;
+  return true;
+}
+
 static void save_and_restart(const tardi_wifi_console_t* console, uint32_t length) {
-  bool is_saved = console->save(bytes + CRC_BYTES, length);
+  bool is_saved = complete_network(console->settings, &length) && console->save(bytes + CRC_BYTES, length);
   console->print_line(PREFIX, !is_saved ? "not saved" : length == 0 ? "forgotten" : "saved");
   if (is_saved) console->restart();
 }

@@ -7,10 +7,12 @@
  *   tardi-wifi forget            tardi-wifi: forgotten | not saved
  *
  * HEX is a CRC-32, lowest byte first, and then the settings: seven strings that each end in a zero byte.
- * An eighth may follow for the last will. It is the digit of a tardi_will_t, and then the topic if any.
+ * An eighth may follow for the last will. It is the digit of a tardi_will_t, and then the topic if any. A ninth
+ * has the two letters of a country. With an empty network and password, the board keeps those that it has.
  */
 #pragma once
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define TARDI_WIFI_SETTINGS_BYTES_MAX 2560u
@@ -19,10 +21,13 @@ typedef struct {
   const char *network, *password, *brokers, *site, *device, *secret, *authority;
   const char* will_topic;
   uint8_t will;
+  const char* country;
 } tardi_wifi_settings_t;
 
 /** Stands in for missing settings, so that the app can start. The port reports that the network is down. */
-#define TARDI_WIFI_UNSET ((tardi_wifi_settings_t){"", "", "mqtt://unset", "home", "unset", "", "", "", 0})
+#define TARDI_WIFI_UNSET ((tardi_wifi_settings_t){"", "", TARDI_NO_BROKER, "home", "unset", "", "", "", 0, ""})
+/** It stays in the settings when Improv gives a new board its network. */
+#define TARDI_NO_BROKER "mqtt://unset"
 /** The members of a tardi_mqtt_t that come from the settings. */
 #define TARDI_WIFI_MQTT(from) \
   .brokers = (from).brokers, .site = (from).site, .device = (from).device, .password = (from).secret, \
@@ -35,14 +40,22 @@ typedef struct {
   bool (*save)(const uint8_t* bytes, uint32_t length);
   void (*print_line)(const char* prefix, const char* words);
   void (*restart)(void);
+  /** The settings in use, or NULL. */
+  const tardi_wifi_settings_t* settings;
 } tardi_wifi_console_t;
 
 /** Takes one byte from the console, and acts at the end of a line. */
 void tardi_wifi_console_take(const tardi_wifi_console_t* console, uint8_t byte);
-/** Makes `settings` point into `bytes`. Returns false if those are not seven or eight strings. */
+/** Makes `settings` point into `bytes`. Returns false if those are not seven to nine strings. */
 bool tardi_wifi_settings_parse(const uint8_t* bytes, uint32_t length, tardi_wifi_settings_t* settings);
 /** Gives `save` the bytes of these settings. Returns false if they are too long, or if it fails. */
 bool tardi_wifi_settings_save(const tardi_wifi_settings_t* settings,
                               bool (*save)(const uint8_t* bytes, uint32_t length));
-/** Returns the words for the statuses of the network and of MQTT. `not_joined` says why it is down. */
-const char* tardi_wifi_status(const char* not_joined, int network, int mqtt);
+/** Writes the eighth and the ninth string as far as they are needed. Returns their size, even if they do not fit. */
+uint32_t tardi_wifi_optional_fields(const tardi_wifi_settings_t* settings, char* to, size_t room);
+bool tardi_wifi_has_gateway(const tardi_wifi_settings_t* settings);
+/**
+ * Returns the words for the statuses of the network and of MQTT. `not_joined` says why the network is down, and the
+ * driver's `reason` follows it unless that is 0.
+ */
+const char* tardi_wifi_status(const char* not_joined, uint32_t reason, int network, int mqtt);

@@ -21,8 +21,12 @@ export async function esp32Set(
 ): Promise<void> {
   // A Pico W cannot be found while it restarts.
   const port = await portOf(options, computer);
-  await saveEsp32Wifi(device, options, computer, () => ask(passwordQuestions(options.network, device)));
-  note(`The board has saved its settings and is joining ${options.network}.`);
+  const { network } = options;
+  const questions = passwordQuestions(network ?? "", device);
+  await saveEsp32Wifi(device, options, computer, async () =>
+    network === undefined ? ["", ...(await ask(questions.slice(1)))] : ask(questions),
+  );
+  note(`The board has saved its settings and is joining ${network ?? "its network"}.`);
   await awaitEsp32Online({ port }, computer, { isRestarting: true });
   print(ONLINE);
 }

@@ -30,12 +30,16 @@ export function addWifi(program: Command): void {
       "connect a board on a USB cable to a Wi-Fi network; prompts for the Wi-Fi password and the device password, or " +
         "reads them as two lines of standard input",
     )
-    .requiredOption("--network <name>", "name (SSID) of a 2.4 GHz network")
+    .option(
+      "--network <name>",
+      "name (SSID) of a 2.4 GHz network; required, unless a new ESP32 has joined one through Improv",
+    )
     .requiredOption(
       "--gateway <host[:port]>",
       `address at which the board reaches the gateway (default port: ${WIFI_PORT}); an ESP32 or Pico W takes several nodes with commas between them (default port: 8883, or 1883 without TLS)`,
     )
     .option("--no-tls", "connect without TLS, so that anyone on the network can read the traffic")
+    .option("--country <code>", "for an ESP32 or Pico W: the country whose channels it may use, such as DE")
     .option("--site <name>", "for an ESP32 or Pico W: the gateway's site (default: home)")
     .option(
       "--ca <file>",
@@ -50,11 +54,13 @@ export function addWifi(program: Command): void {
     .option("--will-topic <topic>", "for an ESP32 or Pico W: another MQTT topic for its last will")
     .action(async (device, options) => {
       if (wifiBoard(options.board)) return (await import("./esp32-commands.ts")).esp32Set(device, options);
-      if ((options.site ?? options.ca ?? options.will ?? options.willTopic) !== undefined)
+      if ((options.country ?? options.site ?? options.ca ?? options.will ?? options.willTopic) !== undefined)
         throw new TardigradeError(
           "ARGUMENT",
-          "--site, --ca and the options of the will apply only with --board esp32 or another board with a radio.",
+          "--country, --site, --ca and the options of the will apply only with --board esp32 or another board with a radio.",
         );
+      if (options.network === undefined)
+        throw new TardigradeError("ARGUMENT", "Name the Wi-Fi network with --network.");
       return (await import("./commands.ts")).wifiSet(device, options);
     });
   addChange(wifi);

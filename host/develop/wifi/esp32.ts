@@ -23,8 +23,9 @@ export interface Esp32Options {
   readonly board?: string;
   readonly port?: string | undefined;
 }
-export interface Esp32SetOptions extends Esp32Options, Pick<BrokerPlace, "will" | "willTopic"> {
-  readonly network: string;
+export interface Esp32SetOptions
+  extends Esp32Options,
+    Pick<BrokerPlace, "network" | "country" | "will" | "willTopic"> {
   readonly gateway: string;
   readonly tls: boolean;
   readonly site?: string | undefined;
@@ -41,6 +42,23 @@ const PASSING = new Set(["joining", "waiting for an address", "connecting", "res
 const CHANGES = new Set(["saved", "forgotten", "damaged", "not saved"]);
 /** A first attempt to join often fails, and the board repeats it after five seconds. */
 const JOIN_PATIENCE_MS = 12_000;
+/** After two attempts without an answer, an ESP32 tries less transmit power. */
+const POWER_PATIENCE_MS = 40_000;
+/** These are the commonest numbers of ESP-IDF's wifi_err_reason_t. */
+const DRIVER_REASONS: Readonly<Record<string, string>> = {
+  2: "AUTH_EXPIRE",
+  4: "ASSOC_EXPIRE",
+  5: "ASSOC_TOOMANY",
+  15: "4WAY_HANDSHAKE_TIMEOUT",
+  200: "BEACON_TIMEOUT",
+  201: "NO_AP_FOUND",
+  202: "AUTH_FAIL",
+  203: "ASSOC_FAIL",
+  204: "HANDSHAKE_TIMEOUT",
+  205: "CONNECTION_FAIL",
+  210: "NO_AP_FOUND_W_COMPATIBLE_SECURITY",
+  211: "NO_AP_FOUND_IN_AUTHMODE_THRESHOLD",
+};
 
 /** `askPasswords` returns the password of the network and that of the device. */
 export async function saveEsp32Wifi(
@@ -58,11 +76,17 @@ export async function saveEsp32Wifi(
     );
   const brokers = brokersOf(options.gateway, tls);
   const authority = ca === undefined ? "" : await readAuthority(ca);
-  const place = { device, network, brokers, tls, site, authority, will, willTopic };
+  const country = options.country?.toUpperCase();
+  const place = { device, network, country, brokers, tls, site, authority, will, willTopic };
   checkBrokerPlace(place);
   await withConsole(options, computer, async (send) => {
+    if (network === undefined && (await send(STATUS_LINE)) !== "no gateway")
+      throw new TardigradeError(
+        "ARGUMENT",
+        "Name the Wi-Fi network with --network. You can leave it out only for a new board that has joined one through Improv.",
+      );
     const [password = "", secret = ""] = await askPasswords();
-    await change(send, settingsLine(place, password, secret.trim()), "saved");
+    await change(send, settingsLine(place, password, secret.trim()), "saved", country !== undefined);
   });
 }
 
@@ -80,8 +104,9 @@ export async function awaitEsp32Online(
       const waitedMs = computer.clock.monotonicMs() - startMs;
       if (status === "online") return;
       // While it boots, the firmware of version 0.3.0 answers "off" although it has settings.
-      const mayPass =
-        (status !== "off" || isRestarting) && REMEDIES.has(status) && waitedMs < JOIN_PATIENCE_MS;
+      const [words, reason] = wordsAndReason(status);
+      const patienceMs = words === "cannot join" && reason ? POWER_PATIENCE_MS : JOIN_PATIENCE_MS;
+      const mayPass = (status !== "off" || isRestarting) && REMEDIES.has(words) && waitedMs < patienceMs;
       if (!PASSING.has(status) && !mayPass) throw new TardigradeError("CONNECTION_FAILED", explained(status));
       if (waitedMs >= SETTLE_MS)
         throw new TardigradeError(
@@ -100,11 +125,12 @@ export async function eraseEsp32Wifi(options: Esp32Options, computer: Computer):
 /** Sends a line, and resolves to the board's answer. */
 type Send = (line: string) => Promise<string>;
 
-async function change(send: Send, line: string, done: string): Promise<void> {
+async function change(send: Send, line: string, done: string, hasCountry = false): Promise<void> {
   let answer = await send(line);
   if (answer === "damaged") answer = await send(line);
   if (answer === done) return;
-  const remedy = answer === "damaged" ? "Try another cable." : "Its NVS partition may be full.";
+  const older = hasCountry ? " A firmware of version 0.5.0 or older also answers that to --country." : "";
+  const remedy = answer === "damaged" ? `Try another cable.${older}` : "Its NVS partition may be full.";
   throw new TardigradeError("FLASH_FAILED", `The board has not changed its settings (${answer}). ${remedy}`);
 }
 
@@ -171,7 +197,16 @@ export function brokersOf(gateway: string, tls: boolean): BrokerPlace["brokers"]
 export function explained(status: string): string {
   const [code, error] = Object.entries(ERRORS).find(([, { number }]) => status === `error ${number}`) ?? [];
   if (error !== undefined) return `Wi-Fi: joined, but not connected to the broker (${code}). ${error.help}`;
-  return `Wi-Fi: ${status}. ${REMEDIES.get(status) ?? ""}`.trim();
+  const [words, reason] = wordsAndReason(status);
+  const named =
+    reason && ` (the driver's reason is ${[reason, DRIVER_REASONS[reason] ?? []].flat().join(", ")})`;
+  return `Wi-Fi: ${words}${named ?? ""}. ${REMEDIES.get(words) ?? ""}`.trim();
+}
+
+/** An ESP32 adds its driver's number to the words, as in "cannot join 2". */
+function wordsAndReason(status: string): readonly [string, string | undefined] {
+  const [, words = status, reason] = /^(?!error)(.+) (\d+)$/.exec(status) ?? [];
+  return [words, reason];
 }
 
 export async function readAuthority(file: string): Promise<string> {

@@ -17,7 +17,18 @@ export const REMEDIES = new Map([
     "The module's power supply may be too weak: it draws up to 500 mA while it transmits.",
   ],
   ["radio silent", "Check that the board is a Pico W or Pico 2 W, and not one without a radio."],
-  ["network not found", "Check the network's name, that it offers 2.4 GHz, and that it is in range."],
+  [
+    "network not found",
+    "Check the network's name, that it offers 2.4 GHz, and that it is in range. On the channels 12 and 13, an ESP32 or Pico W may need --country.",
+  ],
+  [
+    "unknown country",
+    "The network was not found, and ESP-IDF does not know the code of --country. Give that of a country with the same channels.",
+  ],
+  [
+    "no gateway",
+    "The board is on its network. Name its gateway with `tardi wifi set`, which needs no --network now.",
+  ],
   ["wrong password", "Give the network's password again with `tardi wifi set`."],
   [
     "cannot join",

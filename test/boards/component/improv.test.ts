@@ -12,7 +12,7 @@ import { until } from "../../support/until.ts";
 
 const STATE = { stopped: 0, ready: 2, provisioned: 4 };
 const CALL = 3;
-const REST = "mqtts://node-1,mqtts://node-2,mqtts://node-3|home|pot-1|secret|authority|0|";
+const REST = "mqtts://node-1,mqtts://node-2,mqtts://node-3|home|pot-1|secret|authority|";
 
 /** One of the package's imports lacks its extension, so Node cannot load it as it is. */
 async function loadClient() {
@@ -71,7 +71,19 @@ describe.each(PORTS)("the board %s", (port) => {
     await until("the board has called the packet invalid", () => client.error === 1);
   });
 
-  test("offers nothing until it has the settings of a gateway", async () => {
-    expect((await plugIn(["no settings", 0, 1])).client.state).toBe(STATE.stopped);
-  });
+  if (port === "pico-w")
+    test("offers nothing until it has the settings of a gateway", async () => {
+      expect((await plugIn(["no settings", 0, 1])).client.state).toBe(STATE.stopped);
+    });
+  else
+    test("takes its first network when it is new, also after a wrong password, and looks for no broker", async () => {
+      const { client, events } = await plugIn(["no settings", 0, 1]);
+      expect([client.state, client.info.name.trim()]).toEqual([STATE.ready, "wifi-valve"]);
+      await expect(client.provision("Greenhouse", "a wrong one")).rejects.toBe("UNABLE_TO_CONNECT");
+      await client.provision("Greenhouse", "thirteen long");
+      await until("the board has stored the network", () =>
+        events().includes("stored Greenhouse|thirteen long|"),
+      );
+      expect([client.state, events().includes("broker hears")]).toEqual([STATE.provisioned, false]);
+    });
 });

@@ -85,6 +85,7 @@ test("the board gets every setting, and only the certificates of the file, altho
 
 test.for([
   ["wrong password", "Give the network's password again"],
+  ["wrong password 15", "(the driver's reason is 15, 4WAY_HANDSHAKE_TIMEOUT). Give the network's"],
   ["off", "Name a network with `tardi wifi set`"],
   ["waiting for an address", "still: waiting for an address"],
   [`error ${ERRORS.MQTT_LOGIN.number}`, `(MQTT_LOGIN). ${ERRORS.MQTT_LOGIN.help}`],
@@ -112,6 +113,18 @@ test("the board gets several nodes and its will, and may still say off while it 
   expect(seen.saved).toContain("|mqtts://one.lan:8883,mqtts://two.lan:1234|");
 });
 
+test("a board that has its network from Improv gets only its gateway, and a country", async () => {
+  const options = { ...OPTIONS, network: undefined, country: "de" };
+  const answerAll = async (questions: readonly string[]) => questions.map(() => "device-secret");
+  await expect(esp32Set("pot-1", options, board(["online"]).computer, answerAll)).rejects.toThrow(
+    "--network",
+  );
+  const { computer, seen } = board(["no gateway", "no gateway", "online"]);
+  await esp32Set("pot-1", options, computer, answerAll);
+  await until("the board has printed its settings", () => seen.saved.endsWith("|DE"));
+  expect(seen.saved).toBe("Shed|from Improv|mqtts://gateway.lan:8883|home|pot-1|device-secret||DE");
+});
+
 test("forget erases the settings", async () => {
   const { computer, seen } = board(["online"]);
   await esp32Forget(OPTIONS, computer);
@@ -125,6 +138,8 @@ test.for([
   [{ gateway: "a,b,c,d,e,f" }, "at most 5 nodes"],
   [{ willTopic: "a/#" }, "neither + nor #"],
   [{ board: "pico-w" }, "--ca"],
+  [{ country: "UK" }, "such as DE, GB or US"],
+  [{ country: "Germany" }, "two letters"],
   [{ site: "My Farm" }, "A site's name"],
   [{ ca: join(folder, "key.pem") }, "has no certificate"],
   [{ ca: CA, tls: false }, "no effect"],

@@ -3,7 +3,10 @@
  * The contract of a Wi-Fi board's port: whatever its SDK does, the board finds a broker again, its app keeps
  * running, and no output outlasts its limit. The tests judge what the broker hears and what the pin does.
  */
+import { execFileSync } from "node:child_process";
 import { beforeAll, describe, expect, test } from "vitest";
+import { answersIn } from "../../../boards/flashers/wifi-console.ts";
+import { explained } from "../../../host/develop/wifi/esp32.ts";
 import { seededRandom } from "../../../host/simulation/machine/random.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import { eventsOf, type Fault, PORTS, portProgram, runBoard } from "../../support/component/wifi-ports.ts";
@@ -55,6 +58,17 @@ const CASES: readonly { title: string; faults: Fault[]; backBy: number; remedy?:
   },
   // Neither driver has an event for this. cyw43_tcpip_link_status() stays at CYW43_LINK_NOIP.
   { title: "DHCP does not answer", faults: [["no DHCP", 0, 20]], backBy: 45 },
+  // An ESP32 needs sae_pwe_h2e for some such networks, and cyw43_ll_wifi_join() takes one kind at a time.
+  { title: "the network has only WPA3", faults: [["only WPA3", 0, ALWAYS]], backBy: 20 },
+  // Both SDKs begin with rules that hold in every country (esp_wifi.h, cyw43_arch.h).
+  {
+    title: "the network is on channel 13 of its country",
+    faults: [
+      ["channel 13", 0, ALWAYS],
+      ["country", 0, 1],
+    ],
+    backBy: 10,
+  },
   // With ESP-IDF's defaults, lwIP repeats a SYN for 18.5 s.
   {
     title: "two nodes have no power",
@@ -171,6 +185,54 @@ describe.each(PORTS)("the port of the board %s", (port) => {
       ]);
       expect(events("light sleep").length).toBeGreaterThan(400);
       expect(events("tick").at(-1)?.value).toBe(80 * 10);
+    });
+
+  if (port === "esp32-c3")
+    describe("with an antenna that fails at full power", () => {
+      const [FULL, LOW] = [80, 34];
+      const POOR: Fault = ["poor antenna", 0, ALWAYS];
+      const values = (events: ReturnType<typeof eventsOf>, name: string) =>
+        events(name).map(({ value }) => value);
+
+      // The driver gives AUTH_EXPIRE there: espressif/arduino-esp32#6767.
+      test("it joins with less, says so once, and keeps that through a radio restart and a reset", async () => {
+        const events = await runBoard(program, 400, [
+          POOR,
+          ["stalled radio", 40, 41],
+          ["app hangs", 350, 358],
+        ]);
+        expect(values(events, "join").join()).toMatch(new RegExp(`^${FULL},${FULL}(,${LOW}){3,}$`));
+        expect(events("broker hears").at(-1)?.second).toBeGreaterThan(Number(events("reset")[0]?.second));
+        expect(values(events, "warning")).toEqual([
+          ERRORS.RADIO_POWER_LOWERED.number,
+          ERRORS.RADIO_RESTARTED.number,
+        ]);
+      });
+
+      test("it returns to full power when it needs that, and a missing network changes nothing", async () => {
+        const events = await runBoard(program, 200, [
+          ["poor antenna", 0, 50],
+          ["no access point", 50, 100],
+          ["far away", 50, ALWAYS],
+        ]);
+        const whileMissing = events("join").filter(({ second }) => second > 50 && second < 100);
+        expect(new Set(whileMissing.map(({ value }) => value))).toEqual(new Set([LOW]));
+        expect([values(events, "join").at(-1), Number(events("broker hears").at(-1)?.second) > 150]).toEqual([
+          FULL,
+          true,
+        ]);
+      });
+
+      test("its console gives the driver's reason", async () => {
+        const faults = [POOR, ["far away", 0, ALWAYS]].flat().map(String);
+        const printed = execFileSync(program, ["1", "10", ...faults], {
+          input: "tardi-wifi status\n",
+          stdio: "pipe",
+        });
+        expect(answersIn(printed.toString()).map(explained)).toEqual([
+          expect.stringContaining("reason is 2, AUTH_EXPIRE"),
+        ]);
+      });
     });
 
   if (port === "esp32-c3")
