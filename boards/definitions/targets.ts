@@ -249,6 +249,8 @@ export function wifiBoard(name: string | undefined): WifiBoard | undefined {
   return WIFI_BOARDS.find((board) => board.name === name);
 }
 export const updatesFirmware = (board: WifiBoard | undefined): boolean => board?.sdk === "esp-idf";
+/** Returns whether one firmware without an app, which is built once, serves every app and key on this board. */
+export const hasBase = (board: WifiBoard): boolean => updatesFirmware(board) && board.processor !== undefined;
 
 const PICO: Target = { lacks: ["timedPowerDown"], updates: "app, firmware", enrols: true };
 const BARE: Target = {

@@ -45,7 +45,11 @@ export function espImage(bytes: Buffer, address: number | undefined): EspImage {
 }
 
 /** Resolves to the chip's name. Throws FLASH_FAILED. */
-export async function flashByEsptool(port: FlashPort, image: EspImage, options: EspOptions): Promise<string> {
+export async function flashByEsptool(
+  port: FlashPort,
+  images: readonly EspImage[],
+  options: EspOptions,
+): Promise<string> {
   const { ESPLoader, Transport } = await import("esptool-js/bundle.js").catch((cause: unknown) => {
     throw new TardigradeError("DEPENDENCY_MISSING", "To flash an ESP32, run `npm install esptool-js`.", {
       cause,
@@ -62,8 +66,8 @@ export async function flashByEsptool(port: FlashPort, image: EspImage, options: 
         cause,
       );
     });
-    await checkFit(loader, image);
-    await writeAndVerify(loader, image, options.progress);
+    for (const image of images) await checkFit(loader, image);
+    for (const image of images) await writeAndVerify(loader, image, options.progress);
     // The library's reset only lets EN go.
     await port.setLines({ dtr: false, rts: true });
     await loader.after("hard_reset");

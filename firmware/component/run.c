@@ -1,7 +1,6 @@
 /** Starts and polls the base (firmware/port/common) inside another program, and gives it time and resets. */
 #include <string.h>
 
-#include "app.h"
 #include "base.h"
 #include "component.h"
 
@@ -23,6 +22,10 @@ uintptr_t app_stack_floor;
 uint32_t port_panic_notes[4];
 char port_board_name[24];
 
+#if TARDI_IS_BASE
+const struct app_image* component_app;
+#else
+#include "app.h"
 static const struct app_image linked = {
     .arena = app_arena,
     .arena_bytes = APP_ARENA_BYTES,
@@ -37,6 +40,7 @@ static const struct app_image linked = {
     .version = TARDI_APP_VERSION,
 };
 const struct app_image* component_app = &linked;
+#endif
 
 static enum { CLOSED, POLLED, IN_TASK } mode;
 static bool is_entered;

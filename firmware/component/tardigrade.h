@@ -388,6 +388,11 @@ typedef struct {
   uint32_t (*radio_reason)(void);
   /** Is called when a broker has accepted the board. It returns a warning such as TARDI_POWER_LOWERED, or 0. */
   int (*radio_works)(void);
+  /**
+   * Only a base needs this, which has no app of its own. It returns where the processor reads a part of the running
+   * firmware's partition, or NULL, and sets `code` to where it runs that part.
+   */
+  const void* (*map_firmware)(uint32_t offset, uint32_t bytes, const void** code);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

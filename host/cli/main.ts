@@ -26,7 +26,7 @@ import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
 import { addLogin } from "./login/login-options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
-import { addRelease, trustOption } from "./release/options.ts";
+import { addRelease, baseOption, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
 import { addSimulate, addWhatIf } from "./simulate/simulate-options.ts";
 import { addTest } from "./simulate/test-options.ts";
@@ -178,7 +178,7 @@ function addBuild(program: Command): void {
   program
     .command("build <app>")
     .description(
-      "compile an app.ts for a board, or to C sources; the name `core` stands for the library for C",
+      "compile an app.ts for a board, or to C sources; the name `core` stands for the library for C, and `base` for an ESP32's firmware without an app",
     )
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
     .addOption(
@@ -191,6 +191,7 @@ function addBuild(program: Command): void {
     .option("--out <folder>", "write the firmware image or the C sources to this folder")
     .addOption(trustOption().conflicts("raft"))
     .addOption(enrolOption())
+    .addOption(baseOption().conflicts("sdk"))
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")
     .option("--raft", "build for a board that runs Raft consensus with two other boards and has no gateway")
@@ -206,6 +207,7 @@ function addBuild(program: Command): void {
     )
     .addOption(trustOption())
     .addOption(enrolOption())
+    .addOption(baseOption())
     .option("--drive <path>", "path of the board's boot loader drive (default: detected automatically)")
     .option("--port <path>", "serial port of an Uno or ESP32, or of a Pico if several are connected")
     .option(
@@ -220,6 +222,8 @@ function addBuild(program: Command): void {
       const board = wifiBoard(options.board);
       if (board && !isImage(app, board.name))
         return (await import("./boards/firmware-commands.ts")).flashFirmwareCommand(app, board, options);
+      if (options.base !== undefined)
+        command.error("error: --base works only for an app.ts on an ESP32-C3 or C6");
       if (options.enrol && options.trust === undefined)
         command.error("error: --enrol needs firmware that accepts signed updates: add --trust KEY");
       if (options.trust !== undefined && isImage(app, options.board))

@@ -2,7 +2,8 @@
 import { type Command, Option } from "commander";
 import { brokerUrl, commaList, MQTT_PORT, SEED_HELP } from "./arguments.ts";
 
-export function withSite(command: Command): Command {
+/** With `onlyWith`, the command needs its gateway only if that option is given. */
+export function withSite(command: Command, onlyWith?: string): Command {
   return command
     .option(
       "--url <url>",
@@ -25,7 +26,9 @@ export function withSite(command: Command): Command {
         .conflicts("url"),
     )
     .option("--seed <names>", SEED_HELP, commaList)
-    .hook("preAction", findUrl)
+    .hook("preAction", (own) =>
+      onlyWith && own.getOptionValue(onlyWith) === undefined ? undefined : findUrl(own),
+    )
     .option("--site <name>", "site name", "home")
     .option(
       "--username <name>",

@@ -23,6 +23,7 @@ export async function followLogs(
   search: Search,
   earlierCount: number,
   { onEntry, onNote }: LogListener,
+  given?: Ending,
 ): Promise<void> {
   // What comes is filtered here: a search for rare words would go through all entries at every look.
   const tail = new LogTail(bridge, search.device === undefined ? {} : { device: search.device });
@@ -32,7 +33,7 @@ export async function followLogs(
   const [fits, shown] = [filterOf(search), new Set(earlier.map(({ id }) => id))];
   const isWanted = (entry: LogEntry): boolean =>
     fits(entry) && entry.timeMs >= (search.fromMs ?? 0) && !shown.has(entry.id);
-  const ending = new Ending();
+  const ending = given ?? new Ending();
   for (let isAway = false; !ending.isOver; ) {
     try {
       const entries = await tail.unseen(ENTRIES_MAX);

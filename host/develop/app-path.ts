@@ -9,3 +9,8 @@ export function appPath(app: string): string {
   const own = join(packageRoot(), "firmware/apps", app, "app.ts");
   return existsSync(own) ? own : app;
 }
+
+/** The word `base` means a board's base, unless a file has that name. */
+export function namesBase(app: string): boolean {
+  return app === "base" && !existsSync(app);
+}

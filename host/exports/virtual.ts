@@ -47,6 +47,7 @@ const BOARD: Kinds<VirtualBoardOptions> = {
   onTrap: "function",
   intercept: "function",
   onTimed: "function",
+  peripherals: "function",
 };
 const BUILD: Kinds<Parameters<typeof build>[0]> = {
   path: "string",

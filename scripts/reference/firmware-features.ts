@@ -106,7 +106,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
     limits:
-      "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app for it.",
+      "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM. ESP-IDF's own tools flash an app that is not on a base.",
     ran: "emulated",
     tests: [
       "boards/flashers/uf2-drive.test.ts",

@@ -8,7 +8,9 @@ import { basename, join } from "node:path";
 import { CAPABILITIES } from "../../../protocols/table.ts";
 import { PICO_ADC } from "../../definitions/board-pins.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
+import type { WifiBoard } from "../../definitions/targets.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
+import { digestOf } from "../cache.ts";
 import { abiEntries, startedSystem, translated } from "../native/module.ts";
 import type { Translated } from "../native/translate.ts";
 import {
@@ -16,6 +18,7 @@ import {
   defines,
   firmwareFile,
   inOneFolder,
+  ownPackage,
   withBill,
   withFacts,
   writeComponent,
@@ -83,8 +86,23 @@ export async function exportAppComponent(
   return { app, files };
 }
 
+export interface BaseComponent {
+  /** It has the package's version, and changes with each of the sources. */
+  readonly id: string;
+  readonly files: ComponentFiles;
+}
+
+/** Returns a component without an app and a key. first-app.ts adds those to the firmware that is built from it. */
+export async function buildBaseComponent(
+  sdk: Sdk,
+  options: Pick<AppComponentOptions, "usesMqtt"> & { readonly board: WifiBoard },
+): Promise<BaseComponent> {
+  const files = await appComponentFiles(undefined, sdk, options);
+  return { id: `${ownPackage().version}-${digestOf([...files].flat()).slice(0, 8)}`, files };
+}
+
 async function appComponentFiles(
-  app: BuiltApp,
+  app: BuiltApp | undefined,
   sdk: Sdk,
   options: AppComponentOptions,
 ): Promise<ComponentFiles> {
@@ -105,14 +123,20 @@ async function appComponentFiles(
       checked: false,
       zeroImports: absentImports(parts),
     }),
-    inC(app.wasm, { module: "app", arenaBytes: app.arenaBytes, clearedBytes: app.arenaBytes, checked: true }),
+    app &&
+      inC(app.wasm, {
+        module: "app",
+        arenaBytes: app.arenaBytes,
+        clearedBytes: app.arenaBytes,
+        checked: true,
+      }),
   ]);
   const settings = defines({
     ...privateSettings(app, parts),
-    ...(hasRecord && updateSettings(app, options)),
+    ...(app ? hasRecord && updateSettings(app, options) : { FIRMWARE_LABEL: JSON.stringify(board?.name) }),
     RUNS_FROM_RAM: RAM_SECTIONS[sdk] ? `__attribute__((section("${RAM_SECTIONS[sdk]}")))` : "",
     SYSTEM_RETAINED_BASE: retainedBase,
-    APP_USES_FLOAT: parts.hasAppSlots || /\bf32\b/.test(ofApp.c),
+    APP_USES_FLOAT: parts.hasAppSlots || /\bf32\b/.test(ofApp?.c ?? ""),
   });
   const copied = [
     ...COPIED,
@@ -126,11 +150,7 @@ async function appComponentFiles(
     ["system.c", ofSystem.c.replaceAll("= hal_data_bytes(", "= DATA_BYTES(")],
     ["system.h", ofSystem.exportsHeader.replace("extern uint8_t system_arena[];\n", "")],
     ["hal.h", ofSystem.importsHeader],
-    [
-      "app.c",
-      `uint8_t app_arena[TARDI_APP_RAM_BYTES] __attribute__((aligned(8)));\n${withImportsBound(ofApp.c)}`,
-    ],
-    ["app.h", ofApp.exportsHeader],
+    ...(ofApp ? linkedApp(ofApp) : []),
     ["settings.h", settings],
   ]);
   const facts = defines({
@@ -145,7 +165,12 @@ async function appComponentFiles(
     ["include/tardigrade.h", header],
     ...[...internal].map(([name, text]) => exported(name, text)),
   ]);
-  const library = { name: "tardigrade", version: app.manifest.version, files, hasRecord } as const;
+  const library = {
+    name: "tardigrade",
+    version: (app?.manifest ?? ownPackage()).version,
+    files,
+    hasRecord,
+  } as const;
   return new Map([
     ...files,
     ...(usesMqtt ? streamFiles() : []),
@@ -155,12 +180,19 @@ async function appComponentFiles(
 
 type Definitions = Parameters<typeof defines>[0];
 
-function privateSettings(app: BuiltApp, { hasAppSlots, mayImport, mayUse }: Parts): Definitions {
+function linkedApp({ c, exportsHeader }: Translated): (readonly [string, string])[] {
+  return [
+    ["app.c", `uint8_t app_arena[TARDI_APP_RAM_BYTES] __attribute__((aligned(8)));\n${withImportsBound(c)}`],
+    ["app.h", exportsHeader],
+  ];
+}
+
+function privateSettings(app: BuiltApp | undefined, { hasAppSlots, mayImport, mayUse }: Parts): Definitions {
   return {
     SYSTEM_RETAINED_BYTES: RETAINED_BYTES,
-    APP_ARENA_BYTES: app.arenaBytes,
-    APP_RAM_BYTES_DEFAULT: hasAppSlots ? slotRamBytes(app) : app.arenaBytes,
-    APP_CAPABILITIES: app.capabilities,
+    APP_ARENA_BYTES: app?.arenaBytes ?? 0,
+    APP_RAM_BYTES_DEFAULT: app && hasAppSlots ? slotRamBytes(app) : (app?.arenaBytes ?? 0),
+    APP_CAPABILITIES: app?.capabilities ?? 0,
     APP_HAS_HANDLERS: mayImport("host_listen"),
     APP_HAS_SLOTS: hasAppSlots,
     APP_USES_BACKLOG: mayUse("backlog"),
@@ -175,11 +207,12 @@ function privateSettings(app: BuiltApp, { hasAppSlots, mayImport, mayUse }: Part
 }
 
 function publicFacts(
-  { manifest }: BuiltApp,
+  app: BuiltApp | undefined,
   parts: Parts,
   { board, enrol }: AppComponentOptions,
 ): Definitions {
   const { mayImport, mayUse } = parts;
+  const manifest = app?.manifest ?? ownPackage();
   const reserved = (board?.reservedPins ?? []).reduce((bits, pin) => bits | (1n << BigInt(pin)), 0n);
   return {
     TARDI_APP_NAME: JSON.stringify(manifest.name),
@@ -199,6 +232,7 @@ function publicFacts(
     TARDI_BOARD_RESERVED_PINS: `0x${reserved.toString(16)}ull`,
     TARDI_ENROLS: enrol !== undefined,
     TARDI_HAS_RECORD: parts.hasRecord,
+    TARDI_IS_BASE: parts.isBase,
     TARDI_KNOWS_BOARD: board !== undefined,
     TARDI_TAKES_UPDATES: parts.takesUpdates,
     TARDI_UPDATES_FIRMWARE: parts.updatesFirmware,

@@ -16,6 +16,12 @@ export function firmwareFile(path: string): string {
   return readFileSync(join(packageRoot(), "firmware", path), "utf8").replaceAll("\r", "");
 }
 
+const manifestIn = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+
+export function ownPackage(): { readonly name: string; readonly version: string } {
+  return manifestIn(packageRoot());
+}
+
 export function defines(values: Readonly<Record<string, string | number | boolean>>): string {
   return Object.entries(values)
     .map(([name, value]) => `#define ${name} ${typeof value === "boolean" ? Number(value) : value}\n`)
@@ -66,7 +72,6 @@ export function withBill(
   app?: NpmPackage,
   sources: readonly string[] = [],
 ): ComponentFiles {
-  const manifestIn = (folder: string) => JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   const own = manifestIn(packageRoot());
   const tools = ["assemblyscript", "wabt"].map((name) => ({
     name,

@@ -29,6 +29,7 @@ export interface AppComponentOptions {
 }
 
 export interface Parts {
+  readonly isBase: boolean;
   readonly usesMqtt: boolean;
   readonly takesUpdates: boolean;
   readonly hasAppSlots: boolean;
@@ -41,14 +42,19 @@ export interface Parts {
   mayUse(feature: FeatureName): boolean;
 }
 
-export function partsOf(app: BuiltApp, { usesMqtt = false, key, enrol, board }: AppComponentOptions): Parts {
-  const takesUpdates = key !== undefined;
+/** A component without an app is a base, which gets its app and its key later. */
+export function partsOf(
+  app: BuiltApp | undefined,
+  { usesMqtt = false, key, enrol, board }: AppComponentOptions,
+): Parts {
+  const takesUpdates = key !== undefined || app === undefined;
   const hasAppSlots = takesUpdates && (board === undefined || board.processor !== undefined);
-  const module = new WebAssembly.Module(app.wasm);
-  const imports = new Set(WebAssembly.Module.imports(module).map(({ name }) => name));
-  const features = usedFeatures(module);
+  const module = app && new WebAssembly.Module(app.wasm);
+  const imports = new Set(module && WebAssembly.Module.imports(module).map(({ name }) => name));
+  const features = module ? usedFeatures(module) : [];
   const mayUse = (feature: FeatureName): boolean => hasAppSlots || features.includes(feature);
   return {
+    isBase: app === undefined,
     usesMqtt,
     takesUpdates,
     hasAppSlots,

@@ -20,6 +20,7 @@ export function updateSources(parts: Parts, systemHeader: string): (readonly [st
     "records.h",
     ...(parts.takesUpdates ? ["slots.c"] : []),
     ...(parts.updatesFirmware ? ["firmware.c"] : []),
+    ...(parts.isBase ? ["first-app.c"] : []),
     ...(parts.hasAppSlots ? ["arithmetic.h", "loaded-app.c", "relocatable.h"] : []),
   ];
   const paths = [...names.map((name) => `component/image/${name}`), "port/update/record.h"];
@@ -41,13 +42,17 @@ export function updateSettings(
   app: BuiltApp,
   { key, enrol, board }: AppComponentOptions,
 ): Record<string, string | number> {
-  const seed = enrol && enrollingRecord(new Uint8Array(RECORD_BYTES), enrol).subarray(RECORD.standing);
+  const seed = enrol && enrolmentSeed(enrol);
   return {
     UPDATE_KEY: key === undefined ? 0 : keyBytes(key).join(", "),
     UPDATE_ORIGIN_CRC: `${originCrc(app)}u`,
     ...(seed && { ENROLMENT_SEED: seed.join(", ") }),
     ...(board && { FIRMWARE_LABEL: `"${firmwareLabel(board.name, app).replace("\0", "\\0")}"` }),
   };
+}
+
+export function enrolmentSeed(code: string | true): Uint8Array {
+  return enrollingRecord(new Uint8Array(RECORD_BYTES), code).subarray(RECORD.standing);
 }
 
 /** Returns the text by which a firmware shows that it is for this board, has this app, and takes updates. */

@@ -1,10 +1,10 @@
 /** Makes a relocatable image look like a linked app to the base, and gives it the system's functions. */
+#include <stdlib.h>
 #include <string.h>
 
-#include "app.h"
 #include "arithmetic.h"
 #include "base.h"
-#include "component.h"
+#include "records.h"
 #include "relocatable.h"
 #include "system.h"
 #include "table.generated.h"
@@ -41,20 +41,40 @@ static void on_shadow(uint32_t address, uint32_t length) {
   call(ENTRY_SHADOW, address, length);
 }
 
+#if TARDI_IS_BASE
+/** Returns RAM for an app, or 0. A base takes only what the app needs, and leaves the rest to Wi-Fi and TLS. */
+static uint8_t* ram_for(uint32_t bytes) {
+  static uint8_t* taken;
+  static uint32_t taken_bytes;
+  if (bytes > component_first_app->ram_bytes_max) return 0;
+  if (!taken || bytes != taken_bytes) {
+    free(taken);
+    taken = calloc(bytes + 7, 1);
+    taken_bytes = bytes;
+  }
+  return (uint8_t*)(((uintptr_t)taken + 7) & ~(uintptr_t)7);
+}
+#else
+#include "app.h"
+/** The linked app does not run in this boot, so the image takes its memory. */
+static uint8_t* ram_for(uint32_t bytes) {
+  return bytes > TARDI_APP_RAM_BYTES ? 0 : app_arena;
+}
+#endif
+
 uint32_t component_image_refusal(const void* data) {
   const struct relocatable_header* image = data;
   bool is_runnable = image->processor == PROCESSOR_ID || image->processor == LESSER_PROCESSOR_ID;
   if (image->magic != RELOCATABLE_MAGIC || !is_runnable) return ERROR_UPDATE_BOARD;
   if (image->abi != RELOCATABLE_ABI || image->import_count > sizeof imports / sizeof *imports)
     return ERROR_UPDATE_ABI;
-  return image->ram_bytes > TARDI_APP_RAM_BYTES ? ERROR_UPDATE_SIZE : 0;
+  return ram_for(image->ram_bytes) ? 0 : ERROR_UPDATE_SIZE;
 }
 
 const struct app_image* component_image_load(const void* data, uintptr_t code) {
   header = data;
   loaded = (struct app_image){
-      /* The linked app does not run in this boot, so the image takes its memory. */
-      .arena = app_arena + (header->ram_bytes - header->arena_bytes),
+      .arena = ram_for(header->ram_bytes) + (header->ram_bytes - header->arena_bytes),
       .arena_bytes = header->arena_bytes,
       .instantiate = instantiate,
       .start = start,

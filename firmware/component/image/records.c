@@ -18,9 +18,21 @@ struct origin {
 #define ORIGIN_AT(copy) (component_port.flash_bytes + (copy) * PORT_FLASH_SECTOR + PORT_FLASH_PAGE)
 /** The place in `of_the_system` of what firmware/system/enrolment.ts keeps. */
 #define ENROLMENT_AT 112u
-#define ENROLMENT_BYTES 48u
 
+#if TARDI_IS_BASE
+#define trusted_key (component_first_app->key)
+#define UPDATE_ORIGIN_CRC (component_first_app->origin_crc)
+#define SEED (component_first_app->has_seed ? component_first_app->seed : 0)
+#else
 static const uint8_t trusted_key[32] = {UPDATE_KEY};
+#ifdef ENROLMENT_SEED
+static const uint8_t linked_seed[ENROLMENT_BYTES] = {ENROLMENT_SEED};
+#define SEED linked_seed
+#else
+#define SEED 0
+#endif
+#endif
+
 struct boot_record component_record;
 static struct origin origin;
 static uint32_t current_copy;
@@ -108,16 +120,13 @@ static void start_over(struct boot_record* next, bool has_same_key) {
 
 /** Each export with --enrol has a new seed. A firmware that came over the air must not replace the key. */
 static bool begin_enrolment(struct boot_record* next) {
-#ifdef ENROLMENT_SEED
-  static const uint8_t seed[ENROLMENT_BYTES] = {ENROLMENT_SEED};
-  uint32_t seed_crc = crc32_update(0, seed, sizeof seed) | 1;
+  const uint8_t* seed = SEED;
+  if (!seed) return false;
+  uint32_t seed_crc = crc32_update(0, seed, ENROLMENT_BYTES) | 1;
   if (origin.seed_crc == seed_crc) return false;
   origin.seed_crc = seed_crc;
-  if (!is_changing_firmware(next)) memcpy(next->of_the_system + ENROLMENT_AT, seed, sizeof seed);
+  if (!is_changing_firmware(next)) memcpy(next->of_the_system + ENROLMENT_AT, seed, ENROLMENT_BYTES);
   return true;
-#else
-  return false;
-#endif
 }
 
 const char* component_record_open(void) {

@@ -4,7 +4,7 @@
  *   │ record │ record │ the spare's record │ slot 0 │ slot 1 │ spare slot │
  *
  * In the record, an image of 0 bytes stands for the app that is linked into the program. So does an image
- * that has a base, which is a whole firmware (firmware.c).
+ * that has a base, which is a whole firmware (firmware.c). A firmware without an app has first-app.c instead.
  */
 #pragma once
 #include "component.h"
@@ -20,6 +20,26 @@
 #define PARTITION_OF(image) ((image).repairs_in_a_row)
 #define RUNNING_PARTITION (TARDI_UPDATES_FIRMWARE ? component_port.firmware->running : 0)
 #define LINKED_APP ((struct slot_image){.is_filled = 1u | RUNNING_PARTITION << 8})
+
+#define ENROLMENT_BYTES 48u
+
+/** What a base finds behind itself. */
+struct first_app {
+  /** The CRC covers all that follows it, including the image. */
+  uint32_t magic, crc, image_bytes;
+  /** Identifies the app in the boot record. */
+  uint32_t origin_crc;
+  /** An update that needs more RAM is refused. */
+  uint32_t ram_bytes_max;
+  uint32_t has_key, has_seed, unused;
+  uint8_t key[32], seed[ENROLMENT_BYTES];
+  /** `tardi release` looks for this. */
+  char label[144];
+};
+extern const struct first_app* component_first_app;
+/* These two return why the base cannot run, or 0. */
+const char* component_first_app_open(void);
+const char* component_first_app_load(void);
 
 /** It is the record that the flash holds. */
 extern struct boot_record component_record;

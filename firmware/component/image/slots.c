@@ -63,7 +63,8 @@ const char* component_slots_open(void) {
   if (port->flash_sector_bytes > PORT_FLASH_SECTOR)
     return "App updates need flash sectors of at most 4096 bytes. Export the app without --trust.";
   if (TARDI_UPDATES_FIRMWARE && !port->firmware) return "Firmware updates need the port's firmware.";
-  const char* problem = component_record_open();
+  const char* problem = TARDI_IS_BASE ? component_first_app_open() : 0;
+  if (!problem) problem = component_record_open();
   if (problem) return problem;
   const uint8_t* mapped = (const uint8_t*)port->slots_data + component_record_offset();
   if (memcmp(mapped, &component_record, sizeof component_record) != 0)
@@ -72,6 +73,7 @@ const char* component_slots_open(void) {
   uint32_t active = component_record.active;
   if (APP_HAS_SLOTS && !is_linked(&component_record.images[active]))
     component_app = component_image_load(slot_at(active), (uintptr_t)port->slots_code + place_of(active));
+  else if (TARDI_IS_BASE && (problem = component_first_app_load())) return problem;
   /* A gateway chooses the image by the board's name, and a signed manifest must have the same one. */
 #if TARDI_UPDATES_FIRMWARE
   /* `tardi release` looks for the whole label in a firmware. The name is its first string. */
@@ -86,6 +88,8 @@ const char* component_slots_open(void) {
 /* The system's view. Part 0 is the base, which here is the whole firmware. */
 
 uint32_t hal_slot_bytes(uint32_t part) {
+  /* A board without room takes no updates. A key of zeros would not do that, because anybody can sign for it. */
+  if (TARDI_IS_BASE && component_first_app && !component_first_app->has_key) return 0;
   return part != 0 ? SLOT_BYTES : TARDI_UPDATES_FIRMWARE ? component_port.firmware->bytes : 0;
 }
 void hal_slot_read(uint32_t slot, uint32_t offset, uint32_t to) {

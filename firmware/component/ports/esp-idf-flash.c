@@ -35,18 +35,27 @@ static int flash_erase(uint32_t offset) {
   return status_of(esp_partition_erase_range(PLACE(offset), journal->erase_size));
 }
 
-static int add_slots(tardi_port_t* port) {
+/**
+ * A second mapping of the same flash would return the first one's address. On the RISC-V chips, one entry
+ * of the MMU serves both buses, so the instructions are at the same place in their own range.
+ */
+static const void* map(const esp_partition_t* partition, uint32_t offset, uint32_t bytes, const void** code) {
+  const void* mapped;
   esp_partition_mmap_handle_t mapping;
+  if (esp_partition_mmap(partition, offset, bytes, ESP_PARTITION_MMAP_DATA, &mapped, &mapping) != ESP_OK) return NULL;
+  *code = (const uint8_t*)mapped + (SOC_IROM_LOW - SOC_DROM_LOW);
+  return mapped;
+}
+static const void* map_firmware(uint32_t offset, uint32_t bytes, const void** code) {
+  return map(firmwares[firmware.running], offset, bytes, code);
+}
+
+static int add_slots(tardi_port_t* port) {
   slots = esp_partition_find_first(ESP_PARTITION_TYPE_DATA, ESP_PARTITION_SUBTYPE_ANY, "tardi_apps");
-  if (!slots || esp_partition_mmap(slots, 0, slots->size, ESP_PARTITION_MMAP_DATA, &port->slots_data,
-                                   &mapping) != ESP_OK)
+  if (slots) port->slots_data = map(slots, 0, slots->size, &port->slots_code);
+  if (!port->slots_data)
     return tardi_refuse(TARDI_FLASH_FAILED,
                         "Updates and enrolment need a partition \"tardi_apps\". See partitions.csv.");
-  /*
-   * A second mapping of the same flash would return the first one's address. On the RISC-V chips, one entry
-   * of the MMU serves both buses, so the instructions are at the same place in their own range.
-   */
-  port->slots_code = (const uint8_t*)port->slots_data + (SOC_IROM_LOW - SOC_DROM_LOW);
   port->slots_bytes = slots->size;
   return 0;
 }
@@ -110,6 +119,7 @@ static int add_firmware(tardi_port_t* port) {
   firmware = (tardi_firmware_t){bytes,          running == firmwares[1], firmware_read, firmware_program,
                                 firmware_erase, try_other,               keep_running};
   port->firmware = &firmware;
+  if (TARDI_IS_BASE) port->map_firmware = map_firmware;
   esp_timer_create_args_t guard = {.callback = give_up_start, .name = "tardi-start"};
   if (is_unconfirmed() && esp_timer_create(&guard, &start_guard) == ESP_OK)
     esp_timer_start_once(start_guard, START_US);

@@ -6,6 +6,7 @@ import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import type { NativeImage } from "../../../boards/toolchain/native/slot.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { namesBase } from "../../develop/app-path.ts";
 import {
   buildImage,
   buildRaftImage,
@@ -26,6 +27,7 @@ export interface BuildOptions {
   readonly mqtt?: boolean;
   readonly trust?: string;
   readonly enrol?: string | true;
+  readonly base?: string;
 }
 
 /** Rows of --stats for people; --json has all of them. */
@@ -51,6 +53,8 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
       "ARGUMENT",
       "--enrol needs --sdk or a board with Wi-Fi. For a Pico, use `tardi flash --enrol`.",
     );
+  if (options.base !== undefined || namesBase(path))
+    throw new TardigradeError("ARGUMENT", "A base needs --board esp32-c3 or --board esp32-c6.");
   if (options.mqtt)
     throw new TardigradeError("ARGUMENT", "--mqtt needs --sdk, because the prebuilt boards have no network.");
   if (path === "core")

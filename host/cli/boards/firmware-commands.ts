@@ -1,6 +1,7 @@
 /** `tardi build`, `flash` and `run` for a board whose firmware its vendor's toolchain builds. */
 import type { WifiBoard } from "../../../boards/definitions/targets.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { namesBase } from "../../develop/app-path.ts";
 import { openLink, thisComputer } from "../../develop/usb-boards.ts";
 import {
   buildFirmware,
@@ -8,6 +9,7 @@ import {
   type FirmwareFlashOptions,
   type FirmwareOptions,
   flashFirmware,
+  saveBase,
   saveFirmware,
 } from "../../develop/vendor/firmware.ts";
 import { Ending } from "../../terminal/ending.ts";
@@ -21,10 +23,17 @@ export async function buildFirmwareCommand(
   board: WifiBoard,
   options: FirmwareOptions & { readonly out?: string; readonly json?: boolean },
 ): Promise<void> {
+  if (namesBase(path)) {
+    const saved = await saveBase(options.out ?? ".", board, options.json ? undefined : progress);
+    if (options.json) return printJson({ board: board.name, file: saved });
+    return print(`The base is in ${saved}. With \`tardi flash --base ${saved}\`, nobody needs ESP-IDF.`);
+  }
   const firmware = await buildFirmware(path, board, options, options.json ? undefined : progress);
   const file = options.out === undefined ? undefined : await saveFirmware(options.out, firmware);
   if (options.json) return printJson({ ...described(firmware), file });
-  report(firmware, `${firmware.bytes.length} bytes of firmware, built in ${firmware.project}`);
+  const { bytes, origin } = firmware;
+  const where = typeof origin === "string" ? `built in ${origin}` : `on the base ${origin.id}`;
+  report(firmware, `${bytes.length} bytes of firmware, ${where}`);
   if (file !== undefined) print(`written to ${file}`);
 }
 
@@ -80,7 +89,8 @@ function report({ app }: Firmware, outcome: string): void {
   print(`${app.manifest.name} ${app.manifest.version} ${outcome}`);
 }
 
-function described({ board, app, project, bytes }: Firmware): object {
+function described({ board, app, origin, bytes }: Firmware): object {
   const { name, version } = app.manifest;
-  return { board: board.name, name, version, project, firmwareBytes: bytes.length, warnings: app.warnings };
+  const from = typeof origin === "string" ? { project: origin } : { base: origin.id };
+  return { board: board.name, name, version, ...from, firmwareBytes: bytes.length, warnings: app.warnings };
 }

@@ -1,7 +1,7 @@
 /** `tardi init`: creates a project, and prints the next steps. */
 
 import { resolve } from "node:path";
-import { wifiBoard } from "../../../boards/definitions/targets.ts";
+import { hasBase, wifiBoard } from "../../../boards/definitions/targets.ts";
 import { createProject } from "../../develop/create-project.ts";
 import type { ExampleName } from "../../develop/example-names.ts";
 import { print } from "../../terminal/output.ts";
@@ -30,8 +30,11 @@ export function initCommand(
   const radio = wifiBoard(board);
   if (radio) {
     const [port, sdk] = radio.sdk === "esp-idf" ? [" --port PORT", "ESP-IDF"] : ["", "the Pico SDK"];
+    const alternative = hasBase(radio) ? " once, or --base FILE" : "";
     print("  npx tardi key new      # makes the key that signs updates over the air");
-    print(`  npx tardi flash app.ts --board ${board}${port} --trust release.pub      # needs ${sdk}`);
+    print(
+      `  npx tardi flash app.ts --board ${board}${port} --trust release.pub      # needs ${sdk}${alternative}`,
+    );
     print(`  npx tardi wifi set DEVICE --board ${board}${port} --network NAME --gateway HOST --ca FILE`);
   }
   if (driver) print("  npm pack         # makes the package that other projects install");

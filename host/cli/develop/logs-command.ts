@@ -32,8 +32,7 @@ export async function logsCommand(device: string | undefined, options: LogsOptio
       const text = (image && recordedTrapText(image, entry)) ?? entry.text;
       if (options.json) return print(JSON.stringify({ ...entry, text }));
       const who = device === undefined && entry.device !== "" ? `${entry.device}  ` : "";
-      const said = `${who}${entry.type === "log" ? "" : `${entry.name} `}${text ?? entry.value ?? ""}`;
-      print(logLine({ time: new Date(entry.timeMs).toISOString(), level: entry.level, text: said }));
+      print(entryLine(entry, text, who));
     };
     if (isFollowing) return await followLogs(bridge, search, options.lines, { onEntry: show, onNote: note });
     const earlier = await new LogTail(bridge, search).unseen(options.lines);
@@ -42,6 +41,11 @@ export async function logsCommand(device: string | undefined, options: LogsOptio
   } finally {
     await bridge.close();
   }
+}
+
+export function entryLine(entry: LogEntry, text = entry.text, who = ""): string {
+  const said = `${who}${entry.type === "log" ? "" : `${entry.name} `}${text ?? entry.value ?? ""}`;
+  return logLine({ time: new Date(entry.timeMs).toISOString(), level: entry.level, text: said });
 }
 
 function searchOf(device: string | undefined, options: LogsOptions): Search {

@@ -5,7 +5,7 @@ import { WIFI_BOARD_NAMES, wifiBoard } from "../../../boards/definitions/targets
 import { EXAMPLE_NAMES } from "../../develop/example-names.ts";
 import { LEVELS } from "../../model/service/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { trustOption } from "../release/options.ts";
+import { baseOption, KEY_FILE, trustOption } from "../release/options.ts";
 import { withSite } from "../with-site.ts";
 
 export function addDevelop(program: Command): void {
@@ -34,16 +34,21 @@ export function addDevelop(program: Command): void {
       "build an app, run it on a board and show its output; lines that you type are sent as commands",
     )
     .addOption(trustOption())
+    .addOption(baseOption())
     .option("--drive <path>", "path of a real Pico's boot loader drive (default: detected automatically)")
     .option("--port <path>", "serial port of an ESP32, or of a real Pico if several are connected")
-    .action(async (app = "app.ts", options) => {
+    .action(async (app = "app.ts", options, command: Command) => {
       const board = wifiBoard(options.board);
       if (board)
         return (await import("../boards/firmware-commands.ts")).runFirmwareCommand(app, board, options);
+      if (options.base !== undefined)
+        command.error("error: --base needs --board esp32-c3 or --board esp32-c6");
       process.exitCode = await (await import("./run-command.ts")).runCommand(app, options);
     });
-  running(program.command("dev [app]"))
-    .description("run an app on a simulated board, and restart it whenever you save one of its files")
+  const dev = running(program.command("dev [app]"))
+    .description(
+      "run an app on a simulated board or a real one, and restart it whenever you save one of its files",
+    )
     .option("--web", "show the board's parts, pins and log in a browser")
     .addOption(
       new Option("--web-port <port>", "port of that page on this machine (default: a free one)")
@@ -56,7 +61,18 @@ export function addDevelop(program: Command): void {
         .argParser(integer(0, 65_535))
         .implies({ inspect: true }),
     )
-    .action(async (app = "app.ts", options) => (await import("./dev-command.ts")).devCommand(app, options));
+    .addOption(
+      new Option(
+        "--device <id>",
+        "send each save to this real board through its gateway; the options below apply only then",
+      ).conflicts(["board", "emulated", "web", "inspect"]),
+    )
+    .option("--key <file>", "private key that the board trusts", KEY_FILE);
+  withSite(dev, "device").action(async (app = "app.ts", options) =>
+    options.device === undefined
+      ? (await import("./dev-command.ts")).devCommand(app, options)
+      : (await import("./dev-device-command.ts")).devDeviceCommand(app, withPassword(options)),
+  );
   withSite(program.command("logs [device]"))
     .description("search and follow the log lines, events and errors of a device or of the whole site")
     .option("--text <words>", "only entries that contain all these words, in any order and case")

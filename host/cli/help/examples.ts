@@ -41,7 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi init my-sensor --driver",
     "tardi init cellar --example brewery",
   ],
-  dev: ["tardi dev app.ts", "tardi dev app.ts --inspect"],
+  dev: ["tardi dev app.ts", "tardi dev app.ts --inspect", "tardi dev app.ts --device pot-1"],
   run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
   build: [
     "tardi build app.ts --out image",

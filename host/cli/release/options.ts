@@ -2,7 +2,7 @@
 import { type Command, Option } from "commander";
 import { commaList, duration, integer } from "../arguments.ts";
 
-const KEY_FILE = "release.key";
+export const KEY_FILE = "release.key";
 
 export function addRelease(program: Command): void {
   program
@@ -66,6 +66,13 @@ export function addRelease(program: Command): void {
     .action(async (app = "app.ts", options) =>
       (await import("./release-command.ts")).releaseCommand(app, options),
     );
+}
+
+export function baseOption(): Option {
+  return new Option(
+    "--base <file>",
+    "for an ESP32-C3 or C6: use this file of `tardi build base` in place of ESP-IDF; later commands find it in the cache",
+  );
 }
 
 export function trustOption(): Option {

@@ -4,7 +4,7 @@ import { readFile, stat } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { isPico } from "../../../boards/definitions/definition.ts";
 import { wifiBoard } from "../../../boards/definitions/targets.ts";
-import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
+import { type EspImage, espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
 import { type FlashProgress, flashFailed } from "../../../boards/flashers/flash-port.ts";
 import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
 import { AVR_FLASH_BYTES, flashByStk500 } from "../../../boards/flashers/stk500.ts";
@@ -89,14 +89,20 @@ async function flashAvr(job: Job): Promise<Flashed> {
 }
 
 async function flashEsp(job: Job): Promise<Flashed> {
-  const image = espImage(job.bytes, job.address);
+  return flashEspParts([espImage(job.bytes, job.address)], job);
+}
+
+export async function flashEspParts(
+  images: readonly EspImage[],
+  job: Pick<Job, "port" | "baud" | "progress">,
+): Promise<Flashed> {
   const { path, vendorId, productId } = await portOf(job);
   const usb = vendorId
     ? { usbVendorId: Number(`0x${vendorId}`), usbProductId: Number(`0x${productId}`) }
     : undefined;
   using port = await openWithLines(path);
-  const chip = await flashByEsptool(port, image, { baudRate: job.baud, usb, progress: job.progress });
-  return { chip, at: path, bytes: job.bytes.length, verified: true };
+  const chip = await flashByEsptool(port, images, { baudRate: job.baud, usb, progress: job.progress });
+  return { chip, at: path, bytes: images.reduce((sum, { bytes }) => sum + bytes.length, 0), verified: true };
 }
 
 async function flashDrive(
@@ -111,7 +117,7 @@ async function flashDrive(
 }
 
 /** Never guessed: the only port of a box may be its Zigbee stick, which is an ESP32 as well. */
-async function portOf({ port }: Job): Promise<SerialPortInfo> {
+async function portOf({ port }: Pick<Job, "port">): Promise<SerialPortInfo> {
   const all = await systemSerial()
     .list()
     .catch(() => []);

@@ -31,6 +31,8 @@ export interface ReleaseFileOptions {
   readonly slotBytes?: number;
   /** The file of an ESP32's firmware, or true to build it. */
   readonly firmware?: string | true;
+  /** Is called with each file of the app before it is read. */
+  readonly beforeRead?: (path: string) => void;
 }
 
 export interface WrittenRelease {
@@ -50,6 +52,17 @@ export async function writeRelease(
   options: ReleaseFileOptions,
   progress?: Progress,
 ): Promise<WrittenRelease> {
+  const { file, ...built } = await buildRelease(named, options, progress);
+  const { out = `${built.release.name}-${built.release.version}.wasm` } = options;
+  writeNamedFile(out, file);
+  return { out, ...built };
+}
+
+export async function buildRelease(
+  named: string,
+  options: ReleaseFileOptions,
+  progress?: Progress,
+): Promise<Omit<WrittenRelease, "out"> & { readonly file: Uint8Array }> {
   const key = readSigningKey(options.key);
   // Never as digits: one that is mistyped would lock every board.
   const nextKey = options.nextKey === undefined ? key.publicKey : readPublicKeyFile(options.nextKey);
@@ -72,7 +85,7 @@ export async function writeRelease(
   };
   const make = async (isSmallest: boolean): Promise<Made> => {
     const building = progress?.(`Building ${named}`);
-    const app = await buildFor(path, boards, isSmallest).finally(building?.clear);
+    const app = await buildFor(path, boards, isSmallest, options).finally(building?.clear);
     const file = await makeRelease(app, terms);
     const sizes = [...readRelease(file).parts].map(([board, { manifest }]) => [
       board,
@@ -85,9 +98,7 @@ export async function writeRelease(
     ? make(false)
     : makeFitting(make, boards, options.slotBytes));
   const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
-  const { out = `${release.name}-${release.version}.wasm` } = options;
-  writeNamedFile(out, file);
-  return { out, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
+  return { file, release, imageBytes, warnings, publicKey: key.publicKey, nextKey };
 }
 
 /** Takes the smallest form if that is what makes the app fit a native board, or a host's slots. */
@@ -125,8 +136,10 @@ async function buildFor(
   path: string,
   boards: readonly string[] | undefined,
   isSmallest: boolean,
+  { beforeRead }: ReleaseFileOptions,
 ): Promise<BuiltApp> {
   const build = {
+    ...(beforeRead && { beforeRead }),
     path,
     board: "virtual",
     isSmallest,

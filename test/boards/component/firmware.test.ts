@@ -1,14 +1,22 @@
 // @module-tag slow
 // @needs cmake qemu-riscv riscv-gcc
-/** Firmware updates and deep sleep, on the model of an ESP32 in test/fixtures/component/two-firmwares.h. */
+/**
+ * Bases, firmware updates and deep sleep, on the model of an ESP32 in test/fixtures/component/two-firmwares.h. The
+ * hunt also runs the updates on a firmware whose app is linked into it.
+ */
 import { expect, test } from "vitest";
+import { firstBootRecord } from "../../../boards/definitions/boot-record.ts";
+import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
+import type { BuiltApp } from "../../../boards/toolchain/build.ts";
+import { type FirstAppOptions, withFirstApp } from "../../../boards/toolchain/component/first-app.ts";
 import { firmwareLabel } from "../../../boards/toolchain/component/update-sources.ts";
 import type { ReleaseOptions } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
 import { builtApp } from "../../support/boards/board-rig.ts";
-import { FLASH_AT } from "../../support/boards/component-target.ts";
-import { UpdatedHost } from "../../support/component/hosted.ts";
+import { baseProgram, FLASH_AT } from "../../support/boards/component-target.ts";
+import { JOURNAL_BYTES, sealedRecord, UpdatedHost } from "../../support/component/hosted.ts";
+import { byTier, drawVariants } from "../../support/tier.ts";
 import { APP, flipped, KEY, OTHER_KEY, releaseOf, updateOf } from "../../support/updates/releases.ts";
 
 const BOARD = "esp32-c3";
@@ -16,7 +24,22 @@ const SLOW = { timeout: 300_000 };
 const CHIP_AT = FLASH_AT + 0x60_0000;
 const VALID_AT = CHIP_AT + 12;
 
-const open = () => UpdatedHost.open("rv32imc", KEY.publicKey, BOARD);
+const SLEEPER = "test/fixtures/apps/sleeper/app.ts";
+const [KIND] = byTier({ short: ["base"], hunt: drawVariants(["base", "linked"]) });
+
+/** Small pages keep the downloads short. */
+const onBase = (base: Uint8Array, app: BuiltApp, options: Partial<FirstAppOptions> = {}) =>
+  withFirstApp(base, app, {
+    board: wifiBoard(BOARD) as WifiBoard,
+    key: KEY.publicKey,
+    bytesMax: 0x4_0000,
+    pageBytes: 4096,
+    ...options,
+  });
+const open = async () =>
+  KIND === "base"
+    ? UpdatedHost.openBase(await onBase(Buffer.alloc(1), await builtApp(APP)))
+    : UpdatedHost.open("rv32imc", KEY.publicKey, BOARD);
 const chipWord = (host: UpdatedHost, index: number) =>
   host.board.readMemory(CHIP_AT + 4 * index, 4).readUInt32LE();
 /** Returns the first letter of the firmware that runs, which is "-" for the one that came by cable. */
@@ -29,11 +52,12 @@ const running = (host: UpdatedHost): string =>
 async function firmwareOf(letter: string, sequence: number, options: Partial<ReleaseOptions> = {}) {
   const app = await builtApp(APP);
   const label = firmwareLabel(BOARD, { ...app, manifest: { ...app.manifest, version: `1.${sequence}.0` } });
-  return updateOf(BOARD, sequence, { firmware: Buffer.from(letter.repeat(9000) + label), ...options });
+  const firmware = await onBase(Buffer.from(letter.repeat(3000) + label), app);
+  return updateOf(BOARD, sequence, { firmware, ...options });
 }
 
 async function installSleeper(host: UpdatedHost): Promise<void> {
-  const release = await releaseOf(1, { boards: [BOARD] }, "test/fixtures/apps/sleeper/app.ts");
+  const release = await releaseOf(1, { boards: [BOARD] }, SLEEPER);
   await host.update(await prepareUpdate(release, BOARD));
 }
 
@@ -143,6 +167,48 @@ test("deep sleep keeps the waiting messages and the time", SLOW, async () => {
   const [asleepMs = 0, awakeMs = 0] = times().map(({ value }) => value);
   expect(awakeMs - asleepMs).toBeCloseTo(3_600_000, -3);
   expect(rig.hello?.lostBoot).toBeUndefined();
+  const poweredMs = async () => Number((await rig.command("powered")).result);
+  expect(await poweredMs()).toBeCloseTo(3_600_000, -5);
+  rig.send({ kind: "command", id: 1000, name: "nap", args: [] });
+  await host.until("the second sleep", () => times().length === 4);
+  expect(await poweredMs()).toBeCloseTo(7_200_000, -5);
+  await host.bootFrom(host.flash());
+  expect((await host.rig.command("powered")).result).toBe(0);
+});
+
+test("one base takes two keys and two apps, and each key only its own updates", SLOW, async () => {
+  const flashed = async (path: string, key: string | undefined) =>
+    onBase(await baseProgram(), await builtApp(path), { key, pageBytes: 0x1_0000 });
+  await using host = await UpdatedHost.openBase(await flashed(APP, KEY.publicKey));
+  expect(host.rig.hello).toMatchObject({ board: BOARD, app: (await builtApp(APP)).manifest.name });
+  expect(await host.update(await updateOf(BOARD, 4, { key: OTHER_KEY }))).toBe("UPDATE_SIGNATURE");
+  expect(await host.update(await updateOf(BOARD, 5))).toBe("1.5.0");
+
+  host.writeFirmware(await flashed(SLEEPER, OTHER_KEY.publicKey));
+  await host.bootFrom(host.flash());
+  expect(host.rig.hello?.app).toBe((await builtApp(SLEEPER)).manifest.name);
+  expect(await host.update(await updateOf(BOARD, 6))).toBe("UPDATE_SIGNATURE");
+  expect(await host.update(await updateOf(BOARD, 2, { key: OTHER_KEY }))).toBe("1.2.0");
+
+  // Without a key, the board does not even answer an offer.
+  host.writeFirmware(await flashed(APP, undefined));
+  expect(await host.bootFrom(host.flash())).toBe("1.0.0");
+  host.rig.send({ kind: "update", request: 1, action: 0, sequence: 0 });
+  await host.rig.run(500);
+  expect(host.rig.of("updateStatus")).toEqual([]);
+});
+
+test("a base takes over the record of a firmware of version 0.5.0, with its retired key", SLOW, async () => {
+  await using host = await open();
+  const flash = host.flash();
+  const record = Buffer.from(firstBootRecord(OTHER_KEY.publicKey));
+  record.writeUInt32LE(7, 28);
+  for (const at of [JOURNAL_BYTES, JOURNAL_BYTES + 4096])
+    flash.fill(0, at, at + 4096).set(sealedRecord(record, 1), at);
+  await host.bootFrom(flash);
+  expect(await host.update(await updateOf(BOARD, 8))).toBe("UPDATE_SIGNATURE");
+  expect(await host.update(await updateOf(BOARD, 6, { key: OTHER_KEY }))).toBe("UPDATE_REPLAY");
+  expect(await host.update(await updateOf(BOARD, 8, { key: OTHER_KEY }))).toBe("1.8.0");
 });
 
 test("a release refuses a firmware without its app, and a chip without app slots needs one", async () => {

@@ -4,7 +4,9 @@
  * The commands for a Wi-Fi board. Shell scripts stand in for the vendors' tools, and note how they are
  * called.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
@@ -13,7 +15,9 @@ import { runFirmwareCommand } from "../../../host/cli/boards/firmware-commands.t
 import { sdkWarningsOf } from "../../../host/develop/vendor/sdk-versions.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";
+import { EspRom } from "../../support/boards/esp-rom.ts";
 import { dialogue, outputOf, scratchFolder } from "../../support/command-line.ts";
+import { partitionTable } from "../../support/component/partition-table.ts";
 
 const folder = scratchFolder();
 const APP = join(folder, "lamp/app.ts");
@@ -41,6 +45,7 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
     `echo "$@" >> ${folder}/calls; mkdir -p build; printf "x$(${label})" > build/firmware.bin`,
   );
   await fails(`flash ${APP} --board esp32-c3`, "--port");
+  put("lamp/firmware/esp32-c3/sdkconfig");
 
   const stream: Partial<ByteStream> = {
     onData: (listener) => {
@@ -73,6 +78,59 @@ test("a new ESP32 project passes its scenario, and is flashed, watched and relea
   expect(sdkWarningsOf(board)).toEqual([]);
   put("idf/tools/cmake/version.cmake", "set(IDF_VERSION_MAJOR 6)\nset(IDF_VERSION_MINOR 2)");
   await fails(`build ${APP} --board esp32-c3`, /oops\s+You have ESP-IDF 6.2.*only with 5.5 and 6.0/s);
+});
+
+const SLIP_END = 0xc0;
+
+test("one person builds a base, and another flashes any app on it without ESP-IDF", async () => {
+  useOwnTools();
+  vi.stubEnv("TARDIGRADE_CACHE", join(folder, "first cache"));
+  writeFileSync(join(folder, "table.bin"), partitionTable());
+  put(
+    "bin/idf.py",
+    `mkdir -p build/bootloader build/partition_table; cp ${folder}/table.bin build/partition_table/partition-table.bin
+    printf loader > build/bootloader/bootloader.bin; printf base > build/firmware.bin`,
+  );
+  await prints(`build base --board esp32-c6 --out ${folder}/bases`, "nobody needs ESP-IDF");
+  const base = join(folder, "bases", readdirSync(join(folder, "bases")).join());
+  rmSync(join(folder, "bin/idf.py"));
+  vi.stubEnv("TARDIGRADE_CACHE", join(folder, "second cache"));
+  await fails(`flash ${APP} --board esp32-c6 --port cable`, "name it with --base FILE");
+  await fails(
+    `flash ${APP} --board esp32-c3 --port cable --base ${base}`,
+    "for the board esp32-c6, not esp32-c3",
+  );
+
+  const key = join(folder, "other");
+  await prints(`key new ${key}.key`, "other.pub");
+  const rom = new EspRom();
+  // A port over TCP has no lines that could reset the chip.
+  rom.mode = "download";
+  await using server = createServer((socket) => {
+    let pending = Buffer.alloc(0);
+    rom.onData((bytes) => socket.write(bytes));
+    socket.on("error", () => {});
+    socket.on("data", (bytes: Buffer) => {
+      pending = Buffer.concat([pending, bytes]);
+      for (let end = pending.indexOf(SLIP_END, 1); end > 0; end = pending.indexOf(SLIP_END, 1)) {
+        rom.write(pending.subarray(0, end + 1));
+        pending = pending.subarray(end + 1);
+      }
+    });
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await prints(
+    `flash ${APP} --board esp32-c6 --port ${port} --base ${base} --trust ${key}.pub`,
+    "is flashed",
+  );
+  expect([0, 0x1_0000, 0x2_0000].map((at) => rom.flash.toString("latin1", at, at + 4))).toEqual([
+    "load",
+    "base",
+    "TRDF",
+  ]);
+  const release = `release ${APP} --board esp32-c6 --key ${key}.key --out ${folder}/release.wasm --firmware`;
+  await prints(release, /esp32-c6: \d{5,} bytes/);
 });
 
 test("the same app gets a project for a Pico W, once each missing tool is installed", async () => {

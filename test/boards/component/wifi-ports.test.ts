@@ -126,14 +126,14 @@ describe.each(PORTS)("the port of the board %s", (port) => {
   }
 
   test.each(CASES)("reaches a broker although $title", async ({ faults, backBy, remedy }) => {
-    for (const seed of byTier({ short: [1, 2], hunt: [1, 2, 3, 4, 5, 6] })) {
+    for (const seed of byTier({ short: [1], hunt: [1, 2, 3, 4, 5, 6] })) {
       const events = await expectRecovery(faults, backBy, seed);
       expect(events("warning").map(({ value }) => value)).toEqual(remedy ? [ERRORS[remedy].number] : []);
     }
   });
 
   test("is back in time after random faults", async () => {
-    for (const seed of seedsByTier({ short: 3, hunt: 250 })) {
+    for (const seed of seedsByTier({ short: 1, hunt: 250 })) {
       const random = seededRandom(seed);
       const faults = Array.from({ length: 1 + random.below(12) }, (): Fault => {
         const from = random.below(600);

@@ -22,7 +22,7 @@ describe.concurrent("ESP32", () => {
     return bytes;
   }
   const flash = (rom: EspRom, bytes: Buffer, address?: number) =>
-    flashByEsptool(rom, espImage(bytes, address), { progress: () => {} });
+    flashByEsptool(rom, [espImage(bytes, address)], { progress: () => {} });
 
   test("it is reset into its boot ROM, written, and started", async () => {
     const rom = new EspRom();

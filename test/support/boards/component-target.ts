@@ -1,8 +1,8 @@
 /** An exported component inside a bare-metal program (test/fixtures/component/board.c), under QEMU. */
 
 import { randomBytes } from "node:crypto";
-import { wifiBoard } from "../../../boards/definitions/targets.ts";
-import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { type WifiBoard, wifiBoard } from "../../../boards/definitions/targets.ts";
+import { buildAppComponent, buildBaseComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { MACHINES, type Machine, machineImage } from "../component/programs.ts";
 import { type QemuBoard, qemuBoard } from "./qemu-board.ts";
 import type { TargetOptions } from "./target.ts";
@@ -31,6 +31,24 @@ export async function componentTarget(
       machineImage(machine, files, ["board.c"]),
     );
   images.set(key, image);
+  return targetOf(machine, image, series);
+}
+
+/** Returns the program of an ESP32-C3's base, which has no app and no key. */
+export function baseProgram(): Promise<Uint8Array> {
+  const board = wifiBoard("esp32-c3") as WifiBoard;
+  const image =
+    images.get("base") ??
+    buildBaseComponent("cmake", { board }).then(({ files }) => machineImage("rv32imc", files, ["board.c"]));
+  images.set("base", image);
+  return image;
+}
+
+export async function targetOf(
+  machine: Machine,
+  image: Promise<Uint8Array>,
+  series: NonNullable<TargetOptions["series"]>,
+): Promise<QemuBoard> {
   const channels = series.map((words, channel) => ({
     offset: ADC_AT + 256 * channel,
     bytes: new Uint8Array(Uint16Array.of(words.length, ...words).buffer),

@@ -53,6 +53,7 @@ export class EspRom implements FlashPort {
         );
       case COMMAND.begin:
         this.#address = word(3);
+        this.#packed = [];
         break;
       case COMMAND.data:
         this.#packed.push(packet.subarray(24));

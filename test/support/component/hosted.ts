@@ -6,7 +6,7 @@ import { firstBootRecord } from "../../../boards/definitions/boot-record.ts";
 import { relocatableImage } from "../../../boards/toolchain/component/app-image.ts";
 import { originCrc } from "../../../boards/toolchain/component/update-sources.ts";
 import { builtApp } from "../boards/board-rig.ts";
-import { componentTarget, FLASH_AT } from "../boards/component-target.ts";
+import { baseProgram, componentTarget, FLASH_AT, targetOf } from "../boards/component-target.ts";
 import type { QemuBoard } from "../boards/qemu-board.ts";
 import type { TargetOptions } from "../boards/target.ts";
 import { APP, KEY } from "../updates/releases.ts";
@@ -53,6 +53,21 @@ export class UpdatedHost extends UpdateSender<QemuBoard> {
     await host.board.powerOn();
     await host.rig.open();
     return host;
+  }
+
+  /** Starts the base, with this firmware in its first partition. */
+  static async openBase(firmware: Uint8Array): Promise<UpdatedHost> {
+    const host = new UpdatedHost(await targetOf("rv32imc", baseProgram(), [[0]]));
+    host.writeFirmware(firmware);
+    await host.board.powerOn();
+    await host.rig.open();
+    return host;
+  }
+
+  /** Does what a cable does to the model in two-firmwares.h: it writes the first partition, and selects it. */
+  writeFirmware(firmware: Uint8Array): void {
+    this.board.writeMemory({ offset: megabyte(7), bytes: Uint8Array.from(firmware) });
+    this.board.writeMemory({ offset: megabyte(6) + 12, bytes: new Uint8Array(4) });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

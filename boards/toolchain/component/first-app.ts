@@ -1,0 +1,55 @@
+/** Appends an app and a key to a base. firmware/component/image/first-app.c reads them. */
+import { crc32 } from "../../../protocols/crc.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { keyBytes } from "../../../protocols/manifest.ts";
+import type { WifiBoard } from "../../definitions/targets.ts";
+import type { BuiltApp } from "../build.ts";
+import { relocatableImage } from "./app-image.ts";
+import type { AppComponentOptions } from "./parts.ts";
+import { enrolmentSeed, firmwareLabel, originCrc } from "./update-sources.ts";
+
+const MAGIC = 0x4644_5254;
+/** These are offsets in `struct first_app`. */
+const AT = { crc: 4, checked: 8, key: 32, seed: 64, label: 112, image: 256 };
+/** This is an offset in `struct relocatable_header`. */
+const IMAGE_RAM_AT = 20;
+/** An ESP32 maps its flash in pages of this size, and the app must not share one with the base. */
+const MMU_PAGE_BYTES = 0x1_0000;
+
+export interface FirstAppOptions extends Pick<AppComponentOptions, "key" | "enrol"> {
+  readonly board: WifiBoard;
+  /** The size of the firmware's partition. */
+  readonly bytesMax: number;
+  readonly pageBytes?: number;
+}
+
+/** Returns a whole firmware, which a release can carry too. Throws BUILD_BOARD or BUILD_SIZE. */
+export async function withFirstApp(
+  base: Uint8Array,
+  app: BuiltApp,
+  options: FirstAppOptions,
+): Promise<Buffer> {
+  const { board, key, enrol, bytesMax, pageBytes = MMU_PAGE_BYTES } = options;
+  if (board.processor === undefined)
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `The board ${board.name} has no app slots, and therefore no base.`,
+    );
+  const image = Buffer.from((await relocatableImage(board.processor, app)).bytes);
+  const ramBytesMax = Math.max(board.spareRamBytes ?? 0, image.readUInt32LE(IMAGE_RAM_AT));
+  const words = [MAGIC, 0, image.length, originCrc(app), ramBytesMax, key ? 1 : 0, enrol ? 1 : 0];
+  const first = Buffer.concat([Buffer.alloc(AT.image), image]);
+  for (const [index, word] of words.entries()) first.writeUInt32LE(word, 4 * index);
+  if (enrol) first.set(enrolmentSeed(enrol), AT.seed);
+  if (key) first.set(keyBytes(key), AT.key);
+  // The label also says that the firmware takes updates.
+  if (key) first.write(firmwareLabel(board.name, app), AT.label);
+  first.writeUInt32LE(crc32(first.subarray(AT.checked)), AT.crc);
+  const padding = Buffer.alloc((pageBytes - (base.length % pageBytes)) % pageBytes, 0xff);
+  const firmware = Buffer.concat([base, padding, first]);
+  if (firmware.length <= bytesMax) return firmware;
+  throw new TardigradeError(
+    "BUILD_SIZE",
+    `The app takes ${image.length} bytes, which are ${firmware.length - bytesMax} more than the base leaves. Make the app smaller.`,
+  );
+}
