@@ -9,7 +9,7 @@ import { checkNetworkName, checkNetworkPassword } from "../../../boards/flashers
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { type ChangedSettings, encodeChange, keyOfPassword } from "../../client/wifi-seal.ts";
-import { brokersOf, explained, readAuthority } from "./esp32.ts";
+import { brokersOf, explained, readAuthority, wordsAndReason } from "./esp32.ts";
 
 export interface ChangeOptions {
   readonly network?: string;
@@ -70,6 +70,6 @@ export async function prepareChange(
 export function rollbackError(device: string, reason: string): TardigradeError {
   return new TardigradeError(
     "CONNECTION_FAILED",
-    `${device} has not kept the new settings, and is online without them. ${REASONS.get(reason) ?? explained(reason)}`,
+    `${device} has not kept the new settings, and is online without them. ${REASONS.get(wordsAndReason(reason)[0]) ?? explained(reason)}`,
   );
 }

@@ -204,7 +204,7 @@ export function explained(status: string): string {
 }
 
 /** An ESP32 adds its driver's number to the words, as in "cannot join 2". */
-function wordsAndReason(status: string): readonly [string, string | undefined] {
+export function wordsAndReason(status: string): readonly [string, string | undefined] {
   const [, words = status, reason] = /^(?!error)(.+) (\d+)$/.exec(status) ?? [];
   return [words, reason];
 }
