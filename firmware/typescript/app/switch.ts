@@ -214,9 +214,10 @@ export class Switch {
   private report(hasChanged: boolean): void {
     const { slot, level, wanted } = this;
     const isWaiting = wanted !== level && !this.isTripped;
+    // The app decides by changing the level, or by calling off a change that was still waiting.
+    const isDecision = this.isOwn && (hasChanged || (wanted === level && this.shown !== +level));
     this.shown = wanted === level ? +level : level ? 2 : -1;
-    // Only the change of the level is a decision, and only if the app has asked for it.
-    if (reportLevel(slot, this.shown, hasChanged && this.isOwn) < 0) this.reportToOlderSystem();
+    if (reportLevel(slot, this.shown, isDecision) < 0) this.reportToOlderSystem();
     setFactBit(WAITING + slot, isWaiting);
     // A restart drops the timer of "on for an hour" and a run, so the flash gets the value at their end.
     const final = readLevel(slot, true);

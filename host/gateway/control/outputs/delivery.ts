@@ -122,7 +122,7 @@ export class Delivery {
   timer: "set" | "unknown" | undefined;
   /** The adapter has not finished the last write, which may be waiting for its bus. */
   isWriting = false;
-  /** The board has taken the last write, and has not followed it yet. */
+  /** The board has taken the last write, or has restored its own decision, and has not followed it yet. */
   isWaiting = false;
   /** Why the last write failed. */
   failure: string | undefined;
@@ -283,8 +283,9 @@ export class Delivery {
   take(output: Output, report: Report, now: Moment): Output {
     this.aim(output);
     const winner = winnerOf(output);
-    const isOpen = this.sends > 0 && report.change === undefined && report.value !== presentValue(winner);
-    this.isWaiting = report.isWaiting === true && isOpen && (report.isAnswer || this.isWaiting);
+    const isOpen = report.change === undefined && report.value !== presentValue(winner);
+    const hasTaken = this.sends > 0 ? report.isAnswer || this.isWaiting : winner?.isUncertain === true;
+    this.isWaiting = report.isWaiting === true && isOpen && hasTaken;
     const next =
       winner === undefined || presentValue(winner) === undefined || this.isWaiting
         ? output

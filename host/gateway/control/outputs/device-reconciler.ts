@@ -362,7 +362,7 @@ export class DeviceReconciler {
     const isCatchingUp = host.copies?.isCatchingUp === true;
     const output = this.change(state, (before, nowMs) => {
       if (isAnswered(before, now.boot)) return before.seen?.isDifferent ? before : markApplied(before, nowMs);
-      const mayJudge = delivery.isWatched && role === "owner" && !isCatchingUp;
+      const mayJudge = delivery.isWatched && !delivery.isWaiting && role === "owner" && !isCatchingUp;
       return mayJudge ? withoutRevival(before, delivery.reported, isWitnessed, nowMs) : before;
     });
     delivery.aim(output);

@@ -184,6 +184,19 @@ test("after a power cut, each switch does what it has declared, even in a run or
   expect([shown().old, isOn("old")]).toEqual([true, true]);
 });
 
+test.each([
+  ["starts it, it starts again after its rest", false, "on"],
+  ["calls off a start that is waiting, it stays off", true, "off"],
+])("if the app overrules a person and %s after a power cut", SLOW, async (_title, desired, what) => {
+  const { board, clock, gateway, call, isOn } = await start();
+  await gateway.setDesired({ pump: desired });
+  await call(what, 0);
+  await clock.advance("30s");
+  await board.powerCut();
+  await clock.advance("30s");
+  expect([isOn("pump"), gateway.shadow().delta]).toEqual([what === "on", {}]);
+});
+
 test("a switch that has tripped shows off, says why it stays so, and starts after an off", SLOW, async () => {
   const { clock, gateway, isOn, shown } = await start();
   await gateway.setDesired({ valve: true });
