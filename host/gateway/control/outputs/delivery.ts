@@ -14,8 +14,6 @@ import {
   isOff,
   isRunning,
   markApplied,
-  type Next,
-  nextOf,
   ordinaryWinnerOf,
   presentValue,
   put,
@@ -28,6 +26,7 @@ import { type Decision, type Output, SLOTS } from "../../../model/arbiter/decisi
 import type { Accepted } from "../../../model/device-model.ts";
 import { RANKS } from "../../../model/service/outputs.ts";
 import { isEqualAnswer, isNearAnswer } from "../../../model/value-answers.ts";
+import { timerName } from "./device-timer.ts";
 import { assertPhase, NEXT_PHASE, type Phase, type PhaseEvent } from "./phases.ts";
 import { Recheck, type Traits } from "./recheck.ts";
 
@@ -60,11 +59,6 @@ export interface Moment {
   readonly boot: number | undefined;
 }
 
-export interface Timer extends Next {
-  /** A change at the device cancels it, because that ends an override and is the latest decision. */
-  readonly yields: boolean;
-}
-
 /** When a board's app last changed a value. */
 export interface Change {
   readonly uptimeMs: number;
@@ -86,16 +80,6 @@ export interface Report {
   readonly mayBeMeasured?: boolean;
   /** A change counts from the report before, so that it loses to a decision between the two. */
   readonly isPolled?: boolean;
-}
-
-/**
- * Returns what the device's own timer should do. Only the end of a step may switch on without the gateway.
- */
-export function timerOf(output: Output, nowMs: number): Timer | undefined {
-  const next = nextOf(output, nowMs);
-  if (next === undefined || (next.value === true && next.decision.outcome !== "ended")) return undefined;
-  const isOverrideAlone = output.decisions.every((one) => !isRunning(one) || one.rank === "override");
-  return { ...next, yields: isOverrideAlone && next.decision.rank === "ordinary" };
 }
 
 /** An answer from before an interlock or an override does not count, as the device may have obeyed it. */
@@ -484,11 +468,6 @@ export class Delivery {
     this.failure = undefined;
     this.#refusals = 0;
   }
-}
-
-function timerName(output: Output, nowMs: number): string | undefined {
-  const timer = timerOf(output, nowMs);
-  return timer && `${timer.value}@${timer.atMs}${timer.yields ? " yields" : ""}`;
 }
 
 /** Puts back what a supposed change at the device has replaced. */
