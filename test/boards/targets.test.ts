@@ -33,7 +33,7 @@ test("a feature that a target lacks or may lack is named with its line", async (
   ]);
   const sleeper = buildApp({ path: "test/fixtures/apps/sleeper/app.ts", board: "pico", isDraft: true });
   expect(await refusal(sleeper)).toMatch(
-    /app.ts:16: The app uses powerDownFor\(\), which the board pico does not/,
+    /app.ts:29: The app uses powerDownFor\(\), which the board pico does not/,
   );
 });
 
@@ -97,9 +97,10 @@ test("an ESP32-C3 has six PWM outputs at four frequencies, in the build and on t
     "seventh.setFrequency(100); status.record(seventh.status); sendBatch(); }",
   ];
   const path = write(source, { board: "esp32-c3" });
-  expect((await buildFor("esp32-c3", path)).warnings).toEqual(
-    [4, 5].map((line) => expect.stringContaining(`app.ts:${line}: The board esp32-c3 has 6 PWM outputs`)),
-  );
+  expect((await buildFor("esp32-c3", path)).warnings).toEqual([
+    expect.stringContaining("app.ts:3: Pin 2 of the board esp32-c3 is a strapping pin"),
+    ...[4, 5].map((line) => expect.stringContaining(`app.ts:${line}: The board esp32-c3 has 6 PWM outputs`)),
+  ]);
   const { gateway } = await (await quickFirmware(path)).start();
   expect(gateway.values("status")).toEqual([-ERRORS.POOL_FULL.number, -ERRORS.POOL_FULL.number]);
 });
