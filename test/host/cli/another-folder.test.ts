@@ -66,6 +66,7 @@ function lineOf([name, command]: [string, Command]): string {
   };
   const more: Readonly<Record<string, string>> = {
     "boards check": "--board esp32-c3 --device a",
+    dev: "blink --device a",
     "wifi change": "--gateway gateway.example --data ../site/data",
     "output override": "--for 1h",
     "history delete": "--all",
