@@ -26,7 +26,9 @@ export async function buildFirmwareCommand(
   if (namesBase(path)) {
     const saved = await saveBase(options.out ?? ".", board, options.json ? undefined : progress);
     if (options.json) return printJson({ board: board.name, file: saved });
-    return print(`The base is in ${saved}. With \`tardi flash --base ${saved}\`, nobody needs ESP-IDF.`);
+    return print(
+      `The base is in ${saved}. With \`tardi flash app.ts --board ${board.name} --base ${saved}\`, nobody needs ESP-IDF.`,
+    );
   }
   const firmware = await buildFirmware(path, board, options, options.json ? undefined : progress);
   const file = options.out === undefined ? undefined : await saveFirmware(options.out, firmware);
