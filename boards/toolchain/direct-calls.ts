@@ -5,7 +5,7 @@
  * JavaScript, which calls back inside a `try`. That detour takes about 40 % of the optimizer's time. This
  * module gives Binaryen the same functions in WebAssembly:
  *
- *   Binaryen ──import──► forwarder ──own table──► guard: try { table[index](…) } catch { recover() }
+ *   Binaryen ─► forwarder ─► guard: try { table[index](…) } catch { recover() }
  *
  * The guards need Binaryen's table, which exists only after its imports are given. So the imports are the
  * forwarders, whose table is filled afterwards.

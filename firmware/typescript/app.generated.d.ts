@@ -160,8 +160,9 @@ declare module "tardigrade/app" {
 
   /**
    * Drives a load, such as a `Pwm` or a `SlowPwm`, from 0 to 1. The integral stops growing while the output is at a
-   * limit. It starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is that
-   * of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives `safeLevel`.
+   * limit. It starts from 0 again after the controller was off, or had no reading for `timeoutMs`. The derivative is
+   * that of the input, so a new target causes no kick. A gain that turns negative or NaN is reported, and gives
+   * `safeLevel`.
    */
   export function pidControl(input: Metric, load: {
     setDuty(level: number): void;

@@ -102,7 +102,7 @@ export type TimesIn = (range: Span) => readonly (readonly [timeMs: number, count
 /**
  * Returns those of the sorted entries whose time, minute or hour the series has nothing for. The first half of an
  * hour may expire into a summary before an import sends the second. So a summary that counts nothing but the
- * import's `own` readings takes up only their times.
+ * import's `own` readings blocks only their times.
  */
 export function lackedEntries(
   reader: StateReader,
