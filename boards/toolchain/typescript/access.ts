@@ -3,6 +3,7 @@ import ts from "typescript";
 import { assertInside } from "./assertions.ts";
 import { type Arguments, type Body, type Condition, negated } from "./body.ts";
 import { argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
+import { classAt } from "./class-escapes.ts";
 import {
   baseClassOf,
   baseFunctionOf,
@@ -27,6 +28,7 @@ import { deleteProperty, readIndexed } from "./indexing.ts";
 import { isOnly, NULLISH, ofRange, STRING } from "./inferred.ts";
 import { constructValue } from "./instances.ts";
 import { lowerArguments } from "./literals.ts";
+import { callLocalMember } from "./local-instances.ts";
 import { loadMember, localObjectAt, readRest } from "./local-objects.ts";
 import { callClosureLocally, callFunctionLocally, callMethodLocally, lowerMembers } from "./local-uses.ts";
 import { callGetter, callMember, readMember } from "./members.ts";
@@ -158,9 +160,11 @@ function readLocal(
   node: ts.PropertyAccessExpression | ts.ElementAccessExpression,
   object: LocalObject,
 ): Value {
-  return ts.isPropertyAccessExpression(node)
-    ? loadMember(body, object, node.name.text)
-    : readRest(body, node.expression, object, body.expression(node.argumentExpression));
+  if (ts.isElementAccessExpression(node))
+    return readRest(body, node.expression, object, body.expression(node.argumentExpression));
+  const key = keyOf(node.name) as string;
+  const isGetter = !object.has(key) && classAt(body.world, node.expression) !== undefined;
+  return isGetter ? callLocalMember(body, node, object) : loadMember(body, object, key);
 }
 
 function readFrom(
@@ -201,6 +205,9 @@ function lowerCall(body: Body, node: ts.CallExpression, rest: Rest): Value {
   if (callee.kind === ts.SyntaxKind.SuperKeyword) return finish(() => callSuper(body, node, evaluate()));
   if (ts.isIdentifier(callee) && callee.text === "require" && !body.world.program.declarationOf(callee))
     return finish(() => lowerRequire(body, node));
+  const local = ts.isPropertyAccessExpression(callee) ? localObjectAt(body, callee.expression) : undefined;
+  if (local !== undefined)
+    return finish(() => callLocalMember(body, callee as ts.PropertyAccessExpression, local, node));
   const target = named(body, callee);
   if (target !== undefined && target.kind !== "variable" && target.kind !== "accessor") {
     if (target.kind === "unsupported") return body.refuse(target.message);

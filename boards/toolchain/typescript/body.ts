@@ -76,6 +76,15 @@ export interface Lowering {
   method(body: Body, receiver: Value, name: string, values: readonly Value[]): Value;
 }
 
+/** Stands for a counter in the quick version of a loop (counter-copies.ts). */
+export interface CounterCopy {
+  readonly variable: Variable;
+  /** For a field, the constant that holds its object. */
+  readonly holder: Variable | undefined;
+  /** Whether other functions can change the counter. */
+  readonly isShared: boolean;
+}
+
 /** How to lower each function that the front end has made up, and that has no source. */
 export const GENERATED: WeakMap<Unit, (body: Body) => void> = new WeakMap();
 
@@ -98,6 +107,8 @@ export class Body {
   isRare = false;
   /** The loop around the current node that is lowered twice, and which version this is (versions.ts). */
   loopVersion: { readonly loop: ts.Node; readonly isQuick: boolean } | undefined;
+  /** The copies that are still right, by the slots of their counters. */
+  readonly counterCopies: Map<Slot, CounterCopy> = new Map();
   /** The variables whose objects are held in locals, by their declarations (local-objects.ts). */
   readonly localObjects: Map<ts.Node, LocalObject> = new Map();
   /** The calls around the current node of whose results only these members are used. */
@@ -223,6 +234,8 @@ export class Body {
   /** Says what the next line calls. */
   noteCall(callee: Callee): void {
     this.#nextCallee = callee;
+    if (callee === "allocator") return;
+    for (const [slot, { isShared }] of this.counterCopies) if (isShared) this.counterCopies.delete(slot);
   }
   /** Emits a statement after which nothing runs. */
   end(text: string): Value {

@@ -10,7 +10,14 @@ import { arrayOf, readElement } from "./elements.ts";
 import { returnedMembersOf } from "./escapes.ts";
 import { propagate, resultType, throwError } from "./exceptions.ts";
 import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
-import { argumentCodes, realObjectFlag, restAsMembers, takeResult } from "./local-objects.ts";
+import {
+  argumentCodes,
+  realObjectFlag,
+  receiverCodes,
+  restAsMembers,
+  takeChanges,
+  takeResult,
+} from "./local-objects.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
 import { noteLibraryCall, noteTaken } from "./risks.ts";
@@ -45,6 +52,7 @@ export function unitOf(world: World, node: ts.Node, context: unknown = "plain"):
  */
 export function callDeclared(body: Body, node: ts.Node, call: Call, context?: unknown): Value {
   const { world } = body;
+  if (call.receiver?.local) return callUnit(body, unitOf(world, node, "local this"), call);
   if (passesThis(world, node, call.given)) {
     const values = call.given as readonly Value[];
     const count = parametersOf(node).length;
@@ -104,13 +112,16 @@ export function callUnit(
   ]);
   if (wanted === undefined && returnedMembersOf(body.world, unit.node))
     body.set(realObjectFlag(body.world, unit.node));
+  const { local } = receiver;
   const codes = [
     ...(closure !== undefined && unit.captured.size > 0 ? [codeAs(closure, "reference")] : []),
-    ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(version.receiver, receiver)] : []),
+    ...(local ? receiverCodes(body, version, local) : []),
+    ...(!local && body.world.scopes.usesThis(unit.node) ? [body.codeFor(version.receiver, receiver)] : []),
     ...values.flatMap((value, index) => argumentCodes(body, version, index, value)),
     ...(isResumable(unit.node) ? ["u32(0)"] : []),
   ];
   const result = emitCall(body, version, codes);
+  if (local && body.isReachable) takeChanges(body, version, local);
   if (body.world.program.originOf(unit.node) === "app")
     for (const source of [receiver, closure ?? UNDEFINED_VALUE]) noteTaken(body, source, result.type);
   return wanted && body.isReachable ? { ...result, members: takeResult(body, version, wanted) } : result;

@@ -6,14 +6,17 @@ import { builtInOf } from "./built-ins.ts";
 import { callDeclared, callValue } from "./calls.ts";
 import { asAnnotated } from "./conversions.ts";
 import { ADDED } from "./extensions.ts";
+import { receiverFor, storeMember } from "./local-objects.ts";
 import { isJavaScript } from "./module-syntax.ts";
 import { addField, allocateObject, storeField } from "./objects.ts";
 import { Refusal } from "./problems.ts";
 import { setPrototype } from "./properties.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
 import {
+  constructorOf,
+  type FieldNode,
+  fieldsOf,
   functionNameOf,
-  hasModifier,
   implicitVariable,
   isFunctionNode,
   isPrivateKey,
@@ -26,8 +29,6 @@ import { requireSupportedSyntax } from "./unsupported.ts";
 import { UNDEFINED_VALUE, type Value } from "./values.ts";
 import { readVariable } from "./variables.ts";
 import type { World } from "./world.ts";
-
-type FieldNode = ts.PropertyDeclaration | ts.ParameterDeclaration;
 
 /** The library calls its class for JavaScript's `Map` `MapObject`, and so on. */
 export const LIBRARY_SUFFIX = "Object";
@@ -234,7 +235,7 @@ export function initializeFields(body: Body, declaration: ts.ClassLikeDeclaratio
 export function storeParameters(body: Body, declaration: ts.ClassLikeDeclaration, receiver: Value): void {
   const shape = classShape(body.world, declaration);
   for (const parameter of fieldsOf(declaration).filter(ts.isParameter))
-    storeField(body, receiver, fieldFor(shape, parameter), readVariable(body, parameter));
+    setField(body, receiver, shape, parameter, readVariable(body, parameter));
 }
 
 /** Lowers the function that holds the initializers of a class's fields. */
@@ -250,34 +251,21 @@ export function lowerInitializers(body: Body, declaration: ts.ClassLikeDeclarati
     const value = node.initializer
       ? asAnnotated(body, body.expression(node.initializer), node.type)
       : UNDEFINED_VALUE;
-    body.at(node, () =>
-      storeField(
-        body,
-        readVariable(body, implicitVariable(declaration, "this")),
-        fieldFor(shape, node),
-        value,
-      ),
-    );
+    body.at(node, () => setField(body, ownReceiver(body), shape, node, value));
   }
 }
 
-function constructorOf(declaration: ts.ClassLikeDeclaration): ts.ConstructorDeclaration | undefined {
-  return declaration.members.filter(ts.isConstructorDeclaration).find(({ body }) => body !== undefined);
+/** Returns `this` in a constructor, or in the initializers of the fields. */
+export function ownReceiver(body: Body): Value {
+  const variable = implicitVariable(body.unit.node, "this");
+  const local = body.localObjects.get(variable);
+  return local ? receiverFor(local) : readVariable(body, variable);
 }
 
-function fieldsOf(declaration: ts.ClassLikeDeclaration): readonly FieldNode[] {
-  const written = constructorOf(declaration);
-  const parameters =
-    written?.parameters.filter((one) => ts.isParameterPropertyDeclaration(one, written)) ?? [];
-  const isReal = (member: ts.Node): boolean =>
-    !isStatic(member) &&
-    !hasModifier(member, ts.SyntaxKind.DeclareKeyword) &&
-    !hasModifier(member, ts.SyntaxKind.AbstractKeyword);
-  return [...parameters, ...declaration.members.filter(ts.isPropertyDeclaration).filter(isReal)];
-}
-
-function fieldFor(shape: Shape, node: FieldNode): Field {
-  return shape.fields.get(keyOf(node.name) as string) as Field;
+function setField(body: Body, receiver: Value, shape: Shape, node: FieldNode, value: Value): void {
+  const key = keyOf(node.name) as string;
+  if (receiver.local) storeMember(body, receiver.local, key, value);
+  else storeField(body, receiver, shape.fields.get(key) as Field, value);
 }
 
 /**

@@ -1,68 +1,155 @@
 /**
- * Runs a loop's counter as a plain integer where inference finds no bound for it, as in
+ * Runs a loop's counters as plain integers where inference finds no bound for them, as in
  *
  *   for (let at = 0; at < this.count; at++) sum += bytes[at];
+ *   while (bytes[this.at] !== 0) frame[length++] = bytes[this.at++];
  *
- * Such a loop is lowered twice. The quick version runs while the counter is an index of `bytes`. That one test takes
- * the place of the tests of its tag, of its overflow and of the bounds. When it fails, the general version goes on
- * from the same turn, so the limit and the counter may change in any way.
+ * Such a loop is lowered twice. The quick version runs while each counter is an index. That one test takes the place
+ * of the tests of its tag, of its overflow and of the bounds. When it fails, the general version goes on from the
+ * same turn, so the limit and the counters may change in any way.
+ *
+ * Each version has its own variables. A counter from before the loop is tested once, and copied (counter-copies.ts).
  */
 import ts from "typescript";
-import { type Body, negated, type Target } from "./body.ts";
+import { type Body, type CounterCopy, negated, type Target } from "./body.ts";
 import { relation } from "./comparisons.ts";
+import { storeCopy } from "./counter-copies.ts";
+import { type Counted, countingOf, isWithin } from "./counting.ts";
 import { variantsOf } from "./dispatch.ts";
 import { lengthOf } from "./elements.ts";
-import { LENGTH_MAX, representationOf, WHOLE } from "./inferred.ts";
+import { isVar } from "./hoisting.ts";
+import {
+  isIntegerIn,
+  isNever,
+  LENGTH_MAX,
+  MINUS_ZERO,
+  ofRange,
+  representationOf,
+  WHOLE,
+} from "./inferred.ts";
+import { loadMember, localObjectAt } from "./local-objects.ts";
 import { sequenceOf } from "./member-lookup.ts";
-import { walk } from "./syntax.ts";
-import { numberValue, type Value } from "./values.ts";
+import { loadField } from "./objects.ts";
+import { thisVariableOf } from "./scopes.ts";
+import { Slot } from "./slot.ts";
+import { keyOf } from "./syntax.ts";
+import { plainFieldOf } from "./targets.ts";
+import type { Variable } from "./unit.ts";
+import { codeAs, numberValue, typedValue, type Value } from "./values.ts";
 import { initializeVariable, readVariable, variableOf } from "./variables.ts";
 import { inVersion, mayBeCopied } from "./versions.ts";
-import type { World } from "./world.ts";
 
-interface Counting {
-  readonly variables: readonly ts.VariableDeclaration[];
-  readonly counter: ts.VariableDeclaration;
-  /** The variables from before the loop that each turn indexes with the counter. */
-  readonly indexed: readonly ts.Node[];
+/** Where a counter lives. */
+interface Place extends Omit<CounterCopy, "variable"> {
+  readonly slot: Slot;
+  /** The loop does not declare it, so the quick version needs a copy. */
+  readonly isOlder: boolean;
+  read(): Value;
 }
+type Counter = Place & Pick<Counted, "indexed">;
 
-/** `begin` lowers the initializer. `repeat` lowers the turns, and calls its argument at the start of each. */
+/** Lowers what a version adds to each turn, and the turn. */
+export type AroundTurn = (lowerTurn: () => void) => void;
+
+/** `begin` lowers the initializer, and `repeat` the turns. */
 export function lowerCounted(
   body: Body,
   loop: ts.IterationStatement,
-  begin: () => void,
-  repeat: (startTurn?: () => void) => void,
+  begin: (() => void) | undefined,
+  repeat: (around: AroundTurn) => void,
 ): void {
-  const counting = taggedCountingOf(body, loop);
-  if (counting === undefined) {
-    begin();
-    repeat();
+  const { variables, counters } = taggedCountersOf(body, loop);
+  const repeatPlainly = (): void => repeat((lowerTurn) => lowerTurn());
+  if (counters.length === 0) {
+    begin?.();
+    repeatPlainly();
     return;
   }
-  const { variables } = counting;
   body.enclose("block", (end) => {
     const values = inVersion(body, loop, true, () => {
-      begin();
+      begin?.();
       body.enclose("block", (general) => {
-        repeat(() => leaveUnlessIndex(body, counting, general));
+        repeatQuickly(body, loop, counters, general, repeat);
         body.jump(end);
       });
-      return variables.map((variable) => readVariable(body, variable));
+      // Both versions share a local object.
+      const own = variables.filter((variable) => !body.localObjects.has(variable));
+      return own.map((variable) => [variable, readVariable(body, variable)] as const);
     });
     inVersion(body, loop, false, () => {
-      for (const [at, variable] of variables.entries())
-        initializeVariable(body, variable, values[at] as Value);
-      repeat();
+      for (const [variable, value] of values) initializeVariable(body, variable, value);
+      repeatPlainly();
     });
   });
 }
 
-function leaveUnlessIndex(body: Body, { counter, indexed }: Counting, general: Target): void {
-  const leave = (): void => body.jump(general);
-  body.branch(negated(relation(body, "<=", numberValue(0), readVariable(body, counter))), leave);
-  const bound = lengthOfFirst(body, indexed) ?? numberValue(LENGTH_MAX);
-  if (body.isReachable) body.branch(negated(relation(body, "<", readVariable(body, counter), bound)), leave);
+function repeatQuickly(
+  body: Body,
+  loop: ts.Node,
+  counters: readonly Counter[],
+  general: Target,
+  repeat: (around: AroundTurn) => void,
+): void {
+  const copyAll = (): void => {
+    for (const counter of counters)
+      if (counter.isOlder && !body.counterCopies.has(counter.slot)) copyOrLeave(body, loop, counter, general);
+  };
+  try {
+    copyAll();
+    repeat((lowerTurn) => {
+      for (const counter of counters) leaveUnlessIndex(body, counter, general);
+      lowerTurn();
+      copyAll();
+    });
+  } finally {
+    body.counterCopies.clear();
+  }
+}
+
+function copyOrLeave(
+  body: Body,
+  loop: ts.Node,
+  { slot, holder, isShared, read }: Place,
+  general: Target,
+): void {
+  if (!body.isReachable) return;
+  const value = read();
+  const { low, high, kinds } = value.type;
+  const type = ofRange(Math.max(low, 0), Math.min(high, LENGTH_MAX), kinds & WHOLE);
+  const box = codeAs(value, "box");
+  const isIndex = isIntegerIn(value.type, 0, LENGTH_MAX) && (kinds & MINUS_ZERO) === 0;
+  const test = isIndex || (!isNever(type) && `$.isIntegerIn(${box}, 0, ${LENGTH_MAX})`);
+  body.branch(negated(body.test(test)), () => body.jump(general));
+  if (!body.isReachable) return;
+  const variable = copyVariableOf(body, loop, slot);
+  storeCopy(body, variable, isIndex ? value : typedValue(type, `i32(${box})`));
+  body.facts = new Map([...(body.facts ?? [])].filter(([one]) => one !== variable));
+  body.counterCopies.set(slot, { variable, holder, isShared });
+}
+
+function copyVariableOf({ world, unit }: Body, loop: ts.Node, slot: Slot): Variable {
+  return world.memo(
+    world.memo(unit, loop, () => ({})),
+    slot,
+    () => ({
+      name: world.uniqueName("counter"),
+      declaration: loop,
+      slot: new Slot(),
+      owner: unit,
+      isConstant: false,
+      cell: undefined,
+      isChecked: false,
+    }),
+  );
+}
+
+function leaveUnlessIndex(body: Body, { read, indexed }: Counter, general: Target): void {
+  const leaveUnless = (operator: "<" | ">=", bound: () => Value): void => {
+    if (body.isReachable)
+      body.branch(negated(relation(body, operator, read(), bound())), () => body.jump(general));
+  };
+  leaveUnless(">=", () => numberValue(0));
+  leaveUnless("<", () => lengthOfFirst(body, indexed) ?? numberValue(LENGTH_MAX));
 }
 
 /** A plain array is left out, because a loop often fills one that begins empty. */
@@ -77,63 +164,74 @@ function lengthOfFirst(body: Body, declarations: readonly ts.Node[]): Value | un
   return undefined;
 }
 
-function taggedCountingOf(body: Body, loop: ts.IterationStatement): Counting | undefined {
+function taggedCountersOf(
+  body: Body,
+  loop: ts.IterationStatement,
+): { readonly variables: readonly ts.Node[]; readonly counters: readonly Counter[] } {
   const { world } = body;
-  if (
-    !ts.isForStatement(loop) ||
-    body.loopVersion ||
-    ts.isSourceFile(body.unit.node) ||
-    !mayBeCopied(world, loop)
-  )
-    return undefined;
-  const counting = world.memo(loop, "counting", () => countingOf(world, loop));
-  const type = counting && body.read(variableOf(body, counting.counter).slot);
-  return type && type.kinds & WHOLE && representationOf(type) === "tagged" ? counting : undefined;
+  // A rest parameter that is a local object has too few elements.
+  const isShort = ts.isForOfStatement(loop) && localObjectAt(body, loop.expression) !== undefined;
+  const mayHaveVersions =
+    !isShort && !body.loopVersion && !ts.isSourceFile(body.unit.node) && mayBeCopied(world, loop);
+  const counting = mayHaveVersions ? world.memo(loop, "counting", () => countingOf(world, loop)) : undefined;
+  const { variables = [], counted = [], hasCalls = false } = counting ?? {};
+  const counters = new Map<Slot, Counter>();
+  for (const { node, indexed } of counted) {
+    const place = ts.isIdentifier(node)
+      ? variableAt(body, loop, node, variables)
+      : memberAt(body, loop, node);
+    if (place === undefined || (place.isShared && hasCalls) || counters.has(place.slot)) continue;
+    const type = body.read(place.slot);
+    if (type.kinds & WHOLE && representationOf(type) === "tagged")
+      counters.set(place.slot, { ...place, indexed });
+  }
+  return { variables, counters: [...counters.values()] };
 }
 
-/** Only an innermost loop is worth its second version, and only if it uses its counter as an index. */
-function countingOf({ program }: World, loop: ts.ForStatement): Counting | undefined {
-  const list = loop.initializer;
-  if (!list || !ts.isVariableDeclarationList(list) || !(list.flags & ts.NodeFlags.Let)) return undefined;
-  const variables = list.declarations;
-  const [counter] = variables;
-  const objects: ts.Expression[] = [];
-  let hasInnerLoop = false;
-  walk(loop, (node) => {
-    hasInnerLoop ||= ts.isIterationStatement(node, false);
-    const object = ts.isIdentifier(node) ? objectIndexedBy(node) : undefined;
-    if (object !== undefined && program.declarationOf(node) === counter) objects.push(object);
-  });
-  if (
-    !counter ||
-    hasInnerLoop ||
-    objects.length === 0 ||
-    !variables.every(({ name }) => ts.isIdentifier(name))
-  )
-    return undefined;
-  const indexed = objects
-    .filter((object) => ts.isIdentifier(object) && ts.findAncestor(object, isChoice) === loop)
-    .flatMap((name) => program.declarationOf(name) ?? [])
-    .filter((one) => ts.isVariableDeclaration(one) || ts.isParameter(one))
-    .filter((one) => !ts.findAncestor(one, (above) => above === loop));
-  return { variables, counter, indexed };
+function variableAt(
+  body: Body,
+  loop: ts.Node,
+  name: ts.Identifier,
+  own: readonly ts.Node[],
+): Place | undefined {
+  const declaration = body.world.program.declarationOf(name);
+  const isOlder = !own.some((one) => one === declaration);
+  if (declaration === undefined || (isOlder && !isSetBefore(body, declaration, loop))) return undefined;
+  const { slot, owner, cell } = variableOf(body, declaration);
+  const isShared = owner !== body.unit || cell !== undefined;
+  return { slot, isOlder, isShared, holder: undefined, read: () => readVariable(body, declaration) };
 }
 
-function objectIndexedBy(index: ts.Node): ts.Expression | undefined {
-  const { parent } = index;
-  if (ts.isElementAccessExpression(parent))
-    return parent.argumentExpression === index ? parent.expression : undefined;
-  const callee = ts.isCallExpression(parent) ? parent.expression : undefined;
-  return callee && ts.isPropertyAccessExpression(callee) && callee.name.text === "charCodeAt"
-    ? callee.expression
-    : undefined;
+function memberAt(body: Body, loop: ts.Node, access: ts.PropertyAccessExpression): Place | undefined {
+  const { expression } = access;
+  const key = keyOf(access.name) as string;
+  const declaration = ts.isIdentifier(expression)
+    ? body.world.program.declarationOf(expression)
+    : thisVariableOf(expression);
+  if (declaration === undefined || !isSetBefore(body, declaration, loop)) return undefined;
+  const local = localObjectAt(body, expression);
+  if (local !== undefined) {
+    const slot = local.get(key)?.slot;
+    const read = (): Value => loadMember(body, local, key);
+    return slot && { slot, isOlder: true, isShared: false, holder: undefined, read };
+  }
+  const holder = variableOf(body, declaration);
+  const type = body.read(holder.slot);
+  const field =
+    holder.isConstant && type.kinds === 0 ? plainFieldOf(body, typedValue(type, ""), key) : undefined;
+  if (!(field?.content instanceof Slot)) return undefined;
+  const read = (): Value => loadField(body, readVariable(body, declaration), field);
+  return { slot: field.content, isOlder: true, isShared: true, holder, read };
 }
 
-/** A short array that only some turns use would send all others to the general version. */
-function isChoice(node: ts.Node): boolean {
-  const { parent } = node;
-  const isWay = ts.isIfStatement(parent)
-    ? parent.expression !== node
-    : ts.isConditionalExpression(parent) && parent.condition !== node;
-  return isWay || ts.isCaseBlock(node) || ts.isForStatement(node);
+/** Whether a variable can be read before the loop, even if no turn would read it. */
+function isSetBefore(body: Body, declaration: ts.Node, loop: ts.Node): boolean {
+  const isPlain = ts.isIdentifier(declaration)
+    ? declaration.text === "this" && ts.isFunctionLike(declaration.parent)
+    : (ts.isVariableDeclaration(declaration) ||
+        ts.isParameter(declaration) ||
+        ts.isBindingElement(declaration)) &&
+      body.world.program.originOf(declaration) === "app" &&
+      !isVar(declaration);
+  return isPlain && !isWithin(declaration, loop) && !variableOf(body, declaration).isChecked;
 }

@@ -4,7 +4,7 @@
  *
  *   function area(size: Size) { return size.width * size.height; }
  *
- * local-objects.ts holds the members of such an object in locals.
+ * local-objects.ts holds the members of such an object in locals. class-escapes.ts also follows the calls of methods.
  */
 import ts from "typescript";
 import { isVar } from "./hoisting.ts";
@@ -40,7 +40,7 @@ export function usedMembersOf(world: World, holder: Holder): Members | undefined
     if (isJavaScript(holder) || (ts.isParameter(holder) && !mayChangeParameter(world, holder)))
       return undefined;
     if (!ts.isIdentifier(holder.name)) return isRest(holder) ? undefined : membersOfPattern(holder.name);
-    const uses = isLocal(world, holder) ? usesOf(world, holder) : undefined;
+    const uses = localUsesOf(world, holder);
     if (uses === undefined) return undefined;
     if (isRest(holder)) return uses.every(readsList) ? { isList: true, keys: [] } : undefined;
     const keys = uses.map(keysUsedBy);
@@ -121,12 +121,9 @@ function mayChangeParameter({ scopes }: World, parameter: ts.ParameterDeclaratio
   return !scopes.argumentsOf(parent) && !ts.isParameterPropertyDeclaration(parameter, parent);
 }
 
-function isLocal({ scopes }: World, holder: Holder): boolean {
-  return !isGlobal(holder) && !isVar(holder) && !scopes.isUsedEarly(holder);
-}
-
-/** Returns undefined if a closure uses the variable, or if its name is declared again. */
-function usesOf(world: World, holder: Holder): readonly ts.Identifier[] | undefined {
+/** Returns undefined if the variable is no plain local, if a closure uses it, or if its name is declared again. */
+export function localUsesOf(world: World, holder: Holder): readonly ts.Identifier[] | undefined {
+  if (isGlobal(holder) || isVar(holder) || world.scopes.isUsedEarly(holder)) return undefined;
   const owner = unitNodeOf(holder);
   const names =
     world.memo(owner, "names", () => namesIn(owner)).get((holder.name as ts.Identifier).text) ?? [];
@@ -144,7 +141,7 @@ function namesIn(root: ts.Node): ReadonlyMap<string, readonly ts.Identifier[]> {
   return Map.groupBy(names, ({ text }) => text);
 }
 
-function keysUsedBy(use: ts.Identifier): readonly string[] | undefined {
+export function keysUsedBy(use: ts.Node): readonly string[] | undefined {
   const { parent } = use;
   if (ts.isPropertyAccessExpression(parent)) {
     const key = needsObject(parent) ? undefined : plainKeyOf(parent.name);
@@ -166,7 +163,7 @@ function readsList(use: ts.Identifier): boolean {
 }
 
 /** Whether an access is deleted, or is called with its object as `this`. */
-function needsObject(access: ts.Node): boolean {
+export function needsObject(access: ts.Node): boolean {
   const { parent } = access;
   if (ts.isCallExpression(parent)) return parent.expression === access;
   const isWrapped =

@@ -5,7 +5,7 @@ import type { Body, Enclosing, Exit } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
 import { caught, resultType, throwValue } from "./exceptions.ts";
 import { join, NEVER } from "./inferred.ts";
-import { needRealObject, resultMembersOf, storeResult } from "./local-objects.ts";
+import { needRealObject, resultMembersOf, storeChanges, storeResult } from "./local-objects.ts";
 import { bindingsOf } from "./syntax.ts";
 import { bind } from "./targets.ts";
 import { MACHINE_TYPES, NO_VALUE, simplified, type Value } from "./values.ts";
@@ -38,6 +38,7 @@ export function emitReturn(body: Body, value: Value): void {
   const members = resultMembersOf(body, body.unit.node);
   if (members && value.members) storeResult(body, members, value.members);
   else if (members) needRealObject(body, body.unit.node);
+  if (body.unit.hasLocalThis) storeChanges(body);
   const code = body.codeFor(body.unit.result, value);
   body.end(resultType(body, body.unit.result) === "void" ? "return;" : `return ${code};`);
 }

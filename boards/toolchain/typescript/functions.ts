@@ -1,13 +1,13 @@
 /** Lowers a whole function: its parameters, its body and, for an async function, its promise. */
 import ts from "typescript";
 import type { Body } from "./body.ts";
-import { baseNameOf, initializeFields, lowerInitializers, storeParameters } from "./classes.ts";
+import { baseNameOf, initializeFields, lowerInitializers, ownReceiver, storeParameters } from "./classes.ts";
 import { caught, resultType } from "./exceptions.ts";
 import { emitReturn, guarded, lowerReturn } from "./exits.ts";
 import { lowerGenerator } from "./generators.ts";
 import { varsIn } from "./hoisting.ts";
 import { representationOf } from "./inferred.ts";
-import { declareLocalObject, passedMembersOf } from "./local-objects.ts";
+import { declareLocalObject, declareLocalThis, passedMembersOf } from "./local-objects.ts";
 import { lowerResult } from "./local-uses.ts";
 import { isJsonFile, withoutNamespaces } from "./module-syntax.ts";
 import { enterModule } from "./modules.ts";
@@ -28,7 +28,7 @@ import {
 import { bind, withFallback } from "./targets.ts";
 import { requireSupportedFunction } from "./unsupported.ts";
 import { MACHINE_TYPES, simplified, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
-import { CLOSURE, enterScope, initializeVariable, readVariable } from "./variables.ts";
+import { CLOSURE, enterScope, initializeVariable } from "./variables.ts";
 
 export function lowerFunction(body: Body): void {
   const { unit, world } = body;
@@ -41,7 +41,9 @@ export function lowerFunction(body: Body): void {
     parameters.set(name, representationOf(type));
     return simplified(typedValue(type, name));
   };
-  const receiver = world.scopes.usesThis(node) ? passed("$this", unit.receiver) : undefined;
+  if (unit.hasLocalThis) declareLocalThis(body, passed);
+  const receiver =
+    !unit.hasLocalThis && world.scopes.usesThis(node) ? passed("$this", unit.receiver) : undefined;
   const given = parametersOf(node).map((_, index): Value => {
     const slots = passedMembersOf(body, unit, index);
     if (slots === undefined) return passed(`$p${index}`, unit.parameter(index));
@@ -82,14 +84,14 @@ function lowerInside(body: Body, given: readonly Value[]): void {
     // In a class without a base, the fields are set before the defaults of the parameters are evaluated.
     const owner = ts.isConstructorDeclaration(node) ? (node.parent as ts.ClassLikeDeclaration) : undefined;
     const root = owner && baseNameOf(owner) === undefined ? owner : undefined;
-    if (root !== undefined) initializeFields(body, root, readVariable(body, implicitVariable(node, "this")));
+    if (root !== undefined) initializeFields(body, root, ownReceiver(body));
     enterScope(
       body,
       parameters.flatMap(({ name }) => bindingsOf(name)),
     );
     for (const [index, parameter] of parameters.entries())
       body.at(parameter.name, () => bindParameter(body, parameter, given[index] as Value));
-    if (root !== undefined) storeParameters(body, root, readVariable(body, implicitVariable(node, "this")));
+    if (root !== undefined) storeParameters(body, root, ownReceiver(body));
     const code = (node as FunctionNode).body as ts.ConciseBody;
     const { world } = body;
     enterScope(

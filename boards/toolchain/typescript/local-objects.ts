@@ -4,16 +4,19 @@
  * reads at once. A rest parameter is a local object too, with its elements and its length as members.
  *
  * A function is not copied for this. If one caller passes a real object, or keeps the result, all callers do.
- * The code that finds this out sets a flag, and is lowered again.
+ * The code that finds this out sets a flag, and is lowered again. Only a method has a second version, for a local `this`.
  */
-import type ts from "typescript";
+import ts from "typescript";
 import type { Arguments, Body } from "./body.ts";
+import { type FieldUse, fieldUseOf } from "./class-escapes.ts";
+import { readCopy, writeCopy } from "./counter-copies.ts";
 import { split } from "./dispatch.ts";
 import { indexCode } from "./elements.ts";
 import { MEMBERS_MAX, type Members, returnedMembersOf, usedMembersOf } from "./escapes.ts";
 import { isNever, isOnly, NULLISH, NUMBER, representationOf } from "./inferred.ts";
+import { thisVariableOf } from "./scopes.ts";
 import { Slot } from "./slot.ts";
-import { isReference, parametersOf } from "./syntax.ts";
+import { implicitVariable, isReference, parametersOf } from "./syntax.ts";
 import type { LocalObject, Unit } from "./unit.ts";
 import { MACHINE_TYPES, numberValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
@@ -22,7 +25,7 @@ export type MemberValues = ReadonlyMap<string, Value>;
 
 const INDEXES = Array.from({ length: MEMBERS_MAX }, (_, at) => `${at}`);
 
-/** This becomes true if a parameter, or the result of a function, must be a real object. */
+/** This becomes true if a parameter, the result of a function or each instance of a class must be a real object. */
 export function realObjectFlag(world: World, node: ts.Node): Slot {
   return world.flag(node, "is a real object");
 }
@@ -54,9 +57,11 @@ export function declareLocalObject(
   body.localObjects.set(declaration, object);
 }
 
-/** Returns the local object that a name stands for, if it does. */
+/** Returns the local object that a name or `this` stands for, if it does. */
 export function localObjectAt({ world, localObjects }: Body, node: ts.Node): LocalObject | undefined {
-  const declaration = localObjects.size > 0 && isReference(node) && world.program.declarationOf(node);
+  if (localObjects.size === 0) return undefined;
+  if (node.kind === ts.SyntaxKind.ThisKeyword) return localObjects.get(thisVariableOf(node));
+  const declaration = isReference(node) && world.program.declarationOf(node);
   return declaration ? localObjects.get(declaration) : undefined;
 }
 
@@ -66,12 +71,14 @@ export function storeMembers(body: Body, object: LocalObject, members: MemberVal
 
 export function storeMember(body: Body, object: LocalObject, key: string, value: Value): void {
   const member = object.get(key);
-  if (member !== undefined) body.emit(`${member.name} = ${body.codeFor(member.slot, value)};`);
+  if (member === undefined) return;
+  body.emit(`${member.name} = ${body.codeFor(member.slot, writeCopy(body, member.slot, value))};`);
 }
 
 export function loadMember(body: Body, object: LocalObject, key: string): Value {
   const member = object.get(key);
-  return member ? body.load(body.read(member.slot), member.name) : UNDEFINED_VALUE;
+  if (member === undefined) return UNDEFINED_VALUE;
+  return readCopy(body, member.slot) ?? body.load(body.read(member.slot), member.name);
 }
 
 /** `at` is the code of an integer. `isInside` says that it is an index below the length. */
@@ -175,6 +182,59 @@ export function takeResult(body: Body, callee: Unit, wanted: Members): MemberVal
       members.set(key, body.load(body.read(slot), globalFor(world, index, slot)));
   }
   return members;
+}
+
+export function receiverFor(local: LocalObject): Value {
+  return { ...UNDEFINED_VALUE, local };
+}
+
+/** Returns the code of what a call passes in place of `this`. Its arguments may have changed those fields. */
+export function receiverCodes(body: Body, callee: Unit, object: LocalObject): readonly string[] {
+  callee.hasLocalThis = true;
+  return fieldUseIn(body, callee).taken.map((key) =>
+    body.codeFor(fieldSlotOf(body, callee, key), loadMember(body, object, key)),
+  );
+}
+
+/** Declares `this` in a function that gets its fields. `passed` adds a parameter. */
+export function declareLocalThis(body: Body, passed: (name: string, slot: Slot) => Value): void {
+  const { unit } = body;
+  const { taken, changed } = fieldUseIn(body, unit);
+  const variable = implicitVariable(unit.node, "this");
+  const object = newLocalObject(body, variable, [...new Set([...taken, ...changed])]);
+  for (const [at, key] of taken.entries())
+    storeMember(body, object, key, passed(`$this$${at}`, fieldSlotOf(body, unit, key)));
+  body.localObjects.set(variable, object);
+}
+
+/** Hands back the fields that the current function may have changed, in the way of `storeResult`. */
+export function storeChanges(body: Body): void {
+  const object = body.localObjects.get(implicitVariable(body.unit.node, "this"));
+  for (const { key, global } of changesOf(body, body.unit))
+    body.emit(`${global} = ${object?.get(key)?.name};`);
+}
+
+export function takeChanges(body: Body, callee: Unit, object: LocalObject): void {
+  for (const { key, slot, global } of changesOf(body, callee))
+    storeMember(body, object, key, body.load(slot.type, global));
+}
+
+/** The initializers leave out a field that the constructor sets, and its slot then stays empty. */
+function changesOf(body: Body, unit: Unit): readonly { key: string; slot: Slot; global: string }[] {
+  return fieldUseIn(body, unit).changed.flatMap((key, at) => {
+    const slot = fieldSlotOf(body, unit, key);
+    return isNever(body.read(slot))
+      ? []
+      : { key, slot, global: globalFor(body.world, MEMBERS_MAX + at, slot) };
+  });
+}
+
+function fieldUseIn({ world }: Body, { node }: Unit): FieldUse {
+  return fieldUseOf(world, node) as FieldUse;
+}
+
+function fieldSlotOf({ world }: Body, unit: Unit, key: string): Slot {
+  return slotOf(world, unit, implicitVariable(unit.node, "this"), key);
 }
 
 function globalFor(world: World, index: number, slot: Slot): string {

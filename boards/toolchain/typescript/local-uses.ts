@@ -15,7 +15,7 @@ import {
   usedMembersOf,
 } from "./escapes.ts";
 import { join, NEVER, NULLISH, ofShapes, without } from "./inferred.ts";
-import { literalShape } from "./literals.ts";
+import { literalShape, lowerArguments } from "./literals.ts";
 import {
   loadMember,
   localObjectAt,
@@ -89,6 +89,11 @@ function planOf(body: Body, node: ts.CallExpression, callee: ts.Node): (() => Ca
       return used ? lowerMembers(body, argument, used) : body.expression(argument);
     }),
   });
+}
+
+/** Evaluates the arguments of a call whose callee is known, with or without local objects. */
+export function evaluateCall(body: Body, node: ts.CallExpression, callee: ts.Node): Call {
+  return planOf(body, node, callee)?.() ?? { given: lowerArguments(body, node.arguments) };
 }
 
 /** These three return undefined, and emit nothing, for a call without local objects. */

@@ -54,18 +54,15 @@ function lowerTested(
     else if (initializer) body.expression(initializer);
     renewCells(body, declared);
   };
-  lowerCounted(body, node, begin, (startTurn) =>
-    repeat(body, node, (exit) => {
-      const leaveUnless = (): void =>
-        test && body.at(test, () => body.branch(negated(lowerCondition(body, test)), () => body.jump(exit)));
-      startTurn?.();
-      if (!ts.isDoStatement(node)) leaveUnless();
-      lowerTurn(body, node, exit);
-      if (ts.isDoStatement(node)) leaveUnless();
-      renewCells(body, declared);
-      if (incrementor) body.expression(incrementor);
-    }),
-  );
+  repeat(body, node, begin, (exit) => {
+    const leaveUnless = (): void =>
+      test && body.at(test, () => body.branch(negated(lowerCondition(body, test)), () => body.jump(exit)));
+    if (!ts.isDoStatement(node)) leaveUnless();
+    lowerTurn(body, node, exit);
+    if (ts.isDoStatement(node)) leaveUnless();
+    renewCells(body, declared);
+    if (incrementor) body.expression(incrementor);
+  });
 }
 
 function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): void {
@@ -75,7 +72,7 @@ function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): vo
     ? restSource(body, rest)
     : sourceOf(body, ts.isForInStatement(node) ? body.library("KeyIterator", given) : given, node.expression);
   const { initializer } = node;
-  repeat(body, node, (exit) => {
+  repeat(body, node, undefined, (exit) => {
     body.branch(negated(source.hasNext()), () => body.jump(exit));
     enterScope(body, declaredIn([initializer]));
     const target = ts.isVariableDeclarationList(initializer)
@@ -160,10 +157,17 @@ function restSource(body: Body, rest: LocalObject): Source {
   };
 }
 
-function repeat(body: Body, node: ts.Node, lower: (exit: Target) => void): void {
-  prepareAppends(body, node);
-  forgetAssigned(body, node);
-  body.enclose("loop", lower);
+function repeat(
+  body: Body,
+  node: ts.IterationStatement,
+  begin: (() => void) | undefined,
+  lower: (exit: Target) => void,
+): void {
+  lowerCounted(body, node, begin, (around) => {
+    prepareAppends(body, node);
+    forgetAssigned(body, node);
+    body.enclose("loop", (exit) => around(() => lower(exit)));
+  });
 }
 
 function lowerTurn(body: Body, statement: ts.IterationStatement, exit: Target): void {

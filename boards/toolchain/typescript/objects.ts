@@ -1,5 +1,6 @@
 /** Creating objects, and reading and writing their fields. */
 import type { Body } from "./body.ts";
+import { readCopy, writeCopy } from "./counter-copies.ts";
 import { noteText } from "./field-texts.ts";
 import { noteRead } from "./growing-text.ts";
 import { ofShapes, type Representation, representationOf } from "./inferred.ts";
@@ -53,7 +54,7 @@ export function storeCode(
 
 /** The field must hold a value of the program. */
 export function loadField(body: Body, object: Value, field: Field): Value {
-  const value = peekField(body, object, field);
+  const value = readCopy(body, field.content as Slot, object) ?? peekField(body, object, field);
   noteRead(body, field.content as Slot);
   noteTaken(body, object, value.type);
   return field.notesTexts ? { ...value, textSlots: [field.content as Slot] } : value;
@@ -65,8 +66,9 @@ export function peekField(body: Body, object: Value, field: Field): Value {
   return body.load(type, loadCode(representationOf(type), codeAs(object, "reference"), field));
 }
 
-export function storeField(body: Body, object: Value, field: Field, value: Value): void {
+export function storeField(body: Body, object: Value, field: Field, given: Value): void {
   const slot = field.content as Slot;
+  const value = writeCopy(body, slot, given, object);
   const code = body.codeFor(slot, value);
   if (field.notesTexts) noteText(body, slot, value);
   body.emit(storeCode(representationOf(slot.type), codeAs(object, "reference"), field, code));

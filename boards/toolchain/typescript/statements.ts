@@ -10,6 +10,7 @@ import { usedMembersOf } from "./escapes.ts";
 import { throwError, throwValue } from "./exceptions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
 import { declaredIn, hoistedVarOf, isVar } from "./hoisting.ts";
+import { declareLocalInstance } from "./local-instances.ts";
 import { declareLocalObject } from "./local-objects.ts";
 import { lowerMembers, lowerResult, mayBeLocal } from "./local-uses.ts";
 import { lowerLoop } from "./loops.ts";
@@ -44,7 +45,7 @@ export function lowerScope(body: Body, statements: readonly ts.Statement[]): voi
 export function lowerDeclaration(body: Body, node: ts.VariableDeclaration): void {
   const { name, initializer } = node;
   if ((initializer === undefined && isVar(node)) || isNeedless(body, node)) return;
-  if (initializer && bindLiteral(body, name, initializer)) return;
+  if (initializer && (bindLiteral(body, name, initializer) || declareLocalInstance(body, node))) return;
   const used = initializer && mayBeLocal(body, initializer) ? usedMembersOf(body.world, node) : undefined;
   const value = !initializer
     ? UNDEFINED_VALUE

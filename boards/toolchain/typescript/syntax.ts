@@ -9,6 +9,8 @@ export type FunctionNode =
   | ts.AccessorDeclaration
   | ts.ConstructorDeclaration;
 
+export type FieldNode = ts.PropertyDeclaration | ts.ParameterDeclaration;
+
 /** A symbol stands for a key with this prefix, which hides it as that of a private name does. */
 export const SYMBOL_PREFIX = "\0@";
 export const ITERATOR_KEY: string = `${SYMBOL_PREFIX}iterator`;
@@ -180,4 +182,19 @@ export function isAssigned(node: ts.Node): boolean {
     ts.isArrayLiteralExpression(parent) ||
     ts.isSpreadElement(parent);
   return isTransparent && isAssigned(parent);
+}
+
+export function constructorOf(declaration: ts.ClassLikeDeclaration): ts.ConstructorDeclaration | undefined {
+  return declaration.members.filter(ts.isConstructorDeclaration).find(({ body }) => body !== undefined);
+}
+
+export function fieldsOf(declaration: ts.ClassLikeDeclaration): readonly FieldNode[] {
+  const written = constructorOf(declaration);
+  const parameters =
+    written?.parameters.filter((one) => ts.isParameterPropertyDeclaration(one, written)) ?? [];
+  const isReal = (member: ts.Node): boolean =>
+    !isStatic(member) &&
+    !hasModifier(member, ts.SyntaxKind.DeclareKeyword) &&
+    !hasModifier(member, ts.SyntaxKind.AbstractKeyword);
+  return [...parameters, ...declaration.members.filter(ts.isPropertyDeclaration).filter(isReal)];
 }

@@ -2,7 +2,9 @@
 import ts from "typescript";
 import { readThis, superMembers } from "./access.ts";
 import { type Body, type Condition, negated } from "./body.ts";
-import { toText, truthOf } from "./conversions.ts";
+import { classAt } from "./class-escapes.ts";
+import { classShape } from "./classes.ts";
+import { asAnnotated, toText, truthOf } from "./conversions.ts";
 import { asDeclared, asDeclaredVariable } from "./declared-types.ts";
 import { dispatch, isOf, split, variantsOf } from "./dispatch.ts";
 import { throwError, warnOfDifference } from "./exceptions.ts";
@@ -20,6 +22,7 @@ import { accessorKindOf, rejectChange } from "./properties.ts";
 import type { Field } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
 import { isAssignment, isPrivateKey, keyOf, unwrapped } from "./syntax.ts";
+import type { LocalObject } from "./unit.ts";
 import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import { assignVariable, initializeVariable, peekVariable, readVariable, variableOf } from "./variables.ts";
 
@@ -43,11 +46,7 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   const node = unwrapped(expression);
   if (ts.isAssertionExpression(node)) return placeOf(body, node.expression);
   const local = ts.isPropertyAccessExpression(node) ? localObjectAt(body, node.expression) : undefined;
-  if (local !== undefined && ts.isPropertyAccessExpression(node))
-    return {
-      read: () => asDeclared(body, loadMember(body, local, node.name.text), node),
-      write: (value) => storeMember(body, local, node.name.text, value),
-    };
+  if (local !== undefined && ts.isPropertyAccessExpression(node)) return localPlaceOf(body, node, local);
   const target = named(body, node);
   const owner = ts.isPropertyAccessExpression(node) ? named(body, node.expression) : undefined;
   if (
@@ -121,8 +120,18 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
   return { read: () => refused, write: () => undefined };
 }
 
+function localPlaceOf(body: Body, node: ts.PropertyAccessExpression, object: LocalObject): Place {
+  const key = keyOf(node.name) as string;
+  const owner = classAt(body.world, node.expression);
+  const annotation = owner && classShape(body.world, owner).fields.get(key)?.annotation;
+  return {
+    read: () => asDeclared(body, loadMember(body, object, key), node),
+    write: (value) => storeMember(body, object, key, asAnnotated(body, value, annotation)),
+  };
+}
+
 /** Returns the field that a key stands for in all possible objects, unless one of them can be frozen. */
-function plainFieldOf(body: Body, object: Value, key: string): Field | undefined {
+export function plainFieldOf(body: Body, object: Value, key: string): Field | undefined {
   const fields = variantsOf(body, object.type).map((variant) => {
     const member = memberOf(body, variant, key);
     const isPlain = member.kind === "field" && !body.isSet(body.world.flag(variant, "is frozen"));

@@ -53,6 +53,8 @@ export class Unit {
   frame: Shape | undefined;
   /** Whether the SDK calls it, after setup() has returned. */
   isCallback = false;
+  /** Whether it gets the fields of a local object in place of `this` (class-escapes.ts). */
+  hasLocalThis = false;
   output: Output = emptyOutput();
 
   constructor(names: { name: string; title: string }, node: ts.Node, parent: Unit | undefined) {

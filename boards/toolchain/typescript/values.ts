@@ -31,7 +31,7 @@ import {
   without,
 } from "./inferred.ts";
 import type { Slot } from "./slot.ts";
-import type { Variable } from "./unit.ts";
+import type { LocalObject, Variable } from "./unit.ts";
 
 /**
  * Stands for one value of a variable, as a name does in SSA form. A variable gets a new one at each
@@ -67,6 +67,8 @@ export interface Value {
   readonly textSlots?: readonly Slot[] | undefined;
   /** The value is a local object with these members, and its code means nothing (local-objects.ts). */
   readonly members?: ReadonlyMap<string, Value> | undefined;
+  /** The value is the `this` of a call, and stands for this local object. Its code means nothing either. */
+  readonly local?: LocalObject | undefined;
 }
 
 /** Describes an integer that can also be undefined or NaN, usually because an index may be out of range. */

@@ -3,6 +3,7 @@ import ts from "typescript";
 import { assertType } from "./assertions.ts";
 import type { Body, Fact } from "./body.ts";
 import { asAnnotated } from "./conversions.ts";
+import { readCopy, writeCopy } from "./counter-copies.ts";
 import { throwError } from "./exceptions.ts";
 import { noteRead } from "./growing-text.ts";
 import { type Representation, representationOf } from "./inferred.ts";
@@ -134,6 +135,8 @@ export function readVariable(body: Body, declaration: ts.Node): Value {
 export function peekVariable(body: Body, declaration: ts.Node): Value {
   if (!body.isReachable) return NO_VALUE;
   const variable = variableOf(body, declaration);
+  const copy = readCopy(body, variable.slot);
+  if (copy !== undefined) return copy;
   if (variable.owner === undefined) body.set(body.world.flag(variable.declaration, "is read"));
   const representation = storageOf(body, variable);
   const isDirect =
@@ -151,13 +154,14 @@ export function peekVariable(body: Body, declaration: ts.Node): Value {
 }
 
 export function initializeVariable(body: Body, declaration: ts.Node, given: Value): void {
-  const value = asAnnotated(
+  const annotated = asAnnotated(
     body,
     given,
     ts.isFunctionLike(declaration) ? undefined : (declaration as ts.VariableDeclaration).type,
   );
   if (!body.isReachable) return;
   const variable = variableOf(body, declaration);
+  const value = writeCopy(body, variable.slot, annotated);
   body.write(variable.slot, value.type);
   storeVariable(body, variable, codeAs(value, storageOf(body, variable)));
   const { type, below, lengthOf } = value;

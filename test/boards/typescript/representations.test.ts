@@ -16,6 +16,8 @@ const PROGRAMS = {
   characters: 30,
   objects: 24,
   counters: 24,
+  cursors: 24,
+  instances: 24,
   fractions: 20,
 };
 const LONG = { timeout: 300_000 };

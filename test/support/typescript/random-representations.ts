@@ -4,11 +4,13 @@
  * loops, and the quick conversions of fractions. They work in loops, because the compiler treats that code
  * differently. Each is a case for compare.ts.
  */
+import { CURSOR_GRAMMAR, CURSOR_PRELUDE, CURSORS, INSTANCE_CLASS, INSTANCES } from "./random-cursors.ts";
 import { expander, type Grammar } from "./random-grammar.ts";
 
 const words = (text: string): string[] => text.split(/\s+/);
 
 const GRAMMAR: Grammar = {
+  ...CURSOR_GRAMMAR,
   small: words("0 1 2 3 5 7 10 16 100 255 1000"),
   edge: words(`0 (-0) 1 (-1) (-7) 32767 32768 (-32768) 46341 65536 (-65536) 715827883 1073741824 2147483646
     2147483647 (-2147483647) (-2147483648) 2147483648 (-2147483649) 4294967295 4294967296 9007199254740991 NaN`),
@@ -344,6 +346,8 @@ const SUBJECTS = {
       for (let at = 0, sum = 0; «limit»; «step») { «counted» if (++turns > 28) break; «leaving» note(sum); }
     }
     note(joined);`,
+  cursors: CURSORS,
+  instances: INSTANCES,
   fractions: `for (let turn = 0; turn < 12; turn++) {
       const a = «fraction», b = «fraction»;
       mix(a + b); mix(a - b); mix(a * b); mix(a / b); mix(+(a < b) + 2 * +(a >= b));
@@ -358,6 +362,7 @@ const MAKER = `class MakerSEED {
   list(...rest: unknown[]): void { const first = 1; «restReads» }
 }\n`;
 export type Subject = keyof typeof SUBJECTS;
+const CLASSES: Partial<Record<Subject, string>> = { objects: MAKER, instances: INSTANCE_CLASS };
 export const SUBJECT_NAMES = Object.keys(SUBJECTS) as readonly Subject[];
 
 /** A program sees too many values to show them all, so it shows a digest of their bits and texts. */
@@ -373,6 +378,7 @@ function mix(value: number): void {
 let shared = '';
 function addShared(): number { shared += String.fromCharCode(69); return shared.length; }
 class Line { text = ''; add(unit: number): number { this.text += String.fromCharCode(unit); return 1; } }
+${CURSOR_PRELUDE}
 interface Bag { a?: any; b?: any; c?: any }
 let count = 0;
 function spot(at: number): Bag { return { a: at, b: "spot" + at }; }
@@ -388,10 +394,13 @@ export function representationModule(subject: Subject, firstSeed: number, count:
   const programs = Array.from({ length: count }, (_, index) => {
     const seed = firstSeed + index;
     const filled = expander(GRAMMAR, seed);
+    let cursor: string | undefined;
     // Most elements of one program are of one kind, so that its arrays get a narrow type.
-    const body = filled(SUBJECTS[subject]).replaceAll("ITEM", filled("«element»"));
+    const body = filled(SUBJECTS[subject])
+      .replaceAll("ITEM", filled("«element»"))
+      .replaceAll("CURSOR", () => (cursor ??= filled("«cursor»")));
     const program = `export function seed${seed}() {\n  digest = 0; state = ${seed};\n  ${body}\n  show(digest);\n}`;
-    return ((subject === "objects" ? filled(MAKER) : "") + program).replaceAll("SEED", `${seed}`);
+    return (filled(CLASSES[subject] ?? "") + program).replaceAll("SEED", `${seed}`);
   });
   return `${PRELUDE}\n${programs.join("\n")}\n`;
 }
