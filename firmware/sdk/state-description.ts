@@ -27,12 +27,15 @@ const STRING_BYTES_MAX: i32 = 156;
 
 let newest: DescribedState | null = null;
 let usedBytes: i32 = 0;
+/** In an app that never sets one of these, the optimizer removes the code that checks such states. */
+let hasTexts = false;
+let hasRanges = false;
 
 export class DescribedState {
   readonly older: DescribedState | null = newest;
   /** The value that the app has reported or that was accepted last. A string is in `text` instead. */
   number: f64 = 0;
-  text: Text | null = null;
+  private text: Text | null = null;
   private isSettable: bool = false;
   /** The addresses of the contents of its first item, and of its range or choices, or 0. */
   private firstAt: usize = 0;
@@ -42,6 +45,11 @@ export class DescribedState {
     newest = this;
     setShadowGuard(checkStates);
     this.firstAt = this.add(READ_ONLY, 0);
+  }
+
+  keepTextIn(text: Text): void {
+    hasTexts = true;
+    this.text = text;
   }
 
   allowSetting(): void {
@@ -59,6 +67,7 @@ export class DescribedState {
 
   addRange(low: f32, high: f32, step: f32): void {
     announce(USES_WRONG_RANGE, low <= high && step >= 0 ? 0 : 1);
+    hasRanges = true;
     const at = this.add(RANGE, 12);
     if (at == 0) return;
     storeUnaligned(at, low);
@@ -76,7 +85,7 @@ export class DescribedState {
   check(): void {
     const slot = <u32>this.slot;
     const text = this.text;
-    if (text === null) {
+    if (!hasTexts || text === null) {
       const number = tardi.shadow_value(slot);
       if (this.isSettable && this.isInRange(<f32>number)) this.number = number;
       else tardi.shadow_report(slot, this.number);
@@ -93,7 +102,7 @@ export class DescribedState {
 
   private isInRange(value: f32): bool {
     const at = this.acceptedAt;
-    return at == 0 || (value >= loadUnaligned(at) && value <= loadUnaligned(at + 4));
+    return !hasRanges || at == 0 || (value >= loadUnaligned(at) && value <= loadUnaligned(at + 4));
   }
 
   private isChoice(text: usize, length: i32): bool {

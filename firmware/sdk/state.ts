@@ -95,7 +95,7 @@ export class StateText {
   private readonly copy: Text = new Text(TEXT_VALUE_BYTES_MAX);
   constructor(slot: i32) {
     this.state = new DescribedState(slot);
-    this.state.text = this.accepted;
+    this.state.keepTextIn(this.accepted);
   }
   /** The current value. It is copied into the same buffer at each use. */
   get value(): Text {

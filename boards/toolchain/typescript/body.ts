@@ -51,7 +51,7 @@ export interface Target extends Label {
 /** A construct that `break`, `continue`, `return` or an exception may leave. */
 export type Enclosing =
   | { readonly kind: "break" | "continue"; readonly statement: ts.Node; readonly target: Target }
-  | { readonly kind: "catch"; readonly target: Target }
+  | { readonly kind: "catch"; readonly target: Target; readonly stopsApp?: boolean }
   | { readonly kind: "finally"; readonly leave: (exit: Exit) => void };
 
 /** A way out of a construct. `proceed` lowers what follows once the construct has cleaned up. */

@@ -3,6 +3,7 @@
 import ts from "typescript";
 import type { Arguments, Body, Call } from "./body.ts";
 import { builtInOf } from "./built-ins.ts";
+import { passOnToCallee } from "./callers.ts";
 import type { Callee } from "./code.ts";
 import { dispatch, split } from "./dispatch.ts";
 import { noteBusyCall } from "./economy.ts";
@@ -148,6 +149,7 @@ export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Valu
   world.reach(unit);
   body.unit.output.callees.add(unit);
   noteBusyCall(body, unit);
+  passOnToCallee(body, unit);
   const isLibrary = world.program.originOf(unit.node) === "library";
   if (isLibrary) body.markSite();
   const call = `${unit.name}(${codes.join(", ")})`;

@@ -4,6 +4,7 @@
  */
 import type ts from "typescript";
 import type { Body } from "./body.ts";
+import { mayBeCaught } from "./callers.ts";
 import { isNever, representationOf } from "./inferred.ts";
 import type { Slot } from "./slot.ts";
 import {
@@ -62,17 +63,25 @@ export function warnOfDifference(body: Body, cause: string): void {
 /** Emits a call of the runtime that always throws. The program must be one that catches. */
 export function throwDeferred(body: Body, call: string): Value {
   body.markSite();
-  body.set(body.world.defersErrors);
   body.emit(call);
-  propagate(body);
+  propagateDeferred(body);
   return NO_VALUE;
 }
 
 /** Follows a call of the runtime that may throw. */
 export function propagateIfThrown(body: Body, test = "$.isThrown"): void {
-  if (!body.isSet(body.world.catches)) return;
-  body.set(body.world.defersErrors);
-  body.branch(body.test(test), () => propagate(body));
+  if (body.isSet(body.world.catches)) body.branch(body.test(test), () => propagateDeferred(body));
+}
+
+/** An error that nothing can catch stops the app at once, so the callers need not test for it. */
+function propagateDeferred(body: Body): void {
+  if (mayBeCaught(body)) {
+    body.set(body.world.defersErrors);
+    propagate(body);
+  } else {
+    body.emit("$.failIfDeferred();");
+    body.end("unreachable();");
+  }
 }
 
 /** An exception that is thrown again after `finally` keeps the line where it arose. */

@@ -147,7 +147,11 @@ function entriesOf(world: World, setupDeclaration: ts.Declaration): Entries {
     callValue(body, callee, { given: [] }, "setup");
     runJobs(body);
   });
-  return { world, start, setup, afterCallback: entry("afterCallback", runJobs) };
+  const afterCallback = entry("afterCallback", (body) => {
+    body.set(body.unit.isLate);
+    runJobs(body);
+  });
+  return { world, start, setup, afterCallback };
 }
 
 function lowerPending(

@@ -73,7 +73,7 @@ export function poolMemory(world: World, signature: string): string {
 export function outermost(body: Body, lower: () => void): void {
   body.enclose("block", (end) => {
     body.enclose("block", (target) => {
-      body.enclosing = [{ kind: "catch", target }];
+      body.enclosing = [{ kind: "catch", target, stopsApp: true }];
       lower();
       body.jump(end);
     });
@@ -131,6 +131,7 @@ function callbackUnit(
   unit.isCallback = true;
   GENERATED.set(unit, (body) => {
     unit.output.signature = `(${[...leading, ...parameterList(type)].join(", ")}): ${result}`;
+    body.set(unit.isLate);
     outermost(body, () => {
       const given = type.parameters.map((parameter, at) => fromSdk(body, `$p${at}`, parameter.type));
       const value = callValue(body, closureOf(body), { given }, "the callback");

@@ -1,5 +1,6 @@
 /** Calls that work only at the top level or in setup(), because they declare something. */
 import type { Body } from "./body.ts";
+import { mayRunLate } from "./callers.ts";
 import { propagateIfThrown } from "./exceptions.ts";
 import { problemAt } from "./problems.ts";
 import { runsOnce } from "./scopes.ts";
@@ -10,7 +11,7 @@ export function requireSetup(body: Body): void {
   body.markSite();
   if (!body.isReachable) return;
   body.unit.output.setupOnlyCall = body.node;
-  if (!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) {
+  if ((!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) && mayRunLate(body)) {
     body.emit("$.requireSetup();");
     propagateIfThrown(body);
   }

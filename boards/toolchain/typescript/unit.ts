@@ -44,6 +44,10 @@ export class Unit {
   readonly marksSite: Slot = new Slot();
   /** This becomes true if a loop calls the function, also through others. */
   readonly isBusy: Slot = new Slot();
+  /** This becomes true if a caller, or one of its callers, calls it inside a `try` (callers.ts). */
+  readonly isGuarded: Slot = new Slot();
+  /** This becomes true if it can run after setup() has returned. */
+  readonly isLate: Slot = new Slot();
   readonly variables: Map<ts.Node, Variable> = new Map();
   /** The variables that the quick versions of its loops declare (versions.ts). */
   readonly quickVariables: Map<ts.Node, Variable> = new Map();
