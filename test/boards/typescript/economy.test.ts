@@ -54,3 +54,51 @@ test("a command has no dictionary, and no code for strings that it does not decl
   expect(text).toContain("commandArgument$sdk");
   expect(text.match(/Dictionary|KeyIterator|stringOfText|takeException|bindCallback/g)).toBeNull();
 });
+
+test("a local instance needs no heap, and older counters get a plain copy", { timeout: 120_000 }, () => {
+  const path = write(
+    [
+      `import { every, event } from "tardigrade/app";
+      const bytes = new Uint8Array(64);
+      let used = 0;
+      class Reader {
+        #at = 0;
+        constructor(private readonly source: Uint8Array) {}
+        get isDone() { return this.#at >= this.source.length; }
+        next() { return this.source[this.#at++]; }
+        skipZeros() { while (this.source[this.#at] === 0) this.#at++; }
+      }
+      class Writer { length = 0; fill() { do bytes[this.length++] = 1; while (this.length % 8); } }
+      const writer = new Writer();
+      export function setup() {
+        every(10, () => {
+          const reader = new Reader(bytes);
+          reader.skipZeros();
+          while (bytes[used] > 0) used++;
+          writer.fill();
+          if (!reader.isDone) event("first", { value: reader.next() + used });
+        });
+      }`,
+    ],
+    { language: "typescript" },
+  );
+  const { heapBytes, text } = translation(dirname(path));
+  expect(heapBytes).toBe(0);
+  // A member of a local object, a global and a field have one each. Each is written before its loop and in it.
+  expect(new Set(text.match(/\bcounter\$\d+(?=: i32)/g)).size).toBe(3);
+  expect(text.match(/\bcounter\$\d+ = /g)).toHaveLength(6);
+});
+
+test("declarations that run only at the start do not test for it, or for errors", { timeout: 120_000 }, () => {
+  const path = write(
+    [
+      `import { command, metric, state } from "tardigrade/app";
+      const level = metric("level", "m"), isOpen = state("isOpen", false);
+      export function setup() { command("read", {}, () => { level.record(1); return isOpen.value; }); }`,
+    ],
+    { language: "typescript" },
+  );
+  const { text } = translation(dirname(path));
+  expect(text).toContain("CATCHES: bool = true");
+  expect(text).not.toMatch(/requireSetup|if \(\$\.isThrown\)/);
+});
