@@ -5,7 +5,7 @@
 import type { Grammar } from "./random-grammar.ts";
 
 export const CURSOR_GRAMMAR: Grammar = {
-  cursor: ["at", "captured", "count", "held.at", "plain.at", "own.at"],
+  cursor: ["at", "captured", "count", "held.at", "held.at", "plain.at", "own.at"],
   cursorUse: [
     "stir(bytes[CURSOR++]);",
     "joined += bytes[CURSOR]; CURSOR += 2;",
@@ -16,6 +16,7 @@ export const CURSOR_GRAMMAR: Grammar = {
     "joined += list[CURSOR + 1]; CURSOR++;",
     "held.bytes[CURSOR++] = turns; joined += bytes[CURSOR];",
   ],
+  // A literal fraction would turn the field into a double for all programs, so they parse theirs.
   cursorChange: [
     "",
     "",
@@ -23,10 +24,12 @@ export const CURSOR_GRAMMAR: Grammar = {
     "if (turns === 5) break;",
     "if (turns === 4) continue outer;",
     "if (turns === 3) throw CURSOR;",
-    "if (turns === 2) CURSOR += «1¦7¦70000¦2147483647¦-5¦0.5»;",
+    "if (turns === 2) CURSOR += «1¦7¦70000¦2147483647¦-5¦Number('0.5')»;",
     "if (turns === 3) [CURSOR, other] = [other, CURSOR];",
-    "if (turns === 3) alias.at = «0¦1¦5¦-1¦2.5»;",
-    "if (turns === 2) alias[key] = 1;",
+    "if (turns === 3) alias.at = «0¦1¦5¦-1¦Number('2.5')»;",
+    "if (turns === 1) { alias.at += 2; joined += sly.moved; }",
+    "if (turns === 1) alias.at = 4;",
+    "if (turns === 2) alias['at'] = 1;",
     "if (turns % 3 === 0) joined += sly.moved;",
     "if (turns === 2) joined += +sly;",
     "if (turns === 4) move();",
@@ -80,7 +83,7 @@ export const CURSOR_GRAMMAR: Grammar = {
   ],
   seldomLeak: ["«fieldWork»", "«leak»"],
   leak: [
-    "try { this.inner(at); } catch { note(this.a); }",
+    "try { this.fail(at); } catch { note(this.a); }",
     "note((() => this.a)());",
     "note(JSON.stringify(this));",
     "if (at > 0 && at < 4) this.outer(at - 1);",
@@ -112,7 +115,8 @@ export const CURSOR_GRAMMAR: Grammar = {
     "",
     "",
     "",
-    "try { one.inner(5); } catch { note(one.a); }",
+    "try { one.fail(at); } catch { note(one.a); }",
+    "one.fail(at);",
     "note(one instanceof Object);",
     "note((() => two.outer(1))());",
   ],
@@ -122,14 +126,14 @@ export const CURSOR_PRELUDE = `class Cursor { at = 0; skip(count: number): void 
 
 export const CURSORS = `const bytes = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8), text = 'abc' + next(), list = [4, 5, 6, 7];
     const held = { at: 0, bytes }, spare = { at: 0, bytes }, plain = { at: 0 }, own = new Cursor();
-    const alias = next() % 3 ? held : spare, key = next() < 0 ? 'none' as 'at' : 'at';
+    const alias = next() % 5 ? held : spare;
     let at = 0, captured = 0, other = 0, joined = '';
     const move = (): number => { captured = 1; count = 2; held.at = 3; return 4; };
     const sly = { get moved() { return move(); }, valueOf: move };
     function* moving(): Generator<number> { yield 1; yield move(); yield 3; }
     outer: for (const bound of [7, «bound», «bound»]) {
       let turns = 0;
-      CURSOR = bound === 7 ? 0 : «start»;
+      CURSOR = bound === 7 ? 0 : «0¦1¦-2¦6¦65533¦Number('0.5')»;
       try { «cursorLoop» note(CURSOR); turns = 0; «cursorLoop» } catch (error) { note(error); }
       note(CURSOR); note(other); other &= 3;
     }
@@ -143,6 +147,7 @@ export const INSTANCE_CLASS = `class ThingSEED {
   inner(at: number): any { «fieldWork» «fieldWork» return this.«field»; }
   outer(at: number): any { «methodWork» «methodWork» «methodWork» }
   pair(at: number): Bag { this.b = «fieldValue»; return { a: this.«field», b: 'p' + at }; }
+  fail(at: number): void { this.a = 'f' + at; shaky(at); }
   take(bag: Bag, ...rest: unknown[]): void { for (const one of rest) this.b = one; this.c = bag.a; }
 }
 class PlainSEED { a: any = «firstValue»; b: any; outer(at: number): any { this.b = this.a; return this.a = 'o' + at; } }\n`;
