@@ -2,11 +2,12 @@
  * One fleet server with PostgreSQL and mosquitto. 200 pretended sites each keep one batch unconfirmed. In a
  * round, every device sends one message, which is the worst case: each reading also changes a latest value
  * and a roll-up. The rounds are five minutes apart, so one in twelve begins a new hour. The peer is psql,
- * which copies the same raw readings into a table with the same index.
+ * which copies the same raw readings into a table with the same index. The last release gets the same rounds
+ * in a second database.
  */
 
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { connectAsync, type MqttClient } from "mqtt";
@@ -18,6 +19,7 @@ import { POSTGRES_BIN, startPostgres } from "../test/support/fleet/postgres.ts";
 import { startMosquitto } from "../test/support/mqtt/brokers.ts";
 import { until } from "../test/support/until.ts";
 import { Child, SOURCE_CLI } from "./child.ts";
+import { LAST_RELEASE, lastRelease } from "./last-release.ts";
 import { median, type SuiteOptions } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
 
@@ -50,53 +52,32 @@ export async function fleetSuite({
   say,
 }: SuiteOptions): Promise<BenchRow[]> {
   await using stack = new AsyncDisposableStack();
-  const database = await stack
-    .use(await startPostgres(["shared_buffers=512MB", "max_wal_size=2GB"]))
-    .create();
-  const sql = (line: string): string =>
-    String(execFileSync(join(POSTGRES_BIN, "psql"), [database, "-XAtc", line], { cwd: folder })).trim();
-  const url = `mqtt://127.0.0.1:${stack.adopt(await startMosquitto(), (one) => one.close()).port}`;
-  writeFileSync(join(folder, "fleet.yaml"), JSON.stringify({ database, mqtt: { url }, http: { port: 0 } }));
-  const server = stack.adopt(Child.node("fleet", [cli, "fleet", "run", "--json"], folder), (one) =>
-    one.stop(),
-  );
-  const http = String((await server.next("ready", 120_000)).url);
-  await until("the server is ready", async () => (await fetch(`${http}/readyz`)).ok);
-  const sites: MqttClient[] = [];
-  for (let site = 0; site < SITES; site += 1) {
-    sites.push(stack.adopt(await connectAsync(url, { keepalive: 0 }), (one) => one.endAsync(true)));
-    await sites[site]?.subscribeAsync(`tardi/site-${site}/bridge/confirm`);
-  }
+  const postgres = stack.use(await startPostgres(["shared_buffers=512MB", "max_wal_size=2GB"]));
   const each = 10 * Math.ceil(50 * scale);
+  const open = async (name: string, program: string): Promise<Fleet> =>
+    openFleet({ name, cli: program, folder, database: await postgres.create() }, stack);
+  const ours = await open("ours", cli);
+  const released = await open(LAST_RELEASE.version, join(lastRelease(say), "dist/cli.js"));
+  const { sql, server } = ours;
   const pages: number[][] = [];
   for (const devices of [each / 10, each]) {
     say(`${devices * SITES} devices`);
-    await sendAll(sites, 1, () => health({ devices }));
-    await sendAll(sites, devices, (device) => status(device, { place: "hall", tags: ["pumps"] }));
-    await sendAll(sites, devices, measured(-1));
-    sql("vacuum analyze");
-    pages.push(await timePages(http));
+    for (const fleet of [released, ours]) await addDevices(fleet, devices);
+    pages.push(await timePages(ours.http));
   }
-  await keepPartitions(
-    stack.adopt(await openPostgres(database), (one) => one.close()),
-    { rawDays: 30, hourDays: 30 },
-    Date.now(),
-  );
+  for (const { database } of [released, ours])
+    await keepPartitions(
+      stack.adopt(await openPostgres(database), (one) => one.close()),
+      { rawDays: 30, hourDays: 30 },
+      Date.now(),
+    );
   const readings = each * SITES * METRICS.length;
-  const parts = {
-    sql,
-    say,
-    readings,
-    instanceCpuS: () => server.usage().cpuS,
-    rounds: Math.min(rounds, HOUR_ROUNDS - 1),
-    send: (round: number) => sendAll(sites, each, measured(round)),
-  };
-  const empty = await timeHour(0, parts);
+  const plan = { say, devices: each, rounds: Math.min(rounds, HOUR_ROUNDS - 1) };
+  const [empty, before] = (await timeHour(0, [ours, released], plan)) as [HourFigures, HourFigures];
+  await released.server.stop();
   say("filling the database");
-  const full = await timeHour(
-    fill(sql, Math.min(20, Math.ceil((STORED_READINGS * scale) / readings / HOUR_ROUNDS))),
-    parts,
-  );
+  const hour = fill(sql, Math.min(20, Math.ceil((STORED_READINGS * scale) / readings / HOUR_ROUNDS)));
+  const [full] = (await timeHour(hour, [ours], plan)) as [HourFigures];
   const stored = Number(sql("select count(*) from fleet.readings"));
   const bytes = Object.entries(TABLES).map(
     ([table, like]) =>
@@ -119,6 +100,15 @@ export async function fleetSuite({
       ...beside("COPY", empty.bare),
       goal: 0.5,
       note,
+    }),
+    benchRow({
+      claim: "ingest, beside the last release",
+      unit: "readings/s",
+      better: "more",
+      ours: empty.ours,
+      ...beside(LAST_RELEASE.name),
+      peer: { ...LAST_RELEASE, value: before.ours },
+      note: `version ${LAST_RELEASE.version} reached ${(before.ours / before.bare).toFixed(2)} of COPY; ${cpuText(before)}`,
     }),
     benchRow({
       claim: "ingest into a full database",
@@ -150,52 +140,98 @@ export async function fleetSuite({
   ];
 }
 
-interface Rounds extends Pick<SuiteOptions, "say" | "rounds"> {
+/** A fleet server with its own database, broker and sites. */
+interface Fleet {
+  readonly name: string;
+  readonly database: string;
+  readonly server: Child;
+  readonly http: string;
+  readonly sites: readonly MqttClient[];
   readonly sql: (line: string) => string;
-  readonly send: (round: number) => Promise<number>;
-  readonly instanceCpuS: () => number;
-  readonly readings: number;
+}
+
+async function openFleet(
+  { name, cli, folder, database }: Readonly<Record<"name" | "cli" | "folder" | "database", string>>,
+  stack: AsyncDisposableStack,
+): Promise<Fleet> {
+  const cwd = mkdtempSync(join(folder, "fleet-"));
+  const sql = (line: string): string =>
+    String(execFileSync(join(POSTGRES_BIN, "psql"), [database, "-XAtc", line], { cwd })).trim();
+  const url = `mqtt://127.0.0.1:${stack.adopt(await startMosquitto(), (one) => one.close()).port}`;
+  writeFileSync(join(cwd, "fleet.yaml"), JSON.stringify({ database, mqtt: { url }, http: { port: 0 } }));
+  const server = stack.adopt(Child.node("fleet", [cli, "fleet", "run", "--json"], cwd), (one) => one.stop());
+  const http = String((await server.next("ready", 120_000)).url);
+  await until("the server is ready", async () => (await fetch(`${http}/readyz`)).ok);
+  const sites: MqttClient[] = [];
+  for (let site = 0; site < SITES; site += 1) {
+    sites.push(stack.adopt(await connectAsync(url, { keepalive: 0 }), (one) => one.endAsync(true)));
+    await sites[site]?.subscribeAsync(`tardi/site-${site}/bridge/confirm`);
+  }
+  return { name, database, server, http, sites, sql };
+}
+
+/** Gives each site this many devices, each with a first reading. */
+async function addDevices({ sites, sql }: Fleet, devices: number): Promise<void> {
+  await sendAll(sites, 1, () => health({ devices }));
+  await sendAll(sites, devices, (device) => status(device, { place: "hall", tags: ["pumps"] }));
+  await sendAll(sites, devices, measured(-1));
+  sql("vacuum analyze");
+}
+
+interface Plan extends Pick<SuiteOptions, "say" | "rounds"> {
+  /** The number of devices at each site. */
+  readonly devices: number;
 }
 
 /** `ours` and `bare` are readings a second. The others are microseconds of CPU time a reading. */
 type HourFigures = Record<"ours" | "bare" | "instanceUs" | "databaseUs" | "bareUs", number>;
 
-/** The figures are those of an hour: its first round, and eleven like the median of the next ones. */
-async function timeHour(
-  hour: number,
-  { sql, say, send, instanceCpuS, readings, rounds }: Rounds,
-): Promise<HourFigures> {
-  sql("create table bare (like fleet.readings including indexes); checkpoint");
+/**
+ * Returns each fleet's figures for an hour: its first round, and eleven like the median of the next ones. The
+ * fleets take turns.
+ */
+async function timeHour(hour: number, fleets: readonly Fleet[], plan: Plan): Promise<HourFigures[]> {
+  for (const { sql } of fleets) sql("create table bare (like fleet.readings including indexes); checkpoint");
+  const costs = new Map(fleets.map((fleet): [Fleet, HourFigures[]] => [fleet, []]));
+  for (let round = 0; round <= plan.rounds; round += 1)
+    for (const [fleet, own] of costs) own.push(await timeRound(hour * HOUR_ROUNDS + round, fleet, plan));
+  for (const { sql } of fleets) sql("drop table bare");
+  return [...costs.values()].map((own) => {
+    const each = (name: keyof HourFigures): number => {
+      const [first = 0, ...others] = own.map((cost) => cost[name]);
+      return (first + (HOUR_ROUNDS - 1) * median(others)) / HOUR_ROUNDS;
+    };
+    return {
+      ours: 1000 / each("ours"),
+      bare: 1000 / each("bare"),
+      instanceUs: each("instanceUs"),
+      databaseUs: each("databaseUs"),
+      bareUs: each("bareUs"),
+    };
+  });
+}
+
+/** Returns the costs of one reading. Here `ours` and `bare` are milliseconds. */
+async function timeRound(round: number, fleet: Fleet, { say, devices }: Plan): Promise<HourFigures> {
+  const { name, sql, server, sites } = fleet;
+  const readings = devices * SITES * METRICS.length;
   const postmaster = sql("select split_part(pg_read_file('postmaster.pid'), chr(10), 1)");
-  const costs: HourFigures[] = [];
-  for (let round = hour * HOUR_ROUNDS; costs.length <= rounds; round += 1) {
-    const [instanceS, databaseS] = [instanceCpuS(), familyCpuS(postmaster)];
-    const ours = await send(round);
-    const [instanceUs, databaseUs] = [
-      1e6 * (instanceCpuS() - instanceS),
-      1e6 * (familyCpuS(postmaster) - databaseS),
-    ];
-    const copied = sql(
-      `\\copy (select * from fleet.readings where time = to_timestamp(${(START_MS + round * ROUND_MS) / 1000})) to rows`,
-    );
-    if (copied !== `COPY ${readings}`) throw new Error(`Expected ${readings} readings, but got ${copied}.`);
-    const bareS = familyCpuS(postmaster);
-    const bare = await timed(() => sql("\\copy bare from rows"));
-    costs.push({ ours, bare, instanceUs, databaseUs, bareUs: 1e6 * (familyCpuS(postmaster) - bareS) });
-    say(`round ${round}: ${ours.toFixed()} ms, and ${bare.toFixed()} ms for COPY`);
-  }
-  sql("drop table bare");
-  const each = (name: keyof HourFigures): number => {
-    const [first = 0, ...others] = costs.map((cost) => cost[name]);
-    return (first + (HOUR_ROUNDS - 1) * median(others)) / HOUR_ROUNDS / readings;
-  };
-  return {
-    ours: 1000 / each("ours"),
-    bare: 1000 / each("bare"),
-    instanceUs: each("instanceUs"),
-    databaseUs: each("databaseUs"),
-    bareUs: each("bareUs"),
-  };
+  const usSince = (fromS: number, nowS: number): number => (1e6 * (nowS - fromS)) / readings;
+  const instanceS = server.usage().cpuS;
+  const databaseS = familyCpuS(postmaster);
+  const ours = await sendAll(sites, devices, measured(round));
+  const instanceUs = usSince(instanceS, server.usage().cpuS);
+  const databaseUs = usSince(databaseS, familyCpuS(postmaster));
+  // COPY gets the rows in the order in which the sites send them, whichever order a server writes them in.
+  const copied = sql(
+    `\\copy (select r.* from fleet.readings r join fleet.latest using (series) where r.time = to_timestamp(${(START_MS + round * ROUND_MS) / 1000}) order by site, device) to rows`,
+  );
+  if (copied !== `COPY ${readings}`) throw new Error(`Expected ${readings} readings, but got ${copied}.`);
+  const bareS = familyCpuS(postmaster);
+  const bare = await timed(() => sql("\\copy bare from rows"));
+  const bareUs = usSince(bareS, familyCpuS(postmaster));
+  say(`round ${round}, ${name}: ${ours.toFixed()} ms, and ${bare.toFixed()} ms for COPY`);
+  return { ours: ours / readings, bare: bare / readings, instanceUs, databaseUs, bareUs };
 }
 
 function cpuText({ instanceUs, databaseUs, bareUs }: HourFigures): string {
@@ -217,7 +253,7 @@ function familyCpuS(pid: string): number {
 }
 
 /** Stores what the same devices would send in the hours after the first, and returns the next hour. */
-function fill(sql: Rounds["sql"], hours: number): number {
+function fill(sql: Fleet["sql"], hours: number): number {
   for (let hour = 1; hour <= hours; hour += 1) {
     const start = (START_MS + hour * HOUR_MS) / 1000;
     sql(`insert into fleet.closed_hours select series, to_timestamp(${start}), ${HOUR_ROUNDS}, value * ${HOUR_ROUNDS}, value, value, value, ${start}000 from fleet.latest order by series;

@@ -11,6 +11,7 @@ import { VALUE_MAX } from "../gateway/services/forwarding/comparison/questions.t
 import type { Total } from "../store/history/entries.ts";
 import { COPY_READINGS, copyData } from "./copy-data.ts";
 import { arrayOf, type Query, storableJson, writeRows } from "./database.ts";
+import { inIndexOrder } from "./index-order.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -69,7 +70,7 @@ export async function writeReadings(
 ): Promise<Refusals> {
   const refusals: Refusals = (readings.length > 0 && (await sink?.(readings, query))) || new Map();
   const raw = sink === undefined ? readings : readings.filter((one) => one.isRepaired || refusals.has(one));
-  if (raw.length > 0) await query(COPY_READINGS, [], copyData(raw));
+  if (raw.length > 0) await query(COPY_READINGS, [], copyData(inIndexOrder(raw, ({ of }) => of.series)));
   const { newest, others } = hoursOf(readings);
   if (series.length > 0 && (await isHourlyTable(query))) {
     await writeRows(query, LATEST, series);
@@ -159,7 +160,7 @@ async function writeUsual(
     const hour = newest.get(one);
     return hour?.lastMs === one.ms && hour.last === one.value ? "left" : "unusual";
   });
-  let rest = left;
+  let rest = inIndexOrder(left, (one) => one.series);
   for (const sql of [CONTINUE_HOUR, BEGIN_HOUR]) {
     if (rest.length === 0) break;
     const hours = rest.map((one) => newest.get(one) as Hour);
