@@ -51,6 +51,8 @@ export interface ClusterNodeOptions {
 
 export interface ClusterNode {
   readonly node: KvNode;
+  /** Returns whether another node has answered this one within the last two seconds. */
+  readonly isAnswering: (node: number) => boolean;
   /** The node cannot go on. */
   readonly failed: Promise<Error>;
   close(): Promise<void>;
@@ -136,7 +138,7 @@ export async function openClusterNode(
     closers.push(() => server.close());
     const failed = new Promise<Error>((resolve) => node.driver.onFatal(resolve));
     void failed.then(() => distrust(join(data, "state")));
-    return { node, failed, close };
+    return { node, isAnswering: (peer) => transport.isAnswering(peer), failed, close };
   } catch (error) {
     distrust(join(data, "state"));
     await close();

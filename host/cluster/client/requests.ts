@@ -12,6 +12,7 @@
 import { errorCodeOf, TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
+import { untilBeatMs } from "../../io/beat.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { putU32, u16At, u32At } from "../bytes.ts";
 import { encodeHello, encodeRequest, KIND, MORE, RESPONSE_HEAD_BYTES, textOf } from "../service/protocol.ts";
@@ -66,8 +67,6 @@ const LATER: ReadonlySet<ErrorCode> = new Set([
 ] as ErrorCode[]);
 /** The shortest time between two looks, so that many deadlines in a row are handled together. */
 const LOOK_MS = 100;
-/** A connection that carries only watches is probed after this many times `silenceMs` without an answer. */
-const PROBE_SILENCES = 2;
 
 export class Requests {
   readonly #options: RequestsOptions;
@@ -338,7 +337,7 @@ export class Requests {
 
   /** A watch asks nothing, so it would never notice a dead connection. Any answer of the node will do. */
   #probe(nowMs: number): void {
-    if (nowMs - this.#heardMs < PROBE_SILENCES * this.#silenceMs) return;
+    if (nowMs - this.#heardMs <= this.#silenceMs) return;
     const cancelNoWatch = encodeRequest("cancel", new Uint8Array(4));
     this.send(cancelNoWatch, { isRepeatable: false }).catch(() => undefined);
     this.#heardMs = nowMs;
@@ -395,11 +394,17 @@ export class Requests {
     if (this.#state === "up" && isAsked && nowMs - this.#heardMs >= this.#silenceMs) this.#failed();
     else if (this.#state === "up" && this.#underWay.size > 0 && !isAsked) this.#probe(nowMs);
     if (this.pending === 0) return;
-    const quietMs = this.#state === "up" ? (nowMs - this.#heardMs) % this.#silenceMs : 0;
-    let dueMs = nowMs + this.#silenceMs - quietMs;
+    let dueMs = nowMs + this.#untilLookMs(nowMs, isAsked);
     for (const { deadlineMs } of [...this.#underWay.values(), ...this.#waiting])
       dueMs = Math.min(dueMs, deadlineMs);
     this.#lookBy(dueMs);
+  }
+
+  /** A connection that carries only watches is in no hurry, so its looks share the process's beat. */
+  #untilLookMs(nowMs: number, isAsked: boolean): number {
+    if (this.#state !== "up") return this.#silenceMs;
+    if (!isAsked) return untilBeatMs(this.#options.clock, this.#silenceMs);
+    return this.#silenceMs - ((nowMs - this.#heardMs) % this.#silenceMs);
   }
 }
 

@@ -57,6 +57,8 @@ export class ConsensusDriver<Results> {
   readonly #disposers: Dispose[] = [];
   #tickAlarm: Dispose = () => undefined;
   #tickedMs = 0;
+  /** The last tick came with a message of the leader, and the alarm is set for RESTING_HEARTBEATS. */
+  #isResting = false;
   #knownLeader = 0;
   #awake = false;
   /** Something came for which messages may be due at once. */
@@ -255,8 +257,13 @@ export class ConsensusDriver<Results> {
 
   /** A follower ticks when its leader's messages wake it, so its own alarm rings only if they stop. */
   #heardLeader(): void {
-    const isDue = this.#clock.monotonicMs() - this.#tickedMs >= this.#tickMs;
-    if (isDue && this.#node.heartbeatDueMs !== undefined) this.#tick(RESTING_HEARTBEATS * this.#heartbeatMs);
+    if (this.#node.heartbeatDueMs === undefined) return;
+    // While its own alarm rings, a tick is never due when a message comes. It would never begin to rest.
+    if (this.#isResting && this.#clock.monotonicMs() - this.#tickedMs < this.#tickMs) return;
+    // All followers hear the same last heartbeat. If they then ticked in step, they would often split the vote.
+    const offsetMs = Math.floor((this.#options.random.u32() / 2 ** 32) * this.#tickMs);
+    this.#tick(RESTING_HEARTBEATS * this.#heartbeatMs + offsetMs);
+    this.#isResting = true;
   }
 
   /** Returns undefined unless this node leads, and may sleep until its next heartbeat. */
@@ -275,6 +282,7 @@ export class ConsensusDriver<Results> {
     if (this.#stopped) return;
     const nowMs = this.#clock.monotonicMs();
     this.#tickedMs = nowMs;
+    this.#isResting = false;
     const { isFit } = this.#fitness;
     const isLeading = this.#node.role === "leader";
     if (isLeading && !isFit) this.#handOver(nowMs);

@@ -3,6 +3,7 @@
  * is welcomed. Bytes that no node of ours sends end their connection with a code, and nothing else.
  */
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { onBeat } from "../../io/beat.ts";
 import type { ByteStream, Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
 import {
   decodeHello,
@@ -14,7 +15,7 @@ import {
   type Hello,
   PEER_PROTOCOL_VERSION,
 } from "./frame.ts";
-import { RECEIVER_SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
+import { RECEIVER_SILENT_TICKS_MAX, TICK_MS } from "./liveness.ts";
 import type { PeerGate } from "./peer-transport.ts";
 
 /** Connections taken at a time, greeted or not; more are refused. */
@@ -152,7 +153,7 @@ export class IncomingLinks {
     for (const other of dead) this.#end(other, "LINK_DOWN");
     if (dead.length > 0) this.#options.onReturn(from);
     link.from = from;
-    link.disposers.push(startTicks(this.#options.clock, () => this.#tick(link)));
+    link.disposers.push(onBeat(TICK_MS, this.#options.clock, () => this.#tick(link)));
     const welcome = encodeAnswer({ code: 0, nodeId: this.#options.id });
     // One write: a partition between the two would leave the peer believing that this node has no heartbeats.
     link.stream.write(link.hasHeartbeats ? Uint8Array.of(...welcome, ...HEARTBEAT) : welcome);

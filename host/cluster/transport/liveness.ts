@@ -10,9 +10,6 @@
  * ends. A slow connection looks alive as long as any bytes arrive, however many wait behind them.
  */
 
-import { untilBeatMs } from "../../io/beat.ts";
-import type { Clock, Dispose } from "../../io/seams.ts";
-
 export const TICK_MS = 1_000;
 /** Silence is counted in ticks, so that a process that was paused does not blame the other end. */
 export const SILENT_TICKS_MAX = 5;
@@ -21,18 +18,3 @@ export const SILENT_TICKS_MAX = 5;
  * only frees the connections of a sender that never returns.
  */
 export const RECEIVER_SILENT_TICKS_MAX = 60;
-
-/** Calls `tick` every TICK_MS until the returned function is called, which `tick` itself may do. */
-export function startTicks(clock: Clock, tick: () => void): Dispose {
-  const arm = (): Dispose =>
-    clock.alarm(
-      untilBeatMs(clock, TICK_MS),
-      () => {
-        stop = arm();
-        tick();
-      },
-      { background: true },
-    );
-  let stop = arm();
-  return () => stop();
-}

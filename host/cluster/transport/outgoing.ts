@@ -12,6 +12,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
+import { onBeat } from "../../io/beat.ts";
 import type { ByteStream, Clock, Dispose, Logger, Meter, Network } from "../../io/seams.ts";
 import { codeOfNumber } from "./codes.ts";
 import {
@@ -23,7 +24,7 @@ import {
   HEARTBEAT,
   PEER_PROTOCOL_VERSION,
 } from "./frame.ts";
-import { SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
+import { SILENT_TICKS_MAX, TICK_MS } from "./liveness.ts";
 import type { Introduction, PeerAddress } from "./peer-transport.ts";
 import { SendQueue } from "./send-queue.ts";
 
@@ -91,6 +92,11 @@ export class OutgoingLink {
 
   get isUp(): boolean {
     return this.#state === "up";
+  }
+
+  /** Whether the peer has confirmed this connection within the last two ticks. */
+  get isAnswered(): boolean {
+    return this.isUp && this.#hasHeartbeats && this.#silentTicks < 2;
   }
 
   open(): void {
@@ -221,7 +227,7 @@ export class OutgoingLink {
   #welcomed(): void {
     const { clock, logger } = this.#options;
     this.#alarm();
-    this.#alarm = startTicks(clock, () => this.#tick());
+    this.#alarm = onBeat(TICK_MS, clock, () => this.#tick());
     this.#hasHeartbeats = false;
     this.#silentTicks = 0;
     this.#state = "up";

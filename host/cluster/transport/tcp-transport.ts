@@ -72,6 +72,8 @@ export interface TcpTransportOptions {
 export interface TcpTransport extends PeerTransport {
   /** Port on which this node listens. */
   readonly port: number;
+  /** Returns whether the peer has confirmed its connection within the last two seconds. */
+  isAnswering(peer: number): boolean;
 }
 
 /** Listens, then dials setPeers(). Rejects with PEER_LOOPBACK, ARGUMENT, PORT_IN_USE, CONNECTION_FAILED. */
@@ -143,6 +145,10 @@ class StreamTransport implements TcpTransport {
 
   isUp(peer: number): boolean {
     return this.#links.get(peer)?.isUp ?? false;
+  }
+
+  isAnswering(peer: number): boolean {
+    return this.#links.get(peer)?.isAnswered ?? false;
   }
 
   setPeers(peers: ReadonlyMap<number, PeerAddress>): void {

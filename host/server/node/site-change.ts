@@ -1,7 +1,7 @@
 /** Notices that a node must restart because it has entered or left a site. */
 
 import { isMember } from "../../config/membership-file.ts";
-import { every } from "../../io/every.ts";
+import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Clock } from "../../io/seams.ts";
 
@@ -14,7 +14,7 @@ export function whenSiteChanged(
   clock: Clock,
 ): { readonly promise: Promise<"changed">; stop(): void } {
   const { promise, resolve } = Promise.withResolvers<"changed">();
-  const stop = every(LOOK_MS, heartbeatClock(clock), () => {
+  const stop = onBeat(LOOK_MS, heartbeatClock(clock), () => {
     if (isMember(data) === wasAlone) resolve("changed");
   });
   return { promise, stop };

@@ -27,7 +27,7 @@ import { changeVersions, readVersions, stampOf } from "../../config/versions-fil
 import type { Gateway } from "../../gateway/assembly/options.ts";
 import { conflictAlert, someOf } from "../../gateway/services/declared/items.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
-import { every } from "../../io/every.ts";
+import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import { mendSmallFiles } from "../data/small-files.ts";
 import { type Machine, systemMachine } from "../node/machine.ts";
@@ -245,7 +245,7 @@ export class SettingsKeeper {
       if (await this.#takeUp(running)) begin("settings");
       else if (this.#file?.isTracked) this.#compare(running, this.#machine.openConfig(this.#place));
     };
-    const stop = every(Math.min(LOOK_MS, this.#times.settledMs), heartbeatClock(this.#machine.clock), () => {
+    const stop = onBeat(Math.min(LOOK_MS, this.#times.settledMs), heartbeatClock(this.#machine.clock), () => {
       if (isBusy) return;
       isBusy = true;
       look()

@@ -15,6 +15,7 @@ import type { Core } from "../../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../../core/policy/backoff.ts";
 import { readCarried } from "../../gateway/data/ingest/carried-journal.ts";
 import { namedTopics } from "../../gateway/devices/plain/named-topics.ts";
+import { onBeat } from "../../io/beat.ts";
 import { heartbeatClock } from "../../io/heartbeat-clock.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
 import type { ServerTls } from "../../io/tls/server-options.ts";
@@ -149,9 +150,9 @@ export async function openBroker(
     // Notes that it asks, also while no device comes.
     access.asks("mqtt");
     broker.endWhere((principal) => !isStillConnected(principal, asked));
-    heartbeatClock(clock).alarm(REVOKED_LOOK_MS, look, { background: true });
   };
   look();
+  onBeat(REVOKED_LOOK_MS, heartbeatClock(clock), look);
   return broker;
 }
 

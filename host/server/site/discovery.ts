@@ -4,7 +4,7 @@ import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { Locator } from "../../cluster/members/locator.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import { every } from "../../io/every.ts";
+import { onBeat } from "../../io/beat.ts";
 import type { Logger } from "../../io/seams.ts";
 import type { Identity } from "../../io/tls/identity.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";
@@ -55,7 +55,7 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
   port.locate = (wanted, connect) =>
     locator.connect(addressAt(wanted.host, wanted.port), (at, key) => connect(parseAddress(at), key));
   port.card = (): string => JSON.stringify({ site, gateway, broker: brokerUrl() } satisfies BoxCard);
-  const stop = every(LOOK_MS, clock, () => endOrphans(port, machine.addresses()));
+  const stop = onBeat(LOOK_MS, clock, () => endOrphans(port, machine.addresses()));
   if (!mdns) return async () => stop();
   const { announce } = await import("../../io/mdns.ts");
   const goodbye = announce({ site, gateway, fingerprint, port: port.port }, clock, (error) =>

@@ -7,7 +7,7 @@ import { parseAddress } from "../../cluster/address.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { stampOf } from "../../io/access-store.ts";
-import { every } from "../../io/every.ts";
+import { onBeat } from "../../io/beat.ts";
 import type { ByteStream, Clock, Dispose, Logger } from "../../io/seams.ts";
 import type { MemberPort } from "../../io/tls/member-port.ts";
 import { merge } from "../authority/authorities.ts";
@@ -87,7 +87,7 @@ export async function shareAuthority(
   };
   await network.listen({ host: "127.0.0.1", port: port.port }, (stream) => void exchange(stream).catch(warn));
   look();
-  const stop = every(LOOK_MS, clock, () => {
+  const stop = onBeat(LOOK_MS, clock, () => {
     try {
       look();
     } catch (error) {

@@ -64,6 +64,8 @@ export interface SiteAccess {
   readonly removed?: Promise<void>;
   /** Asks them all. */
   readonly boxes?: () => Promise<SiteBoxes>;
+  /** Lists the nodes, and whether each answers. This is much cheaper than `boxes`. */
+  readonly rollCall?: () => Promise<readonly { readonly name: string; readonly answers: boolean }[]>;
 }
 
 type ClusterConfig = NonNullable<Config["cluster"]>;

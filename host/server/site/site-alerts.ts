@@ -8,7 +8,7 @@ import type { SiteAccess } from "./site-access.ts";
 
 export function siteAlerts(
   site: string,
-  { gateway, leaseSeconds, openKv, boxes: ask, removed }: SiteAccess,
+  { gateway, leaseSeconds, openKv, rollCall, removed }: SiteAccess,
   { core, clock, random }: Pick<ShareParts, "core" | "clock" | "random">,
 ): SiteAlerts & { close(): Promise<void> } {
   const kv = openKv();
@@ -19,10 +19,7 @@ export function siteAlerts(
     removed,
     elect: (signal) =>
       store.elect("alerts", new TextEncoder().encode(gateway), { signal, ttlMs: leaseSeconds * 1000 }),
-    boxes: async () =>
-      ask === undefined
-        ? (await copyingGateways(store)).map((name) => ({ name }))
-        : (await ask()).boxes.map(({ gateway: name, status }) => ({ name, answers: status !== undefined })),
+    boxes: rollCall ?? (async () => (await copyingGateways(store)).map((name) => ({ name }))),
     close: async () => {
       await store.close();
       kv.close();

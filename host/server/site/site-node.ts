@@ -52,7 +52,9 @@ export interface SiteBoxParts {
 }
 
 export interface SiteBox
-  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "removed" | "boxes">> {
+  extends Required<
+    Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "removed" | "boxes" | "rollCall">
+  > {
   close(): Promise<void>;
 }
 
@@ -180,6 +182,17 @@ export async function openSiteBox(
         askBoxes({ site, members }, async (member) =>
           // Without a network it still knows itself.
           member.gateway === gateway ? status() : withoutDigest(await askBox(member, statuses)),
+        ),
+      // Asking costs both sides a TLS handshake, so it is only for a node that the store does not hear.
+      rollCall: () =>
+        Promise.all(
+          members.map(async (member) => ({
+            name: member.gateway,
+            answers:
+              member.gateway === gateway ||
+              running.isAnswering(member.node) ||
+              (await askBox(member, statuses)) !== undefined,
+          })),
         ),
       brokers: { network: port.network("tardigrade-brokers"), own, others },
       copies: {

@@ -168,6 +168,14 @@ test.each([
   },
 );
 
+test("a follower begins to rest even if its own alarm has just rung, and each rests for its own time", async () => {
+  const { clock, random, hear } = await open("follower", 0);
+  await clock.pass(31);
+  Object.assign(random, { u32: () => 2 ** 31 });
+  await hear("other");
+  expect(clock.waiting).toEqual([195]);
+});
+
 test("a read is asked at once, a patient one with the next tick, and both again until an election time is over", async () => {
   const { clock, driver, node, become } = await open("follower");
   const patient = track(driver.read(90));

@@ -38,6 +38,7 @@ import { Mirrors } from "./mirrors.ts";
 import { NO_REPLICA, ONE_COPY_ALERT, STILL_COPYING } from "./one-copy-alert.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
+import { QuietTicks } from "./quiet-ticks.ts";
 import { DIGESTS_VERSION, FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
@@ -98,6 +99,7 @@ export class Copies implements Cover {
   readonly #synced = new Map<number, number>();
   /** Who has sent records of a run that is not its own, and waits until they are on this disk. */
   readonly #relays = new Set<CopyPeer>();
+  readonly #quiet = new QuietTicks();
   readonly #pulls: Pulls;
   readonly #lag: Lag;
   readonly #backfill: Backfill;
@@ -404,19 +406,22 @@ export class Copies implements Cover {
   }
 
   #tick(): void {
-    this.#sayAll(false);
+    const { runs, projection } = this.#parts;
+    const flags = [runs.isJoined, projection.holes.progress !== undefined, this.#comparison.differs];
+    const isSpeaking = this.#quiet.isDue(this.#synced, flags, this.#heard());
+    if (isSpeaking) this.#sayAll(false);
     this.#lookAtCover();
     this.#backfill.look();
     this.#comparison.tick();
-    this.#compareClocks();
+    this.#compareClocks(isSpeaking);
     const beats = heartbeatClock(this.#parts.clock);
     this.#stopTick = beats.alarm(untilBeatMs(beats, TICK_MS), () => this.#tick(), { background: true });
   }
 
-  #compareClocks(): void {
+  #compareClocks(isAsking: boolean): void {
     const { clock } = this.#parts;
     const heard = this.#heard().filter(({ version }) => version >= DIGESTS_VERSION);
-    for (const peer of heard) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
+    if (isAsking) for (const peer of heard) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
     const others = this.#options.peers()?.length ?? this.#peers.size;
     clock.judge(this.#options.gateway, others + 1);
   }

@@ -6,7 +6,7 @@
  * room, and for good when it is removed: it gives up its lease, and disconnects whoever sends it readings.
  */
 import { decodeMessage } from "../../../../protocols/message.ts";
-import { every } from "../../../io/every.ts";
+import { onBeat } from "../../../io/beat.ts";
 import { heartbeatClock } from "../../../io/heartbeat-clock.ts";
 import type { Clock, Delivery, Dispose, Logger } from "../../../io/seams.ts";
 import { Heartbeats, type OwnBeat, SILENT_MS } from "./heartbeats.ts";
@@ -72,7 +72,7 @@ export class Storing {
   async open(): Promise<readonly Dispose[]> {
     if (!this.#parts.ownership.isShared) return [];
     this.#tickedMs = this.#clock.monotonicMs();
-    return [...(await this.#heartbeats.subscribe()), every(TICK_MS, this.#clock, () => this.tick())];
+    return [...(await this.#heartbeats.subscribe()), onBeat(TICK_MS, this.#clock, () => this.tick())];
   }
 
   get isFull(): boolean {

@@ -9,12 +9,13 @@ const NODES = 3;
 const SECONDS = 20;
 /** The limits for one node and one second. The names with a dash are protocols, whose writes are counted. */
 const LIMITS = {
-  timerWakeUps: 36,
+  timerWakeUps: 12,
   diskOperations: 2,
-  "tardigrade-nodes": 26,
+  "tardigrade-nodes": 24,
   "tardigrade-store": 11,
   "tardigrade-brokers": 11,
-  "tardigrade-copies": 11,
+  "tardigrade-copies": 7,
+  "tardigrade-status": 0,
 };
 
 test("an idle site does little work, and replaces its leader within 3 s", {
@@ -52,7 +53,7 @@ test("an idle site does little work, and replaces its leader within 3 s", {
   await world.pass(SECONDS * 1000);
   for (const { storage } of site.nodes) count("diskOperations", storage.disk.operations);
   for (const [name, limit] of Object.entries(LIMITS))
-    expect.soft(Number(counts.get(name)) / SECONDS / NODES, name).toBeLessThanOrEqual(limit);
+    expect.soft((counts.get(name) ?? 0) / SECONDS / NODES, name).toBeLessThanOrEqual(limit);
 
   const [leader, ...others] = site.nodes;
   leader?.kill({ hasPower: false });
