@@ -177,7 +177,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
     load: async () => (await import("./site/site.ts")).siteSuite,
   },
   fleet: {
-    about: "one fleet server for 200 sites and 100,000 devices, beside a bare COPY (postgresql, mosquitto)",
+    about:
+      "one fleet server for 200 sites and 100,000 devices, beside COPY and 0.5.0 (postgresql, mosquitto)",
     rounds: 3,
     load: async () => (await import("./fleet.ts")).fleetSuite,
   },
@@ -185,6 +186,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     about: "5,000 readings a second through a model broker that allows 100 publishes a second, and an outage",
     rounds: 3,
     load: async () => (await import("./uplink.ts")).uplinkSuite,
+  },
+  idle: {
+    about: "the CPU time of an idle node of three, beside version 0.5.0 (Linux; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./site/idle.ts")).idleSuite,
   },
   "site-failover": {
     about: "from the failure of one of three nodes to new owners for its devices, with default settings",

@@ -17,7 +17,7 @@ import { seedsByTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 /** In some of them a snapshot replaces a node's state, so that followers must read anew. */
-const SEEDS = seedsByTier({ short: [7, 8, 9, 10, 11], hunt: 50 });
+const SEEDS = seedsByTier({ short: [7, 8, 9, 10, 16], hunt: 50 });
 const KEYS = 8;
 const WRITERS = 3;
 
