@@ -89,7 +89,9 @@ test("a local instance needs no heap, and older counters get a plain copy", { ti
   expect(text.match(/\bcounter\$\d+ = /g)).toHaveLength(6);
 });
 
-test("declarations that run only at the start do not test for it, or for errors", { timeout: 120_000 }, () => {
+test("declarations that run only at the start do not test for it, or for errors", {
+  timeout: 120_000,
+}, () => {
   const path = write(
     [
       `import { command, metric, state } from "tardigrade/app";
