@@ -18,7 +18,7 @@ import { health, status } from "../test/support/fleet/fleet.ts";
 import { POSTGRES_BIN, startPostgres } from "../test/support/fleet/postgres.ts";
 import { startMosquitto } from "../test/support/mqtt/brokers.ts";
 import { until } from "../test/support/until.ts";
-import { Child, SOURCE_CLI } from "./child.ts";
+import { Child, ROOT } from "./child.ts";
 import { LAST_RELEASE, lastRelease } from "./last-release.ts";
 import { median, type SuiteOptions } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
@@ -46,7 +46,7 @@ const TABLES = {
 
 export async function fleetSuite({
   folder,
-  cli = SOURCE_CLI,
+  cli = join(ROOT, "dist/cli.js"),
   rounds,
   scale,
   say,

@@ -178,7 +178,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   },
   fleet: {
     about:
-      "one fleet server for 200 sites and 100,000 devices, beside COPY and 0.5.0 (postgresql, mosquitto)",
+      "one fleet server for 200 sites and 100,000 devices, beside COPY and 0.5.0 (postgresql, mosquitto; npm run build first)",
     rounds: 3,
     load: async () => (await import("./fleet.ts")).fleetSuite,
   },
