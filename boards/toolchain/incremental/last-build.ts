@@ -1,5 +1,5 @@
 /**
- * What a draft of an app in TypeScript keeps for the next one. docs/internals/incremental-builds.md explains
+ * What a draft of an app in TypeScript keeps for the next one. README.md explains
  * the parts. This file loads no compiler.
  */
 import { isTardigradeError } from "../../../protocols/error.ts";

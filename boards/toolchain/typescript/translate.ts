@@ -1,5 +1,5 @@
 /**
- * Translates an app in TypeScript to AssemblyScript. docs/internals/typescript-front-end.md explains the
+ * Translates an app in TypeScript to AssemblyScript. README.md explains the
  * passes: program.ts, scopes.ts, lower.ts, roots.ts, suspension.ts and print.ts.
  */
 

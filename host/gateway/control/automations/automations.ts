@@ -1,6 +1,6 @@
 /**
  * Computed values and automations, as a feature of the gateway. Both read devices through the rule engine's
- * sources, and raise their alerts through its findings. docs/internals/automations.md explains the design.
+ * sources, and raise their alerts through its findings. README.md explains the design.
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";

@@ -1,4 +1,4 @@
-/** Outputs as a feature of the gateway. docs/internals/outputs.md explains the design. */
+/** Outputs as a feature of the gateway. README.md explains the design. */
 import { NamedAlarms } from "../../../io/named-alarms.ts";
 import type { OutputService } from "../../../model/service/outputs.ts";
 import type { Feature } from "../../feature-api/feature.ts";

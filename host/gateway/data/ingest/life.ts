@@ -1,7 +1,7 @@
 /**
  * A board's life lasts from one erasure of its flash to the next. The boot and sequence numbers start again
  * in each life, and also when another board takes over the device id. So they identify a message only
- * together with the number of the life. docs/internals/identity-and-time.md explains the design.
+ * together with the number of the life. README.md explains the design.
  */
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Hello } from "../../../../protocols/messages.generated.ts";
