@@ -36,7 +36,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
-      name: "Reports by day or month, at a gateway and across sites",
+      name: "Reports by day, week or month, at a gateway and across sites",
       limits: "Where single readings have expired, some figures are estimates.",
       ran: "simulated",
       tests: [
@@ -79,7 +79,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Simulation of your own site, with its apps, devices and faults",
-      limits: "TLS, enrolment, Firmata and external brokers are not simulated.",
+      limits:
+        "TLS, enrolment, Firmata and [some other settings](guides/simulate-a-site.md#what-is-real) are not simulated.",
       ran: "simulated",
       tests: ["host/simulation/tools/public-api.test.ts", "packages/simulation.test.ts"],
     },
@@ -357,7 +358,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Anomaly detection: EWMA, MAD, CUSUM and seasonal baselines on boards; Isolation Forest and one-class SVM on the gateway",
       limits:
-        "The monitor finds [78 of 110 labelled anomalies](benchmarks.md#anomalies-forecasts-and-causes) in 56 public series. Two of its thresholds were chosen with those series in view.",
+        "The monitor misses [some of the labelled anomalies](benchmarks.md) in public series. Two of its thresholds were chosen with those series in view.",
       ran: "emulated",
       tests: ["assembly/nab.test.ts", "host/insight/methods.test.ts", "boards/native/forest.test.ts"],
     },
@@ -414,7 +415,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Tests that run at least 80 % of each file, in TypeScript and AssemblyScript",
       limits:
-        "`npm run coverage` checks this before a release, and CI does not. The C code of the ports is not measured.",
+        "Only `npm run coverage` checks this, and neither CI nor a release runs that. The C code of the ports is not measured.",
       tests: ["README.md"],
     },
     {

@@ -18,7 +18,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Apps in TypeScript compute what Node.js computes",
     limits:
-      "[Some parts of JavaScript](guides/firmware-language.md) are not supported. The debugger shows strings and objects as addresses.",
+      "[Some parts of JavaScript](guides/firmware-language.md) are not supported. A debugger shows values only through [`variables(locals)`](guides/firmware-debugging.md#use-a-debugger).",
     ran: "emulated",
     tests: [
       "boards/typescript/language.test.ts",
@@ -42,7 +42,7 @@ export const FIRMWARE_FEATURES: readonly Feature[] = [
   {
     name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
     limits:
-      "The tests use a small scheduler of our own on QEMU's Cortex-M3. [What was tested](tested.md) says how far FreeRTOS and the vendors' SDKs were tried. The gateway [has run](tested.md#deployment-files) under Kubernetes, Docker and systemd in a QEMU guest, on an emulated SD card, and in AWS's and Google's function runtimes with variables that the test set. It has not run in a cloud or on a physical card. It recognises Azure Functions and a WebAssembly host from their documentation.",
+      "The tests use a small scheduler of our own on QEMU's Cortex-M3. The [boards](#boards) and the [deployment files](#deployment-files) have their own limits. The gateway has not run in a cloud.",
     ran: "emulated",
     tests: [
       "conform/board.test.ts",

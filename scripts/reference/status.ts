@@ -1,43 +1,76 @@
-/** docs/status.md: the features and their limits, from scripts/reference/features.ts. */
+/** docs/status.md: what works, its limits and its tests, from features.ts and platforms.ts. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { readTestFile, type TestFile } from "../test-files.ts";
+import type { Program } from "../test-programs.ts";
+import type { Feature } from "./feature.ts";
 import { FEATURES } from "./features.ts";
 import { page, prose, table } from "./markdown.ts";
+import { PLATFORM_SECTIONS } from "./platforms.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-const INTRO = `This page lists what Tardigrade can do, the known limits of each feature, and the tests that cover it. Numeric limits are in the [reference](reference/limits.md).
+const INTRO = `This page says what Tardigrade can do, the known limits of each feature, and what it was tested against. Numeric limits are in the [reference](reference/limits.md).
 
-No feature has been tested on a real board yet. If you have a Pico, please [check it](guides/board-check.md). For features that involve boards, the column *tested on* says what was used instead. A *virtual board* runs the app's WebAssembly in Node.js. An *emulator* runs the processor's real machine code.`;
+**Nothing has run on a real board or with a real third-party device.** If you have a Pico, please [check it](guides/board-check.md). A *virtual board* runs an app's WebAssembly in Node.js, and an *emulator* runs its real machine code. The column *tested against* also names the system programs that the tests start, but neither our own models nor packages from npm. Further sections say how far each [board](#boards), [operating system](#operating-systems) and [deployment file](#deployment-files) was tried.
+
+A test that is marked *hunt* runs only in [the hunt](../test/README.md#the-hunt), and not at each change. CI runs the other files, but leaves their long variants to the hunt.`;
+
 const BOARDS = {
   simulated: "virtual board",
   emulated: "emulator",
   "tried on silicon": "real board",
 } as const;
 
+/** These programs only build or carry what a test checks. */
+const TOOLS: readonly Program[] = [
+  "arm-gcc",
+  "cmake",
+  "gcc",
+  "git",
+  "namespaces",
+  "openssl",
+  "python",
+  "riscv-gcc",
+  "script",
+  "socat",
+];
+
 export function statusPage(): string {
   const sections = Object.entries(FEATURES).map(([title, features]) => {
     const rows = table(features, [
       { title: "feature", of: ({ name }) => prose(name) },
       { title: "limits", of: ({ limits = "" }) => prose(limits) },
-      { title: "tested on", of: ({ ran }) => (ran === undefined ? "" : BOARDS[ran]) },
-      { title: "tests", of: ({ tests }) => tests.map(linkOf).join(", ") },
+      { title: "tested against", of: counterpartsOf },
+      { title: "tests", of: ({ tests }) => tests.map(testFileOf).map(linkOf).join(", ") },
     ]);
     return `## ${title}\n\n${rows}`;
   });
-  return page("scripts/reference/features.ts", "Features and their limits", [INTRO, ...sections]);
+  return page("scripts/reference/status.ts", "Features, limits and tests", [
+    INTRO,
+    ...sections,
+    ...PLATFORM_SECTIONS,
+  ]);
 }
 
-/**
- * `test/` is left out of the path. Throws for a file that does not exist: the page would claim what nobody
- * can look up.
- */
-function linkOf(path: string): string {
+/** Names the feature's board, and the other programs that its tests declare. */
+function counterpartsOf({ ran, tests }: Feature): string {
+  const programs = new Set(tests.flatMap((path) => testFileOf(path).needs));
+  const peers = [...programs].filter((program) => !TOOLS.includes(program)).sort();
+  return [...(ran === undefined ? [] : [BOARDS[ran]]), ...peers].join(", ");
+}
+
+/** Throws for a file that does not exist, because the page would claim what nobody can look up. */
+function testFileOf(path: string): TestFile {
   if (!existsSync(join(ROOT, "test", path)))
     throw new RangeError(`There is no test/${path}, which docs/status.md names.`);
+  return readTestFile(`test/${path}`);
+}
+
+function linkOf({ path, tags }: TestFile): string {
   const name = path
     .replace(/\.test\.ts$|\.ts$/, "")
     .split("/")
     .at(-1);
-  return `[${name}](../test/${path})`;
+  return `[${name}](../${path})${tags.includes("hunt") ? " (*hunt*)" : ""}`;
 }

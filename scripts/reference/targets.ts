@@ -24,7 +24,7 @@ const ROWS: readonly Row[] = [
 
 export function targetsPage(): string {
   return page("boards/definitions/targets.ts", "Targets", [
-    "The build names each feature and pin that an app uses and its target lacks, with the line. These tables say what is implemented. [What was tested](../tested.md#boards) says how far each target was tried.",
+    "The build names each feature and pin that an app uses and its target lacks, with the line. These tables say what is implemented. [The status page](../status.md#boards) says how far each target was tried.",
     "## Boards with Wi-Fi",
     featureTable(Object.fromEntries(WIFI_BOARDS.map((board) => [board.name, board]))),
     table(WIFI_BOARDS, [

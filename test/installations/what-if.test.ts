@@ -12,6 +12,7 @@ import type { Duration } from "../../host/simulation/tools/firmware/test-clock.t
 import { SiteSimulation } from "../../host/simulation/tools/site/simulation.ts";
 import type { Report, Row } from "../../host/simulation/tools/what-if/report.ts";
 import { scratchFolder, tardi } from "../support/command-line.ts";
+import { blocks } from "../support/documents.ts";
 import { ROOT } from "../support/processes.ts";
 import { drawVariants, IS_HUNT } from "../support/tier.ts";
 
@@ -120,6 +121,13 @@ test("six planted flaws are found, and the lines that it suggests remove them", 
   expect(fixed.rows[0]?.outputs.join()).toMatch(/ice-maker goes off within \d+ min/);
   expect(fixed.rows[1]?.outputs.join()).toContain("ice-maker goes off");
   expect(fixed.rows[4]?.told).toMatchObject([{ receiver: "heartbeat" }]);
+});
+
+test("the README's command prints what the README shows", LONG, async () => {
+  const [command = "", ...shown] = blocks("README.md", "console").join("").split("\n…\n");
+  const text = await tardi(command.replace("$ npm run tardi -- ", ""));
+  expect(shown).not.toEqual([]);
+  for (const part of shown) expect(text).toContain(part);
 });
 
 test("a site without a receiver is told what to add, after what could not be simulated", LONG, async () => {

@@ -1,0 +1,109 @@
+/** The sections of docs/status.md that say how far each board, system and deployment file was tried. */
+import { table } from "./markdown.ts";
+
+type Tried = readonly [what: string, howFar: string];
+
+const BOARDS: readonly Tried[] = [
+  ["virtual board and Linux process (`virtual`, `posix`)", "CI runs the conformance suite."],
+  [
+    "Pico (`pico`)",
+    "CI runs the conformance suite on our emulator, and boots through the real ROM on `rp2350js`. The hunt adds signed updates and the suite without buses and drivers on that ROM.",
+  ],
+  [
+    "Pico 2 (`pico2`)",
+    "It has the Pico's tests, of which CI runs the suite's main part and the boot. USB, buses, edges, clocks and the dormant mode ran only on our emulator, and the ROM's UF2 drive only as a model. Thumb-2 code ran on our emulator and on QEMU.",
+  ],
+  [
+    "[micro:bit V1](guides/microbit.md) (`microbit`)",
+    "CI checks readings, a command and resets on QEMU. The hunt adds the conformance suite without buses and drivers. Its ADC is untested.",
+  ],
+  [
+    "any chip with GCC or Clang (`--sdk cmake`)",
+    "CI runs the conformance suite on QEMU's Cortex-M3, and app updates on its RV32IMC. The hunt draws the other processors, and checks readings on Renode's nRF52840. Code for a Cortex-M0 runs on a Cortex-M3 that faults at misaligned accesses.",
+  ],
+  [
+    "Pico SDK 2.3 (`--sdk pico-sdk`)",
+    "Only the hunt uses the real SDK, on `rp2350js`. It checks readings, drivers, time limits, edges and app updates. It does not check PWM signals, the watchdog, real resets, real flash writes, or edges on the Pico 2.",
+  ],
+  [
+    "FreeRTOS (`--sdk freertos`)",
+    "The hunt runs the task under a real kernel on QEMU, without the conformance suite.",
+  ],
+  [
+    "[ESP32-C3](guides/wifi-boards.md) (`esp32-c3`, `--sdk esp-idf`)",
+    "**The base has not run.** It links with ESP-IDF 5.5.3, and then takes about 1.08 of its partition's 1.64 MB, and 180 of 321 KB of RAM. That link used Debian's compiler and substitutes for lwIP, Mbed TLS, the heap and the C and C++ libraries, so your sizes will differ. It used neither `idf.py` nor the boot loader, and ESP-IDF 6 is untried. Under a modified QEMU, ESP-IDF's wait for an interrupt can end in a watchdog reset, whose cause is not known. Not even an emulator has tried flashing, WPA2, WPA3, the lower transmit power, the ADC's calibration, sleep, I2C, edges, pulses, LED strips or a firmware's rollback.",
+  ],
+  [
+    "ESP32-C6 (`esp32-c6`)",
+    "The base compiles against the headers of ESP-IDF 5.5.3, with Debian's compiler. **It has not been linked or run.**",
+  ],
+  [
+    "ESP32, ESP32-S3 (`esp32`, `esp32-s3`)",
+    "The port compiles against those headers, but only to assembly, and with the compiler for an ESP8266. **It has not been linked or run.**",
+  ],
+  [
+    "Pico W, Pico 2 W (`pico-w`, `pico2-w`)",
+    "The port links with the Pico SDK 2.2.0, but its code for the country and for WPA3 has not been linked. **No image has run.** Updates run on an emulated Pico over a serial link. WPA2, WPA3, `.local` names and updates over Wi-Fi are untried.",
+  ],
+  [
+    "Zephyr (`--sdk zephyr`)",
+    "The port is written for Zephyr 3.5.99 and 4.0.0, but **it has not been compiled against Zephyr.** Its drivers run against a stand-in.",
+  ],
+];
+
+const STAND_INS = `The Wi-Fi boards' own C files run against [stand-ins for the SDKs](../test/fixtures/wifi-ports), which we wrote from the vendors' sources and bug reports, and against Improv's own client. CI does that for the ESP32-C3, and the hunt for the Pico W. [One suite](../test/conform/ports.test.ts) runs the parts' drivers over the ports for ESP-IDF, the Pico SDK and Zephyr. CI also starts [one base](guides/wifi-boards.md#flash-without-esp-idf) with two apps and two keys on QEMU, with a model of an ESP32's two firmwares.
+
+The stand-ins model neither a second core, the timing of buses nor a Pico's PIO. No browser has set up a board, and \`tardi dev --device\` has run only with a virtual one. No test runs an ESP32's serial link, its wake-up by a pin, its mapping of an app from flash, or its writes to the other firmware's partition. [Parts](reference/parts.md) says how each driver was checked.`;
+
+const SYSTEMS: readonly Tried[] = [
+  ["Linux on x64", "All tests run there."],
+  [
+    "Linux on 64-bit Arm, such as a Raspberry Pi",
+    "The hunt tests firmware builds, the library and a gateway under QEMU, but not on a real machine.",
+  ],
+  [
+    "[Windows](guides/windows.md) on x64",
+    "The hunt tests firmware builds, the library, a gateway and a site under Wine, but not on Windows itself.",
+  ],
+  ["macOS", "It has not been tried."],
+];
+
+const DEPLOYMENT =
+  "The hunt runs these files in a QEMU guest with Debian 12, and checks that each acknowledged reading survives the faults.";
+
+const FILES: readonly Tried[] = [
+  [
+    "`kubernetes.yaml`",
+    "It runs on one node of Kubernetes 1.34 with containerd 1.6 and a local volume. The pod is deleted, is killed, and loses its power.",
+  ],
+  [
+    "`compose.yaml`",
+    "It runs under Docker 20.10 with Compose 2. The container is replaced, and loses its power.",
+  ],
+  [
+    "`tardigrade.service`",
+    "It runs under systemd 252 with an emulated SD card. It restarts, hangs until the watchdog ends it, and loses its power.",
+  ],
+];
+
+const CLOUDS = `Buildah builds the Dockerfile on a stand-in for \`node:24-bookworm-slim\`. A power cut loses the guest's page cache, but does not tear writes as a real card can. No managed cluster, cloud disk or physical card was tested.
+
+The hunt also runs the [example function](examples/hosts/function.ts) in AWS's Lambda runtime client 4.0 and Google's Functions Framework 5.0, without a cloud. The test itself sets the variables by which the gateway detects a function. Azure Functions and WebContainers were not tested.`;
+
+const tableOf = (title: string, rows: readonly Tried[]): string =>
+  table(rows, [
+    { title, of: ([what]) => what },
+    { title: "how far it was tried", of: ([, howFar]) => howFar },
+  ]);
+
+export const PLATFORM_SECTIONS: readonly string[] = [
+  "## Boards",
+  tableOf("target", BOARDS),
+  STAND_INS,
+  "## Operating systems",
+  tableOf("system", SYSTEMS),
+  "## Deployment files",
+  DEPLOYMENT,
+  tableOf("file", FILES),
+  CLOUDS,
+];
